@@ -109,6 +109,9 @@ impl Frontend {
             state.tasks.spawn(cluster::enter_shards(Arc::clone(&state)));
             state
                 .tasks
+                .spawn(cluster::keep_routes_current(Arc::clone(&state)));
+            state
+                .tasks
                 .spawn(cluster::share_rates(Arc::clone(&state), peers.clone()));
             state.tasks.spawn(cluster::renew(Arc::clone(&state), peers));
             state.tasks.spawn(cluster::end_overdue(Arc::clone(&state)));
@@ -234,7 +237,6 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         retain,
         transport,
         level,
-        is_ephemeral,
     } = services.stores;
     let limits = Arc::new(Directory::new());
     let directory = Arc::clone(&limits);
@@ -263,7 +265,6 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         storing_payloads: MemoryBudgets::new(STORING_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
         catch_up_rounds: CatchUpRounds::default(),
-        is_ephemeral,
         forwarder: OnceLock::new(),
         session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),

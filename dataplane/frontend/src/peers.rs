@@ -76,9 +76,15 @@ impl Peers {
         matches!(self.call(to, request).await, Some(Response::Done))
     }
 
-    /// Returns once each other front end that this node knows of has caught up, or its node session has ended. With a log index,
+    /// Returns once the other front ends among these node sessions have caught up, or their sessions have ended. With a log index,
     /// they need not ask the leader for one.
-    pub(crate) async fn ask_to_catch_up(&self, dist: &Dist, tenant: TenantId, index: Option<u64>) {
+    pub(crate) async fn ask_to_catch_up(
+        &self,
+        dist: &Dist,
+        tenant: TenantId,
+        sessions: Vec<NodeSession>,
+        index: Option<u64>,
+    ) {
         let request = match index {
             Some(index) => Request::CatchUpTo {
                 tenant: tenant.into(),
@@ -94,7 +100,7 @@ impl Peers {
             }
         };
         let own = dist.node_session(tenant);
-        let others = dist.live_sessions(tenant).into_iter();
-        join_all(others.filter(|session| *session != own).map(ask)).await;
+        let others = sessions.into_iter().filter(|session| *session != own);
+        join_all(others.map(ask)).await;
     }
 }

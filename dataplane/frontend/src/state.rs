@@ -48,7 +48,6 @@ pub(crate) struct FrontendState {
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
     pub(crate) catch_up_rounds: CatchUpRounds,
-    pub(crate) is_ephemeral: bool,
     /// Forwards connections to other nodes. While it is not set, this node serves every tenant itself.
     pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,
     pub(crate) login: Arc<Login>,
@@ -99,19 +98,18 @@ impl FrontendState {
             .await
     }
 
-    /// Whether this node lists all that the tenant has stored: it has its replicas, of the stores that it keeps. Ephemeral nodes
-    /// do not, because there may be many, and each would list the same.
+    /// Whether this node lists all that the tenant has stored: it has its replicas, of the stores that it keeps. An ephemeral node
+    /// keeps none.
     pub(crate) fn lists_stored_data(&self, tenant: TenantId) -> bool {
-        let has_replicas =
-            || self.dist.has(tenant) && !self.inbox.lacks(tenant) && !self.retain.lacks(tenant);
-        self.peers.is_none() || (!self.is_ephemeral && has_replicas())
+        self.peers.is_none()
+            || (self.dist.has(tenant) && !self.inbox.lacks(tenant) && !self.retain.lacks(tenant))
     }
 
     /// Whether this node can use all stores for the tenant's connections.
     pub(crate) fn can_use_stores(&self, tenant: TenantId) -> bool {
         let (inbox, retain) = (&self.inbox, &self.retain);
         self.peers.is_none()
-            || (self.dist.has(tenant)
+            || ((self.dist.has_no_replicas() || self.dist.has(tenant))
                 && (inbox.is_remote(tenant) || inbox.has(tenant))
                 && (retain.is_remote(tenant) || retain.has(tenant)))
     }

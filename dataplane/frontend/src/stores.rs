@@ -36,8 +36,6 @@ pub struct Stores {
     /// How the other nodes are reached; `None` if this one is alone.
     pub(crate) transport: Option<Arc<dyn Transport>>,
     pub(crate) level: KnownLevel,
-    /// They belong to an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node.
-    pub(crate) is_ephemeral: bool,
 }
 
 /// Stores that may still lack their first replicas, and cannot be used until they have them.
@@ -60,7 +58,7 @@ impl OpeningStores {
             retain,
             ..
         } = &self.0;
-        dist.shards().is_empty()
+        (!dist.has_no_replicas() && dist.shards().is_empty())
             || (!inbox.has_no_replicas() && inbox.shards().is_empty())
             || (!retain.has_no_replicas() && retain.shards().is_empty())
     }
@@ -103,23 +101,16 @@ impl Stores {
         .await
     }
 
-    /// Opens the stores of an [ephemeral](tessera_shard::NodePlacement::is_ephemeral) node, which has replicas of dist only.
-    pub async fn open_ephemeral(
-        engine: &Engine,
-        layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<OpeningStores, StoresError> {
-        let mut opening = Self::open_with_remote(engine, &StoreKind::OPTIONAL, layout).await?;
-        opening.0.is_ephemeral = true;
-        Ok(opening)
-    }
-
     /// `layout_if_remote` gives the layout for each store that is remote.
     async fn open_some(
         engine: &Engine,
         ranges: usize,
         layout_if_remote: impl Fn(StoreKind) -> Option<watch::Receiver<Arc<Layout>>>,
     ) -> Result<OpeningStores, StoresError> {
-        let dist = Dist::open(engine, ranges).await?;
+        let dist = match layout_if_remote(StoreKind::Dist) {
+            Some(layout) => Dist::open_remote(engine, layout).await?,
+            None => Dist::open(engine, ranges).await?,
+        };
         let retain = match layout_if_remote(StoreKind::Retain) {
             Some(layout) => Retain::open_remote(engine, layout).await?,
             None => Retain::open(engine, ranges).await?,
@@ -149,18 +140,12 @@ impl Stores {
             dist,
             transport,
             level: engine.level().clone(),
-            is_ephemeral: false,
         }
-    }
-
-    /// Whether they belong to an ephemeral node.
-    pub const fn is_ephemeral(&self) -> bool {
-        self.is_ephemeral
     }
 
     /// The groups whose tenants this node can serve now: it can use all stores for them, and has its lease.
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
-        layout.groups_ready_in(&self.dist.leased_shards())
+        layout.groups_ready_in_ranges(&self.dist.leased_shards())
             & self.inbox.ready_groups(layout)
             & self.retain.ready_groups(layout)
     }

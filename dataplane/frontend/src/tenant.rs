@@ -223,6 +223,14 @@ impl Tenants {
         self.known.lock().get(&id).and_then(Weak::upgrade)
     }
 
+    /// Whether a tenant has connections here.
+    pub(crate) fn has(&self, id: TenantId) -> bool {
+        self.known
+            .lock()
+            .get(&id)
+            .is_some_and(|tenant| tenant.strong_count() > 0)
+    }
+
     /// The tenants that have connections here.
     pub(crate) fn ids(&self) -> Vec<TenantId> {
         let known = self.known.lock();

@@ -363,10 +363,7 @@ impl ClusterMember {
         self.info
             .change(|info| info.remote_stores.clone_from(&remote));
         let layouts = self.view.layouts.clone();
-        let opening = match self.options.is_ephemeral {
-            true => Stores::open_ephemeral(engine, layouts).await?,
-            false => Stores::open_with_remote(engine, &remote, layouts).await?,
-        };
+        let opening = Stores::open_with_remote(engine, &remote, layouts).await?;
         tokio::select! {
             stores = opening.until_first_replicas() => Ok(Some(stores)),
             () = leave::until_left_unstarted(&self.view, engine) => Ok(None),
@@ -465,7 +462,10 @@ fn first_member_info(
     }
     Ok(MemberInfo {
         is_ephemeral: options.is_ephemeral,
-        remote_stores: member_info::remote_stores(&options.roles, level, former.as_ref()),
+        remote_stores: match options.is_ephemeral {
+            true => StoreKind::ALL.to_vec(),
+            false => member_info::remote_stores(&options.roles, level, former.as_ref()),
+        },
         version: options.version.to_owned(),
         level,
         level_max,

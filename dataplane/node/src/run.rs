@@ -377,7 +377,7 @@ impl Node {
             reporter: reporter.clone(),
         };
         tasks.spawn(eraser.run(tasks.stop.clone()));
-        if !self.stores.is_ephemeral() {
+        if !self.stores.dist.has_no_replicas() {
             tasks.spawn(unused_data.run(tasks.stop.clone()));
         }
     }

@@ -36,8 +36,7 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     let ephemeral = cluster.members.iter().filter(|member| member.is_ephemeral);
     assert_eq!(ephemeral.count(), 2);
     for range in &cluster.ranges {
-        let learners = if range.store == "dist" { 2 } else { 0 };
-        assert_eq!((range.voters.len(), range.learners.len()), (1, learners));
+        assert_eq!((range.voters.len(), range.learners.len()), (1, 0));
     }
     let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;

@@ -2,7 +2,7 @@
 //! Subscriptions).
 //!
 //! ```text
-//! subscribers ─> their node ─> the leader of the routes ─> every node with a live session
+//! subscribers ─> their node ─> the leader of the routes ─> every node that may have them in memory
 //! ```
 //! At each arrow, all who wait share the requests. So many subscribers at once cost few more requests than one.
 //!
@@ -11,6 +11,7 @@
 
 use std::time::Duration;
 
+use tessera_dist::LoadError;
 use tessera_shard::ReadError;
 use tessera_tenancy::{ClusterLevel, TenantId};
 use tokio::time::{sleep, timeout};
@@ -97,7 +98,7 @@ impl FrontendState {
         let round = async {
             // This node first: then it knows who else has a session.
             let index = loop {
-                match self.dist.catch_up_for_index(tenant).await {
+                match self.dist.catch_up(tenant).await {
                     Ok(index) => break index,
                     Err(error) => tracing::debug!(%error, "this node does not show all routes yet"),
                 }
@@ -108,7 +109,10 @@ impl FrontendState {
                 .level
                 .allows(ClusterLevel::SHARED_CATCH_UP)
                 .then_some(index);
-            peers.ask_to_catch_up(&self.dist, tenant, index).await;
+            let sessions = self.dist.sessions_with_routes(tenant);
+            peers
+                .ask_to_catch_up(&self.dist, tenant, sessions, index)
+                .await;
         };
         self.catch_up_rounds.to_all_nodes.run(tenant, round).await;
     }
@@ -119,11 +123,11 @@ impl FrontendState {
         &self,
         tenant: TenantId,
         index: Option<u64>,
-    ) -> Result<(), ReadError> {
+    ) -> Result<(), LoadError> {
         match index {
             _ if self.dist.has_given_up(tenant) => {}
             Some(index) => self.dist.catch_up_to(tenant, index).await?,
-            None => self.dist.catch_up(tenant).await?,
+            None => self.dist.catch_up(tenant).await.map(drop)?,
         }
         self.until_retained_stored(tenant).await;
         Ok(())

@@ -9,7 +9,7 @@ use futures_util::StreamExt as _;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use tessera_dist::{RENEW_EVERY, Renewal, RenewalOutcome};
-use tessera_shard::{ShardId, ShardStatus};
+use tessera_shard::{RangeStatus, ShardId};
 use tessera_tenancy::NodeId;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
@@ -57,6 +57,12 @@ fn end_cut_off(state: &FrontendState) {
             state.connections.end_tenant(tenant, EndReason::LeaseLost);
         }
     }
+}
+
+/// Keeps the routes of a node without a replica current, until shutdown.
+pub(crate) async fn keep_routes_current(state: Arc<FrontendState>) {
+    let keeping = state.dist.keep_routes_current();
+    state.shutdown.run_until_cancelled(keeping).await;
 }
 
 /// Ends the sessions of crashed nodes in the shards that this node leads, until shutdown.
@@ -145,7 +151,7 @@ pub(crate) async fn enter_shards(state: Arc<FrontendState>) {
 }
 
 /// Closes the connections of the former session, then tries once to open a new one.
-async fn enter(state: &FrontendState, shard: ShardStatus) -> ShardId {
+async fn enter(state: &FrontendState, shard: RangeStatus) -> ShardId {
     while end_connections(state, &shard) {
         sleep(CLOSE_PAUSE).await;
     }
@@ -160,7 +166,7 @@ async fn enter(state: &FrontendState, shard: ShardStatus) -> ShardId {
 }
 
 /// Ends the connections of the tenants in a shard that have no session. Returns whether there were any.
-fn end_connections(state: &FrontendState, shard: &ShardStatus) -> bool {
+fn end_connections(state: &FrontendState, shard: &RangeStatus) -> bool {
     let mut tenants = state.tenants.ids();
     // After a split, the new shard may have a session already.
     tenants.retain(|tenant| shard.has(*tenant) && state.dist.is_cut_off(*tenant));

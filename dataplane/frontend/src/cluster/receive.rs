@@ -47,7 +47,8 @@ async fn deliver_in_order(
         number,
     };
     // Its clients may have sent newer messages through other nodes. An older version would repeat the batch for ever.
-    if !tenant.is_live(from) && state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
+    let may_have_ended = !tenant.is_live(from) || state.dist.is_unwatched(tenant.id);
+    if may_have_ended && state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
         return Response::Unavailable;
     }
     match last.check((number, batch.stream), batch.sequence) {

@@ -71,6 +71,13 @@ impl Frontend {
         topic: &TopicName,
         only: Option<&ClientId>,
     ) -> Result<NodeReceivers, RequestError> {
+        if self.state.dist.has_no_replicas() && !self.state.tenants.has(tenant) {
+            // It could name no client, and would load all routes of the tenant to find that out.
+            return Ok(NodeReceivers {
+                is_complete: true,
+                ..NodeReceivers::default()
+            });
+        }
         self.state.inbox.catch_up_tenant(tenant).await?;
         let routes = self.state.dist.tenant(tenant).await?;
         let (state, topic, only) = (Arc::clone(&self.state), topic.clone(), only.cloned());

@@ -84,7 +84,10 @@ impl ClusterNodes {
         if unfenced.is_empty() {
             return true;
         }
-        self.peers.ask_to_catch_up(&self.dist, tenant, None).await;
+        let sessions = self.dist.live_sessions(tenant);
+        self.peers
+            .ask_to_catch_up(&self.dist, tenant, sessions, None)
+            .await;
         let Some(fence) = self.dist.fence_up_to(tenant, up_to) else {
             return false;
         };

@@ -22,7 +22,7 @@ pub(super) fn replication_at(level: ClusterLevel) -> Replication {
     }
 }
 
-/// The stores that a starting member uses without a replica: those whose roles it has lacked ever since it joined. `former` is
+/// The stores that a starting permanent member uses without a replica: those whose roles it has lacked ever since it joined. `former` is
 /// its info from its last start.
 pub(super) fn remote_stores(
     roles: &[Role],
@@ -204,7 +204,7 @@ pub(super) mod tests {
             roles: Role::ALL.to_vec(),
             zone: Some("z".repeat(63).parse().unwrap()),
             is_ephemeral: true,
-            remote_stores: StoreKind::OPTIONAL.to_vec(),
+            remote_stores: StoreKind::ALL.to_vec(),
             disk: Disk::NearlyFull,
             ready: Slots::ALL,
             in_use: Slots::ALL,

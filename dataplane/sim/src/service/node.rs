@@ -340,13 +340,8 @@ impl Node {
         }
         Ok(match view.zip(env.plan.topology.node(self.id)) {
             Some((view, own)) => {
-                let opening = match own.is_ephemeral {
-                    true => Stores::open_ephemeral(engine, view.layouts()).await?,
-                    false => {
-                        Stores::open_with_remote(engine, &own.remote_stores, view.layouts()).await?
-                    }
-                };
-                opening.until_first_replicas().await
+                let opening = Stores::open_with_remote(engine, &own.remote_stores, view.layouts());
+                opening.await?.until_first_replicas().await
             }
             None => Stores::open(engine, env.plan.ranges).await?,
         })
@@ -382,6 +377,7 @@ impl Node {
         options.checkpoint_interval = choices.checkpoint_interval;
         options.checkpoint_bytes = choices.checkpoint_bytes;
         options.laggard_log_bytes_max = choices.laggard_log_bytes_max;
+        options.notice_bytes_max = env.plan.notice_bytes_max();
         options.stripes = choices.stripes;
         options.state_cache_bytes = choices.cache_bytes;
         options.log_cache_bytes = choices.cache_bytes;

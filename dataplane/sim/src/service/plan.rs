@@ -172,6 +172,11 @@ impl Plan {
         plan
     }
 
+    /// How many bytes of notices replicas keep. In some runs they are so few that nodes without a replica often lose notices.
+    pub(crate) fn notice_bytes_max(&self) -> usize {
+        Rng::of_part(self.seed, 13).pick(&[1_000, 8_000_000, 8_000_000])
+    }
+
     /// What the seed chooses for a cluster of this size, at the latest level and without a planned cut.
     pub(crate) fn of_size(seed: u64, size: Size) -> Self {
         let topology = Topology::choose(size, &mut Rng::of_part(seed, 8));

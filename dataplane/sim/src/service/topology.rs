@@ -151,7 +151,7 @@ impl Topology {
                 roles: vec![Role::Devices],
                 is_ephemeral: true,
                 is_dedicated: false,
-                remote_stores: StoreKind::OPTIONAL.to_vec(),
+                remote_stores: StoreKind::ALL.to_vec(),
                 joins_after: changes_after.filter(|_| is_second),
                 leaves_after: changes_after.filter(|_| !is_second),
                 reassigns_after: Vec::new(),
@@ -177,12 +177,12 @@ impl Topology {
         }
     }
 
-    /// Lets nodes use the stores without a replica whose roles they lack. The founders have replicas of all.
+    /// Lets permanent nodes use the stores without a replica whose roles they lack. The founders have replicas of all.
     pub(crate) fn use_remote_stores(&mut self, founders: &[NodeId]) {
         for node in self
             .0
             .iter_mut()
-            .filter(|node| !founders.contains(&node.id))
+            .filter(|node| !node.is_ephemeral && !founders.contains(&node.id))
         {
             let lacks = |kind: &StoreKind| !node.roles.contains(&Role::from(*kind));
             node.remote_stores = StoreKind::OPTIONAL.into_iter().filter(lacks).collect();

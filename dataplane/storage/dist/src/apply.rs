@@ -2,26 +2,32 @@
 //! rows.
 
 mod erase;
+mod followers;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
-use tessera_shard::{ApplyContext, KEY_BYTES_MAX, RowError, Rows, RowsMut, Scope, StateMachine};
+use tessera_shard::{
+    ApplyContext, KEY_BYTES_MAX, KeyRange, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine,
+};
 use tessera_store_base::{NodeSession, OwnerEpoch, fences};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{
-    DecodeError, FORGOTTEN_KEY, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, node_session_key,
-    node_session_value, parse_node_session_value, parse_route_value, parse_session_route_key,
-    route_key, route_value, session_route_key, session_routes_start,
+    DecodeError, FORGOTTEN_KEY, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, follower_key,
+    node_session_key, node_session_value, parse_node_session_value, parse_route_value,
+    parse_session_route_key, route_key, route_value, session_route_key, session_routes_start,
 };
-use crate::nodes::{NodeSessions, forgotten_up_to};
+use crate::nodes::{NodeSessions, Sessions, forgotten_up_to};
+use crate::notice::Notice;
 use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Change, Memory, Tries};
+
+pub(crate) use followers::followers_of;
 
 /// Routes that one [`Command::RemoveEndedRoutes`] removes at most. Each has two rows, so the
 /// command touches at most 1,000.
@@ -77,9 +83,10 @@ impl StateMachine for Routes {
                     node,
                     incarnation,
                     number_min,
+                    is_remote,
                 }),
                 Scope::Group,
-            ) => self.open_node_session(rows, node, incarnation, number_min)?,
+            ) => self.open_node_session(rows, (node, incarnation), number_min, is_remote)?,
             (Ok(Command::RemoveEndedRoutes { node, limit }), Scope::Group) => {
                 self.remove_ended_routes(rows, node, limit)?
             }
@@ -93,6 +100,10 @@ impl StateMachine for Routes {
             (Ok(Command::RemoveRoutes { routes, owner }), Scope::Tenant(tenant)) => {
                 self.remove_routes(rows, tenant, routes, owner)?
             }
+            (Ok(Command::Follow(by)), Scope::Tenant(tenant)) => followers::add(rows, tenant, by)?,
+            (Ok(Command::Unfollow(by)), Scope::Tenant(tenant)) => {
+                followers::remove(rows, tenant, by)?
+            }
             (Ok(_) | Err(DecodeError(_)), _) => Reply::Refused(Refusal::Malformed),
         };
         Ok(reply.encode().into())
@@ -101,6 +112,18 @@ impl StateMachine for Routes {
     fn committed(&self) {
         self.tries.publish();
         self.nodes.publish();
+    }
+
+    fn leave_notices(&self, rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
+        if self.nodes.has_unpublished() {
+            notices.add_for_all(Notice::of_sessions(&Sessions::stored_in(rows)?));
+        }
+        self.tries
+            .read_unpublished(|changes| followers::notify(rows, changes, notices))
+    }
+
+    fn summary(&self) -> Option<Bytes> {
+        Some(self.nodes.read(Notice::of_sessions))
     }
 
     fn forget_node(&self, rows: &mut dyn RowsMut, node: NodeId) -> Result<bool, RowError> {
@@ -126,7 +149,7 @@ impl StateMachine for Routes {
     }
 
     fn removed(&self, start: &[u8], end: Option<&[u8]>) {
-        self.own.lose(start, end);
+        self.own.lose(&KeyRange::new(start, end));
     }
 }
 
@@ -198,12 +221,10 @@ impl Routes {
         let (ended, more) = ended_routes(rows, node, limit)?;
         let mut routes = 0;
         for listed in ended {
-            let (tenant, identity) = parse_session_route_key(&listed).map_err(damaged)?;
-            let (identity, _) = Identity::parse(identity).map_err(damaged)?;
-            let key = route_key(tenant, identity.as_bytes());
-            // After a split, the routes of some listed keys are in another shard.
-            if rows.covers(&key) && rows.delete(&key)? {
-                self.changed(tenant, identity, None);
+            let (session, tenant, identity) = parse_session_route_key(&listed).map_err(damaged)?;
+            match identity {
+                [] => drop(rows.delete_local(&follower_key(tenant, session))?),
+                identity => self.remove_listed_route(rows, tenant, identity)?,
             }
             rows.delete_local(&listed)?;
             routes += 1;
@@ -211,12 +232,27 @@ impl Routes {
         Ok(Reply::Removed { routes, more })
     }
 
+    fn remove_listed_route(
+        &self,
+        rows: &mut dyn RowsMut,
+        tenant: TenantId,
+        identity: &[u8],
+    ) -> Result<(), RowError> {
+        let (identity, _) = Identity::parse(identity).map_err(damaged)?;
+        let key = route_key(tenant, identity.as_bytes());
+        // After a split, the routes of some listed keys are in another shard.
+        if rows.covers(&key) && rows.delete(&key)? {
+            self.changed(tenant, identity, None);
+        }
+        Ok(())
+    }
+
     fn open_node_session(
         &self,
         rows: &mut dyn RowsMut,
-        node: NodeId,
-        incarnation: Incarnation,
+        (node, incarnation): (NodeId, Incarnation),
         number_min: u64,
+        is_remote: bool,
     ) -> Result<Reply, RowError> {
         let last = node_session(rows, node)?;
         if last.is_some_and(|row| incarnation < row.incarnation) {
@@ -234,6 +270,7 @@ impl Routes {
             incarnation,
             number: number.saturating_add(1).max(number_min),
             has_ended: false,
+            is_remote,
         };
         self.set_node_session(rows, node, row)?;
         Ok(Reply::Opened { number: row.number })

@@ -57,7 +57,11 @@ impl Dist {
 
     /// Whether this store has any row of a tenant, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
-        self.shard_of(tenant).read(|rows| has_rows(rows, tenant))
+        if self.has_no_replicas() {
+            return Ok(false);
+        }
+        let shard = self.store.shard_for(tenant, &[]);
+        shard.read(|rows| has_rows(rows, tenant))
     }
 
     /// The next tenants with routes after the id `after`, sorted by id; at most `max`.

@@ -11,6 +11,9 @@
 //! | `07` | [`Command::RemoveRoutes`] of one | tenant | owner (8) · length (4) · identity |
 //! | `08` | [`Command::AddRoutes`] | tenant | owner (8) · routes (4) · (length (4) · identity · options)… |
 //! | `09` | [`Command::RemoveRoutes`] | tenant | owner (8) · routes (4) · (length (4) · identity)… |
+//! | `0a` | [`Command::OpenNodeSession`] of a node without a replica | group | as `01` |
+//! | `0b` | [`Command::Follow`] | tenant | node (8) · token (8) |
+//! | `0c` | [`Command::Unfollow`] | tenant | node (8) · token (8) |
 //! | `20` | [`Command::EraseTenant`] | tenant | |
 //!
 //! | ordinal | reply | body |
@@ -46,6 +49,9 @@ const ADD_OWNED_ROUTE: u8 = 6;
 const REMOVE_OWNED_ROUTE: u8 = 7;
 const ADD_ROUTES: u8 = 8;
 const REMOVE_ROUTES: u8 = 9;
+const OPEN_REMOTE_NODE_SESSION: u8 = 0x0a;
+const FOLLOW: u8 = 0x0b;
+const UNFOLLOW: u8 = 0x0c;
 const ERASE_TENANT: u8 = 0x20;
 
 const DONE: u8 = 1;
@@ -63,6 +69,8 @@ pub(crate) enum Command {
         incarnation: Incarnation,
         /// The number is at least this. So a node can get the same number in every shard.
         number_min: u64,
+        /// The node has no replica.
+        is_remote: bool,
     },
     /// Adds routes, or replaces their options.
     AddRoutes {
@@ -82,6 +90,18 @@ pub(crate) enum Command {
     EndNodeSession { session: NodeSession, term: u64 },
     /// Removes some routes of a deleted tenant.
     EraseTenant,
+    /// From now on, the node's present session gets a notice of each change of the tenant's routes.
+    Follow(Follower),
+    /// Ends that, unless the node has sent a larger token.
+    Unfollow(Follower),
+}
+
+/// A node without a replica that keeps a tenant's routes in memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Follower {
+    pub(crate) node: NodeId,
+    /// Larger each time that the node begins to keep them. So the order of its commands does not matter.
+    pub(crate) token: u64,
 }
 
 /// Identifies a route of a tenant, with its receiver.
@@ -119,8 +139,9 @@ impl Command {
             | Self::RemoveRoutes { .. }
             | Self::RemoveEndedRoutes { .. }
             | Self::EndNodeSession { .. }
-            | Self::EraseTenant => DiskUse::Frees,
-            Self::AddRoutes { .. } => DiskUse::Serves,
+            | Self::EraseTenant
+            | Self::Unfollow(_) => DiskUse::Frees,
+            Self::AddRoutes { .. } | Self::Follow(_) => DiskUse::Serves,
         }
     }
 }
@@ -169,11 +190,13 @@ impl Command {
                 node,
                 incarnation,
                 number_min,
+                is_remote,
             } => {
-                out.push(OPEN_NODE_SESSION);
-                for number in [node.0, incarnation.0, *number_min] {
-                    out.extend_from_slice(&number.to_be_bytes());
-                }
+                let ordinal = match is_remote {
+                    true => OPEN_REMOTE_NODE_SESSION,
+                    false => OPEN_NODE_SESSION,
+                };
+                put_numbers(&mut out, ordinal, &[node.0, incarnation.0, *number_min]);
             }
             Self::AddRoutes { routes, owner } => {
                 put_count(&mut out, ADD_ROUTES, *owner, routes.len());
@@ -194,12 +217,12 @@ impl Command {
                 out.extend_from_slice(&limit.to_be_bytes());
             }
             Self::EndNodeSession { session, term } => {
-                out.push(END_NODE_SESSION);
-                for number in [session.node.0, session.number, *term] {
-                    out.extend_from_slice(&number.to_be_bytes());
-                }
+                let numbers = [session.node.0, session.number, *term];
+                put_numbers(&mut out, END_NODE_SESSION, &numbers);
             }
             Self::EraseTenant => out.push(ERASE_TENANT),
+            Self::Follow(by) => put_numbers(&mut out, FOLLOW, &[by.node.0, by.token]),
+            Self::Unfollow(by) => put_numbers(&mut out, UNFOLLOW, &[by.node.0, by.token]),
         }
         out
     }
@@ -212,10 +235,11 @@ impl Command {
 fn decode_command(bytes: &[u8]) -> Option<Command> {
     let (ordinal, mut rest) = open_envelope(bytes)?;
     let command = match ordinal {
-        OPEN_NODE_SESSION => Command::OpenNodeSession {
+        OPEN_NODE_SESSION | OPEN_REMOTE_NODE_SESSION => Command::OpenNodeSession {
             node: NodeId(rest.u64()?),
             incarnation: Incarnation(rest.u64()?),
             number_min: rest.u64()?,
+            is_remote: ordinal == OPEN_REMOTE_NODE_SESSION,
         },
         ADD_ROUTE | ADD_OWNED_ROUTE | ADD_ROUTES => {
             let (owner, count) = match ordinal {
@@ -254,6 +278,8 @@ fn decode_command(bytes: &[u8]) -> Option<Command> {
             term: rest.u64()?,
         },
         ERASE_TENANT => Command::EraseTenant,
+        FOLLOW => Command::Follow(take_follower(&mut rest)?),
+        UNFOLLOW => Command::Unfollow(take_follower(&mut rest)?),
         _unknown => return None,
     };
     rest.end(command)
@@ -327,6 +353,18 @@ impl Refusal {
 fn open_envelope(bytes: &[u8]) -> Option<(u8, Reader<'_>)> {
     let mut rest = Reader::new(bytes.strip_prefix(&[VERSION])?);
     Some((rest.u8()?, rest))
+}
+
+fn put_numbers(out: &mut Vec<u8>, ordinal: u8, numbers: &[u64]) {
+    out.push(ordinal);
+    out.extend(numbers.iter().flat_map(|number| number.to_be_bytes()));
+}
+
+fn take_follower(rest: &mut Reader<'_>) -> Option<Follower> {
+    Some(Follower {
+        node: NodeId(rest.u64()?),
+        token: rest.u64()?,
+    })
 }
 
 fn put_count(out: &mut Vec<u8>, ordinal: u8, owner: OwnerEpoch, routes: usize) {

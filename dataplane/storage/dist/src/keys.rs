@@ -3,10 +3,13 @@
 //! | rows | key | value |
 //! |---|---|---|
 //! | route | tenant (16) · `01` · *identity* | `01` · *options*, or `02` · *owner* · *options* |
-//! | node session (local) | `01` · node (8) | `01` · incarnation (8) · number (8), then `01` if it has ended |
+//! | node session (local) | `01` · node (8) | `01` · incarnation (8) · number (8), then *flags* unless they are 0 |
 //! | route of a node session (local) | `02` · node (8) · number (8) · tenant (16) · *identity* | `01` |
 //! | largest number of a forgotten node session (local) | `03` | number (8) |
+//! | follower of a tenant (local) | `04` · tenant (16) · node (8) · number (8) | token (8) |
 //!
+//! - *flags* = one byte: bit 0 if the session has ended, bit 1 if its node has no replica.
+//! - A follower is also listed among the routes of its node session, with an empty *identity*.
 //! - *identity* = *levels* · *share* · *receiver*: identifies a route of its tenant.
 //! - *levels* = the filter's levels, then `00`. A level of up to 252 bytes is its length + 1 in one
 //!   byte, then its bytes. A longer one is `fe` · length (2), then its bytes.
@@ -36,6 +39,7 @@ const KIND_ROUTE: u8 = 1;
 const LOCAL_NODE_SESSION: u8 = 1;
 const LOCAL_SESSION_ROUTE: u8 = 2;
 const LOCAL_FORGOTTEN: u8 = 3;
+const LOCAL_FOLLOWER: u8 = 4;
 
 /// The key of the largest number that the session of a forgotten node had.
 pub(crate) const FORGOTTEN_KEY: [u8; 1] = [LOCAL_FORGOTTEN];
@@ -63,8 +67,8 @@ const OPTION_NO_LOCAL: u8 = 0b0_0100;
 const OPTION_RETAIN_AS_PUBLISHED: u8 = 0b0_1000;
 const OPTION_SUBSCRIPTION_ID: u8 = 0b1_0000;
 
-/// The last byte of a session that has ended while the node has not opened another one.
-const SESSION_ENDED: u8 = 1;
+const SESSION_ENDED: u8 = 0b01;
+const SESSION_REMOTE: u8 = 0b10;
 
 /// The last session of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,6 +78,8 @@ pub(crate) struct NodeSessionRow {
     pub(crate) number: u64,
     /// Its lease was over, so the leader ended it.
     pub(crate) has_ended: bool,
+    /// Its node has no replica, and knows only the routes of the tenants that it follows.
+    pub(crate) is_remote: bool,
 }
 
 /// The bytes do not have the form of the table.
@@ -183,7 +189,6 @@ pub(crate) fn parse_route_value(value: &[u8]) -> Result<(RouteOptions, OwnerEpoc
 
 /// One byte, and four more if there is a subscription identifier.
 pub(crate) fn put_options(out: &mut Vec<u8>, options: RouteOptions) {
-    let flag = |set: bool, bit: u8| if set { bit } else { 0 };
     out.push(
         options.qos.as_u8()
             | flag(options.no_local, OPTION_NO_LOCAL)
@@ -242,8 +247,9 @@ pub(crate) fn node_session_value(row: NodeSessionRow) -> Vec<u8> {
     let mut value = vec![VALUE_VERSION];
     value.extend_from_slice(&row.incarnation.0.to_be_bytes());
     value.extend_from_slice(&row.number.to_be_bytes());
-    if row.has_ended {
-        value.push(SESSION_ENDED);
+    let flags = flag(row.has_ended, SESSION_ENDED) | flag(row.is_remote, SESSION_REMOTE);
+    if flags != 0 {
+        value.push(flags);
     }
     value
 }
@@ -253,15 +259,16 @@ pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, D
     let parse = |value: &[u8]| {
         let mut rest = Reader::new(value.strip_prefix(&[VALUE_VERSION])?);
         let (incarnation, number) = (Incarnation(rest.u64()?), rest.u64()?);
-        let has_ended = match rest.rest() {
-            [] => false,
-            [SESSION_ENDED] => true,
+        let flags = match rest.rest() {
+            [] => 0,
+            [flags] if (1..=SESSION_ENDED | SESSION_REMOTE).contains(flags) => *flags,
             _other => return None,
         };
         Some(NodeSessionRow {
             incarnation,
             number,
-            has_ended,
+            has_ended: flags & SESSION_ENDED != 0,
+            is_remote: flags & SESSION_REMOTE != 0,
         })
     };
     parse(value).ok_or(DecodeError("a node session"))
@@ -291,15 +298,49 @@ pub(crate) fn session_routes_start(session: NodeSession) -> Vec<u8> {
 /// The value of every row with a [`session_route_key`].
 pub(crate) const SESSION_ROUTE_VALUE: [u8; 1] = [VALUE_VERSION];
 
-/// Tenant and identity of a [`session_route_key`].
-pub(crate) fn parse_session_route_key(key: &[u8]) -> Result<(TenantId, &[u8]), DecodeError> {
+/// Node session, tenant and identity of a [`session_route_key`].
+pub(crate) fn parse_session_route_key(
+    key: &[u8],
+) -> Result<(NodeSession, TenantId, &[u8]), DecodeError> {
     let parse = |key| {
         let mut rest = Reader::new(key);
         (rest.u8()? == LOCAL_SESSION_ROUTE).then_some(())?;
-        rest.take(16)?;
-        Some((TenantId::from_bytes(rest.id()?), rest.rest()))
+        let (node, number) = (NodeId(rest.u64()?), rest.u64()?);
+        Some((
+            NodeSession { node, number },
+            TenantId::from_bytes(rest.id()?),
+            rest.rest(),
+        ))
     };
     parse(key).ok_or(DecodeError("a route of a node session"))
+}
+
+/// The key of the local row which says that a node session follows a tenant.
+pub(crate) fn follower_key(tenant: TenantId, session: NodeSession) -> Vec<u8> {
+    let (node, number) = (session.node.0.to_be_bytes(), session.number.to_be_bytes());
+    [&[LOCAL_FOLLOWER][..], tenant.as_bytes(), &node, &number].concat()
+}
+
+/// `from` and `until` of a scan of a tenant's followers.
+pub(crate) fn followers_span(tenant: TenantId) -> (Vec<u8>, Vec<u8>) {
+    let from = [&[LOCAL_FOLLOWER][..], tenant.as_bytes()].concat();
+    let until = [&from[..], &[0xff; 17]].concat();
+    (from, until)
+}
+
+/// The node session of a [`follower_key`].
+pub(crate) fn parse_follower_key(key: &[u8]) -> Result<NodeSession, DecodeError> {
+    let parse = |key: &[u8]| {
+        let mut rest = Reader::new(key.strip_prefix(&[LOCAL_FOLLOWER])?);
+        rest.id()?;
+        let (node, number) = (NodeId(rest.u64()?), rest.u64()?);
+        rest.end(NodeSession { node, number })
+    };
+    parse(key).ok_or(DecodeError("a follower's key"))
+}
+
+const fn flag(is_set: bool, bit: u8) -> u8 {
+    if is_set { bit } else { 0 }
 }
 
 fn put_levels(out: &mut Vec<u8>, filter: &[u8]) {

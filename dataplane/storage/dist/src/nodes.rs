@@ -10,13 +10,13 @@ use std::sync::atomic::{self, AtomicU64};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use tessera_shard::{RowError, Rows};
-use tessera_store_base::NodeSession;
 use tessera_store_base::fences::SessionStamp;
+use tessera_store_base::{NodeSession, Reader};
 use tessera_tenancy::NodeId;
 
 use crate::keys::{
-    DecodeError, FORGOTTEN_KEY, NodeSessionRow, node_sessions, parse_node_session_key,
-    parse_node_session_value,
+    DecodeError, FORGOTTEN_KEY, NodeSessionRow, node_session_value, node_sessions,
+    parse_node_session_key, parse_node_session_value,
 };
 
 /// The node sessions of one shard.
@@ -29,8 +29,9 @@ pub(crate) struct NodeSessions {
     generation: Arc<AtomicU64>,
 }
 
-#[derive(Debug, Clone, Default)]
-struct Sessions {
+/// The node sessions of a shard at one moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Sessions {
     /// The last session of each node.
     last: BTreeMap<NodeId, NodeSessionRow>,
     /// See [`forgotten_up_to`].
@@ -54,9 +55,128 @@ pub(crate) fn forgotten_up_to(rows: &dyn Rows) -> Result<u64, RowError> {
 }
 
 impl Sessions {
-    fn is_forgotten(&self, session: NodeSession) -> bool {
+    pub(crate) fn stored_in(rows: &dyn Rows) -> Result<Self, RowError> {
+        let (from, until) = node_sessions();
+        let (mut last, mut end) = (BTreeMap::new(), Ok(()));
+        rows.scan_local(
+            &from,
+            &until,
+            &mut |key, value| match parse_node_session_key(key)
+                .and_then(|node| Ok((node, parse_node_session_value(value)?)))
+            {
+                Ok((node, row)) => {
+                    last.insert(node, row);
+                    ControlFlow::Continue(())
+                }
+                Err(DecodeError(what)) => {
+                    end = Err(RowError::undecodable(what));
+                    ControlFlow::Break(())
+                }
+            },
+        )?;
+        end?;
+        let forgotten_up_to = forgotten_up_to(rows)?;
+        Ok(Self {
+            last,
+            forgotten_up_to,
+        })
+    }
+
+    /// The sessions that have not ended.
+    pub(crate) fn live(&self) -> Vec<NodeSession> {
+        let live = self.last.iter().filter(|(_, row)| !row.has_ended);
+        live.map(|(node, row)| NodeSession {
+            node: *node,
+            number: row.number,
+        })
+        .collect()
+    }
+
+    /// Every node that has had a session, and is not forgotten.
+    pub(crate) fn known(&self) -> Vec<NodeId> {
+        self.last.keys().copied().collect()
+    }
+
+    /// Whether a session has not ended.
+    pub(crate) fn is_live(&self, session: NodeSession) -> bool {
+        let row = self.last.get(&session.node);
+        row.is_some_and(|row| row.number == session.number && !row.has_ended)
+    }
+
+    /// Whether the last session of a node was opened without a replica.
+    pub(crate) fn is_remote(&self, node: NodeId) -> bool {
+        self.last.get(&node).is_some_and(|row| row.is_remote)
+    }
+
+    /// Whether a session has ended. One that is not known yet has not: another node may know it already.
+    pub(crate) fn has_ended(&self, session: NodeSession) -> bool {
+        let Some(row) = self.last.get(&session.node) else {
+            return self.is_forgotten(session);
+        };
+        match row.number.cmp(&session.number) {
+            Ordering::Less => false,
+            Ordering::Equal => row.has_ended,
+            Ordering::Greater => true,
+        }
+    }
+
+    /// Whether the session belongs to a node that has left the cluster long ago.
+    pub(crate) fn is_forgotten(&self, session: NodeSession) -> bool {
         (1..=self.forgotten_up_to).contains(&session.number)
             && !self.last.contains_key(&session.node)
+    }
+
+    /// The stamp of the node's last session that has ended, with all before it.
+    pub(crate) fn last_ended(&self, node: NodeId) -> Option<SessionStamp> {
+        let row = *self.last.get(&node)?;
+        let number = row.number.saturating_sub(u64::from(!row.has_ended));
+        Some(SessionStamp {
+            incarnation: row.incarnation,
+            session: NodeSession { node, number },
+        })
+    }
+
+    /// Takes over what is newer in another state of the same log. The result is the later of the two, whichever that is.
+    pub(crate) fn merge(&mut self, other: &Self) {
+        let session = |node, row: &NodeSessionRow| NodeSession {
+            node,
+            number: row.number,
+        };
+        let progress = |row: &NodeSessionRow| (row.number, row.has_ended);
+        for (node, row) in &other.last {
+            if !self.is_forgotten(session(*node, row)) {
+                let own = self.last.entry(*node).or_insert(*row);
+                *own = std::cmp::max_by_key(*own, *row, progress);
+            }
+        }
+        self.last
+            .retain(|node, row| !other.is_forgotten(session(*node, row)));
+        self.forgotten_up_to = self.forgotten_up_to.max(other.forgotten_up_to);
+    }
+
+    /// Writes `forgotten_up_to` (8), and for each node: its id (8), a length (1), and the value of its row.
+    pub(crate) fn put(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(&self.forgotten_up_to.to_be_bytes());
+        for (node, row) in &self.last {
+            let value = node_session_value(*row);
+            out.extend_from_slice(&node.0.to_be_bytes());
+            out.push(u8::try_from(value.len()).unwrap_or(u8::MAX));
+            out.extend_from_slice(&value);
+        }
+    }
+
+    /// Reads what [`put`](Self::put) wrote.
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
+        let mut rest = Reader::new(bytes);
+        let (forgotten_up_to, mut last) = (rest.u64()?, BTreeMap::new());
+        while !rest.rest().is_empty() {
+            let (node, len) = (NodeId(rest.u64()?), rest.u8()?);
+            last.insert(node, parse_node_session_value(rest.take(len.into())?).ok()?);
+        }
+        Some(Self {
+            last,
+            forgotten_up_to,
+        })
     }
 }
 
@@ -68,55 +188,14 @@ impl NodeSessions {
         }
     }
 
-    /// The sessions that have not ended.
-    pub(crate) fn live(&self) -> Vec<NodeSession> {
-        let rows = self.rows.load();
-        let live = rows.last.iter().filter(|(_, row)| !row.has_ended);
-        live.map(|(node, row)| NodeSession {
-            node: *node,
-            number: row.number,
-        })
-        .collect()
+    /// Calls `read` with the sessions that readers see.
+    pub(crate) fn read<R>(&self, read: impl FnOnce(&Sessions) -> R) -> R {
+        read(&self.rows.load())
     }
 
-    /// Every node that has had a session, and is not forgotten.
-    pub(crate) fn known(&self) -> Vec<NodeId> {
-        self.rows.load().last.keys().copied().collect()
-    }
-
-    /// Whether a session has not ended.
-    pub(crate) fn is_live(&self, session: NodeSession) -> bool {
-        let rows = self.rows.load();
-        let row = rows.last.get(&session.node);
-        row.is_some_and(|row| row.number == session.number && !row.has_ended)
-    }
-
-    /// Whether a session has ended. One that is not known yet has not: another node may know it already.
-    pub(crate) fn has_ended(&self, session: NodeSession) -> bool {
-        let rows = self.rows.load();
-        let Some(row) = rows.last.get(&session.node) else {
-            return rows.is_forgotten(session);
-        };
-        match row.number.cmp(&session.number) {
-            Ordering::Less => false,
-            Ordering::Equal => row.has_ended,
-            Ordering::Greater => true,
-        }
-    }
-
-    /// Whether the session belongs to a node that has left the cluster long ago.
-    pub(crate) fn is_forgotten(&self, session: NodeSession) -> bool {
-        self.rows.load().is_forgotten(session)
-    }
-
-    /// The stamp of the node's last session that has ended, with all before it.
-    pub(crate) fn last_ended(&self, node: NodeId) -> Option<SessionStamp> {
-        let row = *self.rows.load().last.get(&node)?;
-        let number = row.number.saturating_sub(u64::from(!row.has_ended));
-        Some(SessionStamp {
-            incarnation: row.incarnation,
-            session: NodeSession { node, number },
-        })
+    /// Whether changes are remembered that readers do not see yet.
+    pub(crate) fn has_unpublished(&self) -> bool {
+        !self.applied.lock().is_empty()
     }
 
     /// Remembers a change until its row is visible.
@@ -149,30 +228,9 @@ impl NodeSessions {
 
     /// Reads all rows again.
     pub(crate) fn rebuild(&self, rows: &dyn Rows) -> Result<(), RowError> {
-        let (from, until) = node_sessions();
-        let (mut read, mut end) = (BTreeMap::new(), Ok(()));
-        rows.scan_local(
-            &from,
-            &until,
-            &mut |key, value| match parse_node_session_key(key)
-                .and_then(|node| Ok((node, parse_node_session_value(value)?)))
-            {
-                Ok((node, row)) => {
-                    read.insert(node, row);
-                    ControlFlow::Continue(())
-                }
-                Err(DecodeError(what)) => {
-                    end = Err(RowError::undecodable(what));
-                    ControlFlow::Break(())
-                }
-            },
-        )?;
-        end?;
+        let sessions = Sessions::stored_in(rows)?;
         self.applied.lock().clear();
-        self.show(Sessions {
-            last: read,
-            forgotten_up_to: forgotten_up_to(rows)?,
-        });
+        self.show(sessions);
         Ok(())
     }
 
@@ -195,20 +253,63 @@ mod tests {
             node: NodeId(1),
             number,
         };
-        assert!(!sessions.has_ended(session(2)));
+        assert!(!sessions.read(|now| now.has_ended(session(2))));
         for has_ended in [false, true] {
             let row = NodeSessionRow {
                 incarnation: Incarnation(1),
                 number: 2,
                 has_ended,
+                is_remote: false,
             };
             sessions.note(NodeId(1), row);
             sessions.publish();
+            let sessions = sessions.read(Sessions::clone);
             let ended = [1, 2, 3].map(|number| sessions.has_ended(session(number)));
             assert_eq!(ended, [true, has_ended, false]);
             assert_eq!(sessions.is_live(session(2)), !has_ended);
             let last_ended = sessions.last_ended(NodeId(1)).unwrap().session;
             assert_eq!(last_ended, session(1 + u64::from(has_ended)));
+        }
+    }
+
+    #[test]
+    fn merging_two_states_of_a_log_gives_the_later_one_in_either_order() {
+        let sessions = NodeSessions::default();
+        let mut states = vec![Sessions::default()];
+        let forgotten = NodeSession {
+            node: NodeId(1),
+            number: 2,
+        };
+        let set = |node, number, has_ended| {
+            let row = NodeSessionRow {
+                incarnation: Incarnation(1),
+                number,
+                has_ended,
+                is_remote: node == 1,
+            };
+            Change::Set(NodeId(node), row)
+        };
+        for change in [
+            set(1, 1, false),
+            set(2, 1, false),
+            set(1, 1, true),
+            set(1, 2, false),
+            set(1, 2, true),
+            Change::Forget(forgotten),
+            set(3, 3, false),
+            set(1, 3, false),
+        ] {
+            sessions.applied.lock().push(change);
+            sessions.publish();
+            states.push(sessions.read(Sessions::clone));
+        }
+        for (first, known) in states.iter().enumerate() {
+            for (second, told) in states.iter().enumerate() {
+                let (mut merged, mut bytes) = (known.clone(), Vec::new());
+                told.put(&mut bytes);
+                merged.merge(&Sessions::parse(&bytes).unwrap());
+                assert_eq!(merged, states[first.max(second)], "{first} {second}");
+            }
         }
     }
 }

@@ -3,11 +3,11 @@
 //! They are kept by key, not by shard. So the new shard of a split has the session and the lease of the old one at once.
 //! That is safe, because its first leader gives every session a full lease before it ends any.
 
-use std::collections::BTreeMap;
-use std::ops::Bound;
-
 use parking_lot::RwLock;
+use tessera_shard::KeyRange;
 use tokio::time::Instant;
+
+use crate::key_map::KeyMap;
 
 /// This node's session for some keys.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -18,49 +18,31 @@ pub(crate) struct OwnSession {
     pub(crate) lease_until: Option<Instant>,
 }
 
-/// Each entry holds from its key up to that of the next one.
+/// This node's sessions for all keys.
 #[derive(Debug, Default)]
-pub(crate) struct OwnSessions(RwLock<Entries>);
-
-type Entries = BTreeMap<Vec<u8>, OwnSession>;
+pub(crate) struct OwnSessions(RwLock<KeyMap<OwnSession>>);
 
 impl OwnSessions {
     /// The session for a key.
     pub(crate) fn get(&self, key: &[u8]) -> OwnSession {
-        session_at(&self.0.read(), key)
+        *self.0.read().get(key)
     }
 
-    /// Changes the sessions for the keys `start..end`.
-    pub(crate) fn change(
-        &self,
-        start: &[u8],
-        end: Option<&[u8]>,
-        change: impl Fn(&mut OwnSession),
-    ) {
-        let mut entries = self.0.write();
-        for key in end.into_iter().chain([start]) {
-            let session = session_at(&entries, key);
-            entries.insert(key.to_vec(), session);
-        }
-        let keys = (
-            Bound::Included(start),
-            end.map_or(Bound::Unbounded, Bound::Excluded),
-        );
-        entries
-            .range_mut::<[u8], _>(keys)
-            .for_each(|(_, session)| change(session));
+    /// Changes the sessions for these keys.
+    pub(crate) fn change(&self, keys: &KeyRange, change: impl Fn(&mut OwnSession)) {
+        self.0.write().within(keys).for_each(change);
     }
 
-    /// The sessions for the keys `start..end` are lost.
-    pub(crate) fn lose(&self, start: &[u8], end: Option<&[u8]>) {
-        self.change(start, end, |session| session.lease_until = None);
+    /// The sessions for these keys are lost.
+    pub(crate) fn lose(&self, keys: &KeyRange) {
+        self.change(keys, |session| session.lease_until = None);
     }
 
     /// All sessions are lost. Returns them as they were.
     pub(crate) fn lose_all(&self) -> Self {
-        let mut entries = self.0.write();
-        let former = Self(RwLock::new(entries.clone()));
-        for session in entries.values_mut() {
+        let mut sessions = self.0.write();
+        let former = Self(RwLock::new(sessions.clone()));
+        for session in sessions.within(&KeyRange::new(&[], None)) {
             session.lease_until = None;
         }
         former
@@ -68,17 +50,8 @@ impl OwnSessions {
 
     /// Whether no key has a session.
     pub(crate) fn are_all_lost(&self) -> bool {
-        let entries = self.0.read();
-        entries.values().all(|one| one.lease_until.is_none())
+        self.0.read().values().all(|one| one.lease_until.is_none())
     }
-}
-
-fn session_at(entries: &Entries, key: &[u8]) -> OwnSession {
-    let mut up_to_key = entries.range::<[u8], _>((Bound::Unbounded, Bound::Included(key)));
-    up_to_key
-        .next_back()
-        .map(|(_, session)| *session)
-        .unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -89,9 +62,11 @@ mod tests {
     fn a_change_concerns_only_its_own_keys() {
         let sessions = OwnSessions::default();
         let numbers = || [0, 1, 2, 3, 4].map(|key| sessions.get(&[key, 7]).number);
-        sessions.change(&[1], None, |session| session.number = 5);
+        sessions.change(&KeyRange::new(&[1], None), |session| session.number = 5);
         assert_eq!(numbers(), [0, 5, 5, 5, 5]);
-        sessions.change(&[2], Some(&[4]), |session| session.number += 1);
+        sessions.change(&KeyRange::new(&[2], Some(&[4])), |session| {
+            session.number += 1;
+        });
         assert_eq!(numbers(), [0, 5, 6, 6, 5]);
     }
 }

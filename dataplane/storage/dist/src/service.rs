@@ -1,36 +1,35 @@
 //! The service that a node calls: opens the store, adds and removes routes, and gives readers the
-//! routes of a tenant.
+//! routes of a tenant. `sessions`, `leases` and `fences` have the node sessions, and `remote` what only a node without a
+//! replica does.
 
 mod fences;
 mod leases;
+mod remote;
+mod sessions;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
-use futures_util::future::try_join_all;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{
-    ChangeError, Engine, KEY_BYTES_MAX, OpenError, Proposal, ProposeError, ReadError, RowError,
-    Scope, Shard, ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
+    ChangeError, Engine, KEY_BYTES_MAX, OpenError, ProposeError, ReadError, RowError, ShardId,
+    ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
 };
+use tessera_store_base::OwnerEpoch;
 use tessera_store_base::fences::{Fences, StampedProposal};
-use tessera_store_base::{NodeSession, OwnerEpoch};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
-use tokio::time::Instant;
 
-use crate::apply::{ENDED_ROUTES_PER_STEP, Routes};
+use crate::apply::Routes;
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{DecodeError, Identity, route_key};
-use crate::own_sessions::{OwnSession, OwnSessions};
+use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Memory, TenantRoutes};
 
 use leases::Leases;
 pub use leases::{RENEW_EVERY, Renewal, RenewalOutcome};
-
-/// How many steps of removing an ended session's routes are sent at once. They share log entries.
-const CLEARING_STEPS_IN_FLIGHT: usize = 8;
+use remote::Remote;
 
 /// Bytes of routes in one command, so that long filters do not delay other commands.
 const ROUTE_BYTES_MAX: usize = 256 * 1024;
@@ -50,6 +49,30 @@ pub struct Dist {
     memory: Arc<Memory>,
     /// `None`: this node is alone, and nobody ends its session.
     leases: Option<Arc<Leases>>,
+    /// `None`: this node has replicas.
+    remote: Option<Arc<Remote>>,
+}
+
+/// What the service has in common with the state machines of all shards.
+#[derive(Debug, Clone, Default)]
+struct Shared {
+    generation: Arc<AtomicU64>,
+    memory: Arc<Memory>,
+    own: Arc<OwnSessions>,
+}
+
+impl Shared {
+    fn maker(&self) -> impl Fn(ShardId) -> Routes + Send + Sync + use<> {
+        let shared = self.clone();
+        move |_shard| {
+            let Self {
+                generation,
+                memory,
+                own,
+            } = shared.clone();
+            Routes::new(generation, memory, own)
+        }
+    }
 }
 
 /// Why the store could not be opened.
@@ -72,6 +95,9 @@ pub enum EnterError {
     /// The session is open, but this node has not applied yet what was committed before.
     #[error("this node has not applied yet what the other nodes know: {0}")]
     Behind(#[from] ReadError),
+    /// The session is open, but the routes in use are still those of the session before.
+    #[error("this node has not read the routes again yet: {0}")]
+    Outdated(#[from] LoadError),
 }
 
 /// Why a route was not added or removed.
@@ -94,6 +120,9 @@ pub enum LoadError {
     /// The shard could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
+    /// This node has no replica, and the shard has not agreed to tell it of changes.
+    #[error(transparent)]
+    Follow(#[from] RouteError),
     /// The process is shutting down.
     #[error("the runtime is shutting down")]
     Stopped,
@@ -106,59 +135,27 @@ impl Dist {
     /// A node that is alone has its session when this returns (see [`enter`](Self::enter)). One of
     /// several has the replicas that are there; see [`shards_to_enter`](Self::shards_to_enter).
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, DistOpenError> {
-        let (generation, memory, own) = Default::default();
-        let make = maker(&generation, &memory, &own);
-        let store = engine.open_or_join_store(StoreKind::Dist, ranges, make);
-        let store = store.await?;
-        let dist = Self {
-            fences: Fences::new(store.clone()),
-            store,
-            node: engine.node(),
-            incarnation: engine.incarnation(),
-            own,
-            generation,
-            memory,
-            leases: engine.transport().map(|_| Arc::default()),
-        };
+        let shared = Shared::default();
+        let store = engine.open_or_join_store(StoreKind::Dist, ranges, shared.maker());
+        let dist = Self::new(engine, store.await?, shared, None);
         if dist.leases.is_none() {
             dist.enter().await?;
         }
         Ok(dist)
     }
 
-    /// Does [`enter_shard`](Self::enter_shard) for all shards on this node.
-    pub async fn enter(&self) -> Result<(), EnterError> {
-        let entering = self
-            .store
-            .shards()
-            .map(|shard| self.enter_shard(shard.id()));
-        try_join_all(entering).await.map(drop)
-    }
-
-    /// Opens this node's session in a shard. If the session before has ended, this is a new one.
-    /// When this returns, the node's former sessions have ended, and their transient routes are
-    /// removed: O(those routes), in steps of at most 500.
-    ///
-    /// When this returns, this node also knows every route that was committed before the session
-    /// was open: nobody waited for this node before that.
-    pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
-        let shard = self
-            .shard_with_id(shard)
-            .ok_or(ReadError::NotLeader { leader: None })?;
-        let number = open_node_session(&shard, self.node, self.incarnation).await?;
-        end_former_sessions(&shard, self.node).await?;
-        shard.read_linearizable(|_rows| Ok(())).await?;
-        let ShardStatus { start, end, .. } = shard.status();
-        let lease_until = Some(Instant::now());
-        self.own.change(&start, end.as_deref(), |own| {
-            *own = OwnSession {
-                number,
-                lease_until,
-            }
-        });
-        // The replica may have been removed just before that.
-        let is_there = shard.read(|_rows| Ok(()));
-        Ok(is_there.inspect_err(|_| self.own.lose(&start, end.as_deref()))?)
+    fn new(engine: &Engine, store: Store<Routes>, shared: Shared, remote: Option<Remote>) -> Self {
+        Self {
+            fences: Fences::new(store.clone()),
+            store,
+            node: engine.node(),
+            incarnation: engine.incarnation(),
+            own: shared.own,
+            generation: shared.generation,
+            memory: shared.memory,
+            leases: engine.transport().map(|_| Arc::default()),
+            remote: remote.map(Arc::new),
+        }
     }
 
     /// This node.
@@ -166,67 +163,37 @@ impl Dist {
         self.node
     }
 
-    /// This node's session in the shard of a tenant. Its transient routes name it.
-    pub fn node_session(&self, tenant: TenantId) -> NodeSession {
-        self.session_of(self.own.get(tenant.as_bytes()))
+    /// Whether the store was opened with [`open_remote`](Self::open_remote).
+    pub const fn has_no_replicas(&self) -> bool {
+        self.remote.is_some()
     }
 
-    const fn session_of(&self, own: OwnSession) -> NodeSession {
-        NodeSession {
-            node: self.node,
-            number: own.number,
-        }
+    /// Returns when this node shows everything that was committed for the tenant before the call. The result is a log index
+    /// with which other nodes can [catch up as far](Self::catch_up_to).
+    pub async fn catch_up(&self, tenant: TenantId) -> Result<u64, LoadError> {
+        let index = self.store.catch_up_for_index(tenant).await?;
+        self.reload_if_outdated(tenant).await.map(|()| index)
     }
 
-    fn shard_with_id(&self, id: ShardId) -> Option<Shard<Routes>> {
-        self.store.shards().find(|shard| shard.id() == id)
-    }
-
-    /// Grows with each change of node sessions that this node sees.
-    pub fn sessions_generation(&self) -> u64 {
-        self.generation.load(Ordering::Acquire)
-    }
-
-    /// Whether a node session has not ended, as far as this node has applied the log. A session
-    /// that this node does not know yet counts as live.
-    pub fn is_live(&self, tenant: TenantId, session: NodeSession) -> bool {
-        let shard = self.store.find_shard(tenant, &[]);
-        shard.is_none_or(|shard| !shard.machine().nodes().has_ended(session))
-    }
-
-    /// The node sessions that have not ended, as far as this node has applied the log.
-    pub fn live_sessions(&self, tenant: TenantId) -> Vec<NodeSession> {
-        self.shard_of(tenant).machine().nodes().live()
-    }
-
-    /// Returns when this node has applied everything that was committed for the tenant before the
-    /// call.
-    pub async fn catch_up(&self, tenant: TenantId) -> Result<(), ReadError> {
-        self.store.catch_up(tenant).await.map(drop)
-    }
-
-    /// See [`Store::catch_up_for_index`].
-    pub async fn catch_up_for_index(&self, tenant: TenantId) -> Result<u64, ReadError> {
-        self.store.catch_up_for_index(tenant).await
-    }
-
-    /// See [`Store::catch_up_to`].
-    pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), ReadError> {
-        self.store.catch_up_to(tenant, index).await
+    /// Returns when this node shows the tenant's log up to an index.
+    pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), LoadError> {
+        self.store.catch_up_to(tenant, index).await?;
+        self.reload_if_outdated(tenant).await
     }
 
     /// The node that leads the shard of a tenant, as far as this node knows.
     pub fn leader(&self, tenant: TenantId) -> Option<NodeId> {
-        self.store.find_shard(tenant, &[])?.leader()
+        self.store.leader(tenant)
     }
 
     /// The routes of a tenant. If they are not in memory, they are read first: O(routes), on
     /// another thread, in turns with other tenants, and once for all callers. As long as anybody
     /// holds the result, it stays in memory and shows every change.
     pub async fn tenant(&self, tenant: TenantId) -> Result<Arc<TenantRoutes>, LoadError> {
-        let shard = self.shard_of(tenant);
-        let routes = shard.machine().tries().tenant(tenant);
-        if !routes.is_loaded() {
+        let routes = self.memory.tenant(tenant);
+        if self.has_no_replicas() {
+            Box::pin(self.load_pages(&routes)).await?;
+        } else if !routes.is_loaded() {
             load_once(&self.store, &routes).await?;
         }
         Ok(routes)
@@ -308,12 +275,21 @@ impl Dist {
     /// since the last call. They are read again when they are needed. Call it regularly. It costs
     /// O(tenants in memory); the memory is freed on another thread.
     pub async fn evict_idle(&self) {
+        if self
+            .remote
+            .as_ref()
+            .is_some_and(|remote| !remote.begin_eviction())
+        {
+            return;
+        }
         let evicted = self.memory.evict_idle();
-        if let Some(first) = evicted.first() {
-            let shard = self.shard_of(first.tenant());
-            let free = move || evicted.into_iter().for_each(drop);
+        if self.has_no_replicas() {
+            evicted.iter().for_each(|routes| self.unfollow(routes));
+        }
+        if !evicted.is_empty() {
             // `None`: the process is shutting down.
-            shard.run_blocking(free).await.unwrap_or_default();
+            let freeing = self.store.run_blocking(move || drop(evicted));
+            freeing.await.unwrap_or_default();
         }
     }
 
@@ -343,26 +319,6 @@ impl Dist {
                 .into(),
         };
         all_done(commands.iter().map(submit).collect())
-    }
-
-    /// All keys of a tenant are in one shard: shards are split between tenants.
-    pub(crate) fn shard_of(&self, tenant: TenantId) -> Shard<Routes> {
-        self.store.shard_for(tenant, &[])
-    }
-}
-
-fn maker(
-    generation: &Arc<AtomicU64>,
-    memory: &Arc<Memory>,
-    own: &Arc<OwnSessions>,
-) -> impl Fn(ShardId) -> Routes + Send + Sync + 'static {
-    let (generation, memory, own) = (Arc::clone(generation), Arc::clone(memory), Arc::clone(own));
-    move |_shard| {
-        Routes::new(
-            Arc::clone(&generation),
-            Arc::clone(&memory),
-            Arc::clone(&own),
-        )
     }
 }
 
@@ -397,51 +353,6 @@ fn load_step(store: &Store<Routes>, routes: &TenantRoutes) -> Result<bool, ReadE
             }
         })
     })
-}
-
-/// Returns the number of the session.
-async fn open_node_session(
-    shard: &Shard<Routes>,
-    node: NodeId,
-    incarnation: Incarnation,
-) -> Result<u64, RouteError> {
-    let command = Command::OpenNodeSession {
-        node,
-        incarnation,
-        number_min: 1,
-    };
-    match reply_of(shard.submit(Scope::Group, &command)).await? {
-        Reply::Opened { number } => Ok(number),
-        Reply::Done | Reply::Removed { .. } | Reply::Refused(_) => Err(RouteError::UnexpectedReply),
-    }
-}
-
-async fn end_former_sessions(shard: &Shard<Routes>, node: NodeId) -> Result<(), RouteError> {
-    let command = Command::RemoveEndedRoutes {
-        node,
-        limit: ENDED_ROUTES_PER_STEP,
-    };
-    let mut steps = 1;
-    while steps > 0 {
-        let proposals: Vec<_> = (0..steps)
-            .map(|_| shard.submit(Scope::Group, &command))
-            .collect();
-        let mut more_left = false;
-        for proposal in proposals {
-            match reply_of(proposal).await? {
-                Reply::Removed { more, .. } => more_left = more,
-                Reply::Done | Reply::Opened { .. } | Reply::Refused(_) => {
-                    return Err(RouteError::UnexpectedReply);
-                }
-            }
-        }
-        steps = if more_left {
-            CLEARING_STEPS_IN_FLIGHT
-        } else {
-            0
-        };
-    }
-    Ok(())
 }
 
 /// Splits routes so that each part fits into one command.
@@ -480,11 +391,6 @@ fn done(answer: &[u8]) -> Result<(), RouteError> {
             Err(RouteError::UnexpectedReply)
         }
     }
-}
-
-/// The shard's answer, or an error if it refused.
-async fn reply_of(proposal: Result<Proposal, ProposeError>) -> Result<Reply, RouteError> {
-    read_reply(&proposal?.await?)
 }
 
 fn read_reply(answer: &[u8]) -> Result<Reply, RouteError> {

@@ -12,6 +12,9 @@
 //! - [`Tries::publish`] runs when readers can see the rows, and before commands are answered. So
 //!   whoever gets an answer finds the route in every later snapshot.
 //! - Reading one tenant delays no other tenant: each has its own lock.
+//! - A node without a replica gets rows and changes at different times. `pages` has the rules for that.
+
+mod pages;
 
 use std::collections::HashMap;
 use std::mem;
@@ -28,9 +31,14 @@ use crate::keys::{DecodeError, Identity, parse_route_value, routes_end, routes_s
 use crate::route::RouteOptions;
 use crate::trie::Trie;
 
+pub(crate) use pages::NextPage;
+use pages::Pages;
+
 /// Rows that one step of loading reads, in some hundred microseconds. Changes of the same tenant
 /// wait for it.
 const ROWS_PER_LOAD_STEP: usize = 256;
+/// Bytes of their keys and values, unless the step has only one row.
+const BYTES_PER_LOAD_STEP: usize = 256 * 1024;
 
 /// The generation of routes that are not loaded. Readers never see it.
 const NOT_LOADED: u64 = 0;
@@ -39,6 +47,8 @@ const NOT_LOADED: u64 = 0;
 #[derive(Debug)]
 pub struct TenantRoutes {
     tenant: TenantId,
+    /// Larger than that of all earlier tries of this process.
+    serial: u64,
     generation: AtomicU64,
     trie: ArcSwap<Trie>,
     /// How far the rows were read; `None` when all were read. Whoever changes the trie locks this.
@@ -65,7 +75,7 @@ impl TenantRoutes {
 }
 
 /// A route that was set or removed.
-#[derive(Debug)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Change {
     pub(crate) tenant: TenantId,
     pub(crate) identity: Identity,
@@ -90,6 +100,33 @@ pub(crate) struct Tries {
 }
 
 impl Memory {
+    /// The tenant's routes. They may have to be loaded first.
+    pub(crate) fn tenant(&self, tenant: TenantId) -> Arc<TenantRoutes> {
+        let mut tenants = self.tenants.lock();
+        let new = || Arc::new(TenantRoutes::new(tenant, self.next_generation()));
+        let routes = tenants.entry(tenant).or_insert_with(new);
+        routes.asked_for.store(true, Ordering::Relaxed);
+        Arc::clone(routes)
+    }
+
+    /// The same if they are in memory.
+    pub(crate) fn get(&self, tenant: TenantId) -> Option<Arc<TenantRoutes>> {
+        self.tenants.lock().get(&tenant).cloned()
+    }
+
+    /// Shows changes to readers. O(changes), whatever the size of the tries. Returns the tenants that have no route left.
+    pub(crate) fn show(&self, mut changes: Vec<Change>) -> Vec<TenantId> {
+        // A stable sort: changes of the same route keep their order.
+        changes.sort_by_key(|change| change.tenant);
+        let show_to_tenant = |changes: &[Change]| {
+            let routes = self.get(changes.first()?.tenant)?;
+            routes.change(changes, || self.next_generation());
+            routes.is_loaded_and_empty().then_some(routes.tenant)
+        };
+        let by_tenant = changes.chunk_by(|a, b| a.tenant == b.tenant);
+        by_tenant.filter_map(show_to_tenant).collect()
+    }
+
     /// Removes tries that nobody holds: empty ones, and those that nobody has asked for since the
     /// last call. O(tenants in memory). Returns them, because freeing a large trie takes time.
     pub(crate) fn evict_idle(&self) -> Vec<Arc<TenantRoutes>> {
@@ -98,7 +135,10 @@ impl Memory {
             let asked_for = routes.asked_for.swap(false, Ordering::Relaxed);
             !is_held(routes) && (!asked_for || routes.is_loaded_and_empty())
         });
-        evicted.map(|(_, routes)| routes).collect()
+        let mut evicted = Vec::from_iter(evicted.map(|(_, routes)| routes));
+        // So that a simulation can be repeated.
+        evicted.sort_by_key(|routes| routes.tenant);
+        evicted
     }
 
     fn evict_if_empty(&self, tenant: TenantId) {
@@ -127,14 +167,10 @@ impl Tries {
         }
     }
 
-    /// The tenant's routes. They may have to be loaded first.
+    /// See [`Memory::tenant`].
+    #[cfg(test)]
     pub(crate) fn tenant(&self, tenant: TenantId) -> Arc<TenantRoutes> {
-        let mut tenants = self.memory.tenants.lock();
-        let routes = tenants
-            .entry(tenant)
-            .or_insert_with(|| Arc::new(TenantRoutes::new(tenant)));
-        routes.asked_for.store(true, Ordering::Relaxed);
-        Arc::clone(routes)
+        self.memory.tenant(tenant)
     }
 
     /// Reads the next rows with `scan(from, until, visit)`. `true`: all rows are read. Several
@@ -164,28 +200,16 @@ impl Tries {
         self.applied.lock().push(change);
     }
 
-    /// Shows the remembered changes to readers. O(changes), whatever the size of the tries.
-    pub(crate) fn publish(&self) {
-        let mut changes = mem::take(&mut *self.applied.lock());
-        // A stable sort: changes of the same route keep their order.
-        changes.sort_by_key(|change| change.tenant);
-        for changes in changes.chunk_by(|a, b| a.tenant == b.tenant) {
-            self.publish_to_tenant(changes);
-        }
+    /// Calls `read` with the remembered changes.
+    pub(crate) fn read_unpublished<R>(&self, read: impl FnOnce(&[Change]) -> R) -> R {
+        read(&self.applied.lock())
     }
 
-    fn publish_to_tenant(&self, changes: &[Change]) {
-        let Some(first) = changes.first() else {
-            return;
-        };
-        let Some(routes) = self.memory.tenants.lock().get(&first.tenant).cloned() else {
-            return;
-        };
-        routes.change(changes, || self.memory.next_generation());
-        let is_empty = routes.is_loaded_and_empty();
-        drop(routes);
-        if is_empty {
-            self.memory.evict_if_empty(first.tenant);
+    /// Shows the remembered changes to readers.
+    pub(crate) fn publish(&self) {
+        let changes = mem::take(&mut *self.applied.lock());
+        for tenant in self.memory.show(changes) {
+            self.memory.evict_if_empty(tenant);
         }
     }
 
@@ -227,9 +251,10 @@ fn is_held(routes: &Arc<TenantRoutes>) -> bool {
 }
 
 impl TenantRoutes {
-    fn new(tenant: TenantId) -> Self {
+    fn new(tenant: TenantId, serial: u64) -> Self {
         Self {
             tenant,
+            serial,
             generation: AtomicU64::new(NOT_LOADED),
             trie: ArcSwap::default(),
             loading: Mutex::new(Some(Loading::new(tenant))),
@@ -240,6 +265,10 @@ impl TenantRoutes {
 
     pub(crate) const fn tenant(&self) -> TenantId {
         self.tenant
+    }
+
+    pub(crate) const fn serial(&self) -> u64 {
+        self.serial
     }
 
     pub(crate) fn is_loaded(&self) -> bool {
@@ -257,8 +286,9 @@ impl TenantRoutes {
 
     fn change(&self, changes: &[Change], next_generation: impl FnOnce() -> u64) {
         let mut loading = self.loading.lock();
-        if let Some(Loading { trie, .. }) = &mut *loading {
-            trie.set_all(changes);
+        if let Some(loading) = &mut *loading {
+            loading.trie.set_all(changes);
+            loading.pages.record(changes);
             return;
         }
         let mut trie = Trie::clone(&self.trie.load());
@@ -279,6 +309,7 @@ impl TenantRoutes {
 struct Loading {
     trie: Trie,
     next: Vec<u8>,
+    pages: Pages,
 }
 
 /// Whether there are more rows to read.
@@ -293,6 +324,7 @@ impl Loading {
         Self {
             trie: Trie::default(),
             next: routes_start(tenant),
+            pages: Pages::default(),
         }
     }
 
@@ -301,16 +333,16 @@ impl Loading {
         tenant: TenantId,
         scan: impl FnOnce(&[u8], &[u8], &mut Visit<'_>) -> Result<(), E>,
     ) -> Result<More, E> {
-        let mut rows_left = ROWS_PER_LOAD_STEP;
+        let (mut rows, mut bytes) = (0, 0);
         let mut end = Ok(More::None);
         let (start, from) = (routes_start(tenant), self.next.clone());
         scan(&from, &routes_end(tenant), &mut |key, value| {
-            if rows_left == 0 {
+            (rows, bytes) = (rows + 1, bytes + key.len() + value.len());
+            if rows > 1 && (rows > ROWS_PER_LOAD_STEP || bytes > BYTES_PER_LOAD_STEP) {
                 self.next = key.to_vec();
                 end = Ok(More::Rows);
                 return ControlFlow::Break(());
             }
-            rows_left -= 1;
             match parse_row(&start, key, value) {
                 Ok((identity, options)) => {
                     self.trie.set(&identity, Some(options));

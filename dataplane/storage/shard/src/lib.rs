@@ -222,13 +222,13 @@ pub use options::{
     VALUE_BYTES_MAX,
 };
 pub use proposal::Proposal;
-pub use range::{ShardId, StoreKind};
+pub use range::{KeyRange, ShardId, StoreKind};
 pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};
 pub use reserve::release_reserve;
 pub use runtime::Random;
 pub use slots::{Slot, Slots};
 pub use space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
-pub use status::ShardStatus;
+pub use status::{RangeStatus, ShardStatus};
 pub use store::{SteppedRead, Store};
 pub use submission::{DiskUse, Submission};
 pub use times::{Times, TimesSoFar};

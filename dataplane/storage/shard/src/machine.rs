@@ -84,6 +84,12 @@ pub trait StateMachine: Send + Sync + 'static {
         Ok(())
     }
 
+    /// What a [watcher](crate::Watcher::note_lost) needs in place of lost notices and cannot query, because it belongs to no
+    /// tenant. It must be short, and show what [`committed`](Self::committed) and [`opened`](Self::opened) have shown.
+    fn summary(&self) -> Option<Bytes> {
+        None
+    }
+
     /// Reads the rows that a [`Query::OfStore`](crate::Query::OfStore) names, a bounded number. They are sent to the node that
     /// asks. Which ones are read may depend only on the query and on the rows.
     fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {

@@ -13,19 +13,22 @@ use parking_lot::Mutex;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 
-/// Bytes of the notices that one replica keeps.
-const KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
+use crate::range::KeyRange;
+
+/// The default of [`EngineOptions::notice_bytes_max`](crate::EngineOptions::notice_bytes_max).
+pub(crate) const KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// What a kept notice costs in addition to its bytes.
 const NOTICE_OVERHEAD: usize = 96;
 
-/// Takes the notices of a store on a node that has no replica of it. The calls for one range come in the order of its log.
-/// A query that begins during or after a call sees the commits that it tells of.
+/// Takes the notices of a store on a node that has no replica of it. The calls about one key come in the order of the log,
+/// also across splits. A query that begins during or after a call sees the commits that it tells of.
 pub trait Watcher: Send + Sync + 'static {
-    /// The next notices for this node. After a change of the leader, the last ones may come again.
-    fn notify(&self, notices: &[Bytes]);
+    /// The next notices for this node from the range with these keys. After a change of the leader, the last ones may come again.
+    fn notify(&self, keys: &KeyRange, notices: &[Bytes]);
 
-    /// Notices about the keys `start..end` may be missing. The watch of each range begins with this call.
-    fn note_lost(&self, start: &[u8], end: Option<&[u8]>);
+    /// Notices about these keys may be missing. The watch of each range begins with this call. The
+    /// [summary](crate::StateMachine::summary) may be newer than the next notices.
+    fn note_lost(&self, keys: &KeyRange, summary: Option<&[u8]>);
 }
 
 /// For whom a replica keeps notices.
@@ -41,7 +44,24 @@ pub(crate) struct Audience {
 #[derive(Debug)]
 pub struct NewNotices {
     audience: Audience,
-    notices: Vec<(Option<NodeId>, Bytes)>,
+    notices: Vec<(Recipients, Bytes)>,
+}
+
+#[derive(Debug)]
+enum Recipients {
+    All,
+    One(NodeId),
+    Several(Arc<[NodeId]>),
+}
+
+impl Recipients {
+    fn include(&self, node: NodeId) -> bool {
+        match self {
+            Self::All => true,
+            Self::One(one) => *one == node,
+            Self::Several(nodes) => nodes.contains(&node),
+        }
+    }
 }
 
 impl NewNotices {
@@ -57,12 +77,18 @@ impl NewNotices {
 
     /// Leaves a notice for one node.
     pub fn add_for(&mut self, node: NodeId, notice: Bytes) {
-        self.notices.push((Some(node), notice));
+        self.notices.push((Recipients::One(node), notice));
+    }
+
+    /// Leaves a notice for each of these nodes. It is kept once.
+    pub fn add_for_each(&mut self, nodes: &Arc<[NodeId]>, notice: Bytes) {
+        let nodes = Recipients::Several(Arc::clone(nodes));
+        self.notices.push((nodes, notice));
     }
 
     /// Leaves a notice for all nodes that watch.
     pub fn add_for_all(&mut self, notice: Bytes) {
-        self.notices.push((None, notice));
+        self.notices.push((Recipients::All, notice));
     }
 }
 
@@ -83,12 +109,13 @@ struct Kept {
     complete_after: u64,
     notices: VecDeque<KeptNotice>,
     bytes: usize,
+    bytes_max: usize,
 }
 
 #[derive(Debug)]
 struct KeptNotice {
     index: u64,
-    to: Option<NodeId>,
+    to: Recipients,
     notice: Bytes,
 }
 
@@ -109,6 +136,7 @@ impl Notices {
             complete_after: visible,
             notices: VecDeque::new(),
             bytes: 0,
+            bytes_max: KEPT_BYTES_MAX,
         };
         Self {
             kept: Mutex::new(kept),
@@ -117,8 +145,10 @@ impl Notices {
     }
 
     /// Keeps notices for these nodes. `None`: for no node.
-    pub(crate) fn keep_for(&self, audience: Option<Audience>) {
-        self.kept.lock().set_audience(audience);
+    pub(crate) fn keep_for(&self, audience: Option<Audience>, bytes_max: usize) {
+        let mut kept = self.kept.lock();
+        kept.bytes_max = bytes_max;
+        kept.set_audience(audience);
     }
 
     /// Begins the notices of a commit. `None`: nobody needs them.
@@ -174,7 +204,7 @@ impl Notices {
         let notices = notices.map(|after| {
             let first = kept.notices.partition_point(|one| one.index <= after);
             let new = kept.notices.range(first..);
-            let own = new.filter(|one| one.to.is_none_or(|to| to == node));
+            let own = new.filter(|one| one.to.include(node));
             own.map(|one| one.notice.clone()).collect()
         });
         NoticePage { index, notices }
@@ -197,7 +227,7 @@ impl Kept {
             self.bytes += notice.len() + NOTICE_OVERHEAD;
             self.notices.push_back(KeptNotice { index, to, notice });
         }
-        while self.bytes > KEPT_BYTES_MAX
+        while self.bytes > self.bytes_max
             && let Some(oldest) = self.notices.pop_front()
         {
             self.bytes -= oldest.notice.len() + NOTICE_OVERHEAD;
@@ -215,6 +245,7 @@ mod tests {
     fn commit(notices: &Notices, index: u64, to: Option<NodeId>, notice: &[u8]) {
         let mut new = notices.begin();
         if let Some(new) = &mut new {
+            let to = to.map_or(Recipients::All, Recipients::One);
             new.notices.push((to, Bytes::copy_from_slice(notice)));
         }
         notices.publish(index, new);

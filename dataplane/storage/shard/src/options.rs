@@ -11,6 +11,7 @@ use tessera_tenancy::{ClusterId, ClusterLevel, Incarnation, NodeId};
 use crate::clock::{Clock, ClusterClock};
 use crate::disk::{Disk, Storage};
 use crate::level::KnownLevel;
+use crate::notices::KEPT_BYTES_MAX;
 use crate::range::STRIPES_MAX;
 use crate::runtime::Random;
 use crate::space::Capacity;
@@ -69,6 +70,9 @@ pub struct EngineOptions {
     /// size. Each replica needs half a mebibyte of memory and some CPU time even when it is idle.
     /// Default: 128.
     pub ranges_max: usize,
+    /// Bytes of the notices that a replica keeps for nodes without one. A node that is further behind reads again what they
+    /// would have told it. Default: 8 mebibytes.
+    pub notice_bytes_max: usize,
     /// When slots move by load and size.
     pub rebalancing: Rebalancing,
     /// Number of state files of a new store, 1 to 8. Default: one per core.
@@ -115,6 +119,7 @@ impl EngineOptions {
             laggard_log_bytes_max: 1024 * 1024 * 1024,
             range_bytes_max: Some(4 * 1024 * 1024 * 1024),
             ranges_max: 128,
+            notice_bytes_max: KEPT_BYTES_MAX,
             rebalancing: Rebalancing::default(),
             stripes: cores.min(STRIPES_MAX),
             capacity: Capacity::Measured,

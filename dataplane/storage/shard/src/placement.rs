@@ -164,11 +164,12 @@ impl<'a> Range<'a> {
     }
 
     fn wants(&self, placement: &NodePlacement) -> bool {
-        (placement.keeps(self.shard.kind) && self.layout.should_have(placement, self.group))
+        let needs_spread_routes = self.has_routes_of_spread_tenants()
+            && placement.state == PlacementState::Active
+            && placement.dedicated_to.is_none();
+        let is_user = needs_spread_routes || self.layout.should_have(placement, self.group);
+        (is_user && placement.keeps(self.shard.kind))
             || self.wanted_voters.contains(&placement.node)
-            || (self.has_routes_of_spread_tenants()
-                && placement.state == PlacementState::Active
-                && placement.dedicated_to.is_none())
     }
 
     fn has_routes_of_spread_tenants(&self) -> bool {

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -198,6 +198,11 @@ impl Proposer {
     /// The range of the shard, as far as this node knows.
     pub(crate) fn extent(&self) -> Extent {
         self.destination.extent()
+    }
+
+    /// The node that leads the group, as far as this node knows.
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        self.destination.leader()
     }
 
     /// Queues a command, or refuses it. At `epoch` the shard's range had the command's key.

@@ -22,7 +22,7 @@ pub enum StoreKind {
 impl StoreKind {
     /// All stores.
     pub const ALL: [Self; 3] = [Self::Dist, Self::Inbox, Self::Retain];
-    /// The stores that a node can use without a replica. It cannot match topics without routes.
+    /// The stores that a permanent node can use without a replica. An ephemeral node uses all in that way.
     pub const OPTIONAL: [Self; 2] = [Self::Inbox, Self::Retain];
     /// The number of stores.
     pub(crate) const COUNT: usize = Self::ALL.len();
@@ -119,7 +119,7 @@ pub(crate) const fn mix(number: u64) -> u64 {
 
 /// The keys `start <= key < end` of a store. The last range has no end.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct KeyRange {
+pub struct KeyRange {
     start: Vec<u8>,
     end: Option<Vec<u8>>,
 }
@@ -131,14 +131,16 @@ impl KeyRange {
         end: Some(Vec::new()),
     };
 
-    pub(crate) fn new(start: &[u8], end: Option<&[u8]>) -> Self {
+    /// The keys `start..end`.
+    pub fn new(start: &[u8], end: Option<&[u8]>) -> Self {
         Self {
             start: start.to_vec(),
             end: end.map(<[u8]>::to_vec),
         }
     }
 
-    pub(crate) fn contains(&self, key: &[u8]) -> bool {
+    /// Whether the range has this key.
+    pub fn contains(&self, key: &[u8]) -> bool {
         self.start.as_slice() <= key && self.is_before_end(key)
     }
 
@@ -151,11 +153,13 @@ impl KeyRange {
         !starts_after && self.is_before_end(first)
     }
 
-    pub(crate) fn start(&self) -> &[u8] {
+    /// The first key.
+    pub fn start(&self) -> &[u8] {
         &self.start
     }
 
-    pub(crate) fn end(&self) -> Option<&[u8]> {
+    /// The first key after the range; `None` if it has no end.
+    pub fn end(&self) -> Option<&[u8]> {
         self.end.as_deref()
     }
 
@@ -177,6 +181,12 @@ impl KeyRange {
     /// Whether the two ranges have a key in common.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
         self.is_before_end(&other.start) && other.is_before_end(&self.start)
+    }
+
+    /// Whether the range has all keys of the other one.
+    pub(crate) fn includes(&self, other: &Self) -> bool {
+        let ends_within = |end: &[u8]| other.end().is_some_and(|other| other <= end);
+        self.start <= other.start && self.end().is_none_or(ends_within)
     }
 
     /// The parts before `at` and from `at` on, if both contain keys.

@@ -6,12 +6,14 @@
 //!   commands are applied once and in order, also when a range is split or gets another leader.
 //! - `query` gets copies of rows from a leader. Each answer names a log index, and each query names the largest one so far.
 //!   So the node reads its own writes and never goes back in time, as with a replica.
-//! - `watch` keeps one call open for each range, with which the leader sends its notices.
+//! - `watch` keeps one call open for each range, with which the leader sends its notices. `watch_positions` knows how
+//!   far they have come for each key.
 
 mod frozen;
 mod map;
 mod query;
 mod watch;
+mod watch_positions;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,14 +29,16 @@ use crate::dedupe::second_sender;
 use crate::error::ProposeError;
 use crate::notices::Watcher;
 use crate::proposer::{Proposer, ProposerContext};
-use crate::range::{ShardId, StoreKind};
+use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::remote_range::{RemoteRange, StoreLink};
 use crate::replica::ReplicaSetup;
 use crate::rerouting::Rerouting;
 use crate::space::DiskState;
 use crate::spread::Layouts;
+use crate::status::RangeStatus;
 
 pub(crate) use frozen::RemoteView;
+use watch_positions::WatchPositions;
 
 /// For which tenants a node uses a store without replicas.
 #[derive(Debug)]
@@ -49,6 +53,7 @@ pub(crate) struct RemoteStore {
     link: StoreLink,
     pub(crate) rerouting: Arc<Rerouting>,
     watcher: OnceLock<Arc<dyn Watcher>>,
+    pub(crate) watch_positions: Arc<WatchPositions>,
     /// The name under which groups remember the batches of these proposers.
     sender: NodeId,
     /// In the order of their first keys. Ranges never end, so none is removed.
@@ -96,6 +101,7 @@ impl RemoteStore {
             link: link.clone(),
             rerouting: Arc::default(),
             watcher: OnceLock::new(),
+            watch_positions: Arc::default(),
             ranges: RwLock::default(),
             version: AtomicU64::new(0),
             disk: tokio::sync::watch::Sender::default(),
@@ -124,8 +130,30 @@ impl RemoteStore {
 
     fn start_watch(&self, range: &Arc<RemoteRange>) {
         if let Some(watcher) = self.watcher.get() {
-            self.spawn(watch::watch(Arc::clone(range), Arc::clone(watcher)));
+            let positions = Arc::clone(&self.watch_positions);
+            self.spawn(watch::watch(
+                Arc::clone(range),
+                Arc::clone(watcher),
+                positions,
+            ));
         }
+    }
+
+    /// The ranges whose keys are known, in their order.
+    pub(crate) fn statuses(&self) -> Vec<RangeStatus> {
+        let status = |UsedRange { range, .. }: &UsedRange| {
+            let extent = range.extent();
+            (*extent.range != KeyRange::EMPTY).then(|| RangeStatus {
+                id: extent.shard,
+                is_ready: self.watch_positions.of(extent.range.start()).is_some(),
+                keys: extent.range,
+                epoch: extent.epoch,
+                term: range.term(),
+                leader: range.leader(),
+            })
+        };
+        let ranges = self.ranges.read().clone();
+        ranges.iter().filter_map(status).collect()
     }
 
     pub(crate) fn proposers(&self) -> Vec<Arc<Proposer>> {

@@ -105,6 +105,10 @@ impl RemoteRange {
         }
     }
 
+    pub(crate) fn term(&self) -> u64 {
+        self.known.lock().term
+    }
+
     pub(crate) fn leader(&self) -> Option<NodeId> {
         *self.leader.borrow_watched()
     }

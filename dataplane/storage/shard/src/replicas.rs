@@ -71,7 +71,7 @@ impl Replicas {
     }
 
     /// The proposers of all ranges that this node uses.
-    fn proposers(&self) -> Vec<Arc<Proposer>> {
+    pub(crate) fn proposers(&self) -> Vec<Arc<Proposer>> {
         let Some(remote) = &self.remote else {
             let replicas = self.by_shard.read();
             let proposers = replicas.values().map(|one| Arc::clone(&one.proposer));

@@ -1,5 +1,6 @@
 //! The state of a replica, for operators and for comparing replicas.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
@@ -14,7 +15,7 @@ use crate::lag::Lag;
 use crate::log::{LogChecksum, LogPosition};
 use crate::members::Members;
 use crate::raft_types::{LogId, Metrics, Types};
-use crate::range::{ShardId, StoreKind};
+use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::replica::Replica;
 use crate::slots::Slots;
 
@@ -80,6 +81,43 @@ impl ShardStatus {
     pub fn has(&self, tenant: TenantId) -> bool {
         let key = tenant.as_bytes().as_slice();
         self.start <= key && self.end.as_ref().is_none_or(|end| key < end)
+    }
+}
+
+/// What this node knows of a range that it uses, with or without a replica. It may be out of date.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RangeStatus {
+    /// The shard.
+    pub id: ShardId,
+    /// The keys that it has in this epoch.
+    pub keys: Arc<KeyRange>,
+    /// The version of the range. Each split increases it.
+    pub epoch: u64,
+    /// The latest term that this node knows.
+    pub term: u64,
+    /// The node that leads the shard.
+    pub leader: Option<NodeId>,
+    /// Whether this node's replica is [ready](ShardStatus::is_ready), or its watch has begun.
+    pub is_ready: bool,
+}
+
+impl RangeStatus {
+    /// Whether the range has the first key of a tenant.
+    pub fn has(&self, tenant: TenantId) -> bool {
+        self.keys.contains(tenant.as_bytes())
+    }
+}
+
+impl From<&ShardStatus> for RangeStatus {
+    fn from(shard: &ShardStatus) -> Self {
+        Self {
+            id: shard.id,
+            keys: Arc::new(KeyRange::new(&shard.start, shard.end.as_deref())),
+            epoch: shard.epoch,
+            term: shard.term,
+            leader: shard.leader,
+            is_ready: shard.is_ready(),
+        }
     }
 }
 

@@ -1,5 +1,7 @@
-//! A store on this node: where its shards are, and how commands reach them. `read` has the ways to read it.
+//! A store on this node: where its shards are, and how commands reach them. `read` has the ways to read it, and `ranges`
+//! what concerns a whole range.
 
+mod ranges;
 mod read;
 
 use std::collections::BTreeMap;
@@ -292,6 +294,14 @@ impl<M: StateMachine> Store<M> {
     /// Runs the long reads of all stores of this node.
     pub fn walks(&self) -> &Walks {
         &self.0.engine.walks
+    }
+
+    /// Runs long work that belongs to no tenant, without blocking the caller's thread. Returns `None` if it panicked.
+    pub async fn run_blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        self.0.engine.setup.link.workers.run(work).await
     }
 
     /// How full the disk of this node is. For a remote store: whether that of any leader is full.

@@ -17,8 +17,8 @@ mod remote;
 mod request;
 
 pub(crate) use remote::{
-    Extracted, FrozenView, Proposed, RangeReport, RangeReports, RemoteRequest, Watched,
-    WeightReport,
+    Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, RemoteRequest,
+    Watched, WeightReport,
 };
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,

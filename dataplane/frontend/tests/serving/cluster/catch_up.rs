@@ -6,7 +6,7 @@ use tessera_tenancy::ClusterLevel;
 
 use super::nodes::{Cluster, EPHEMERAL, NODES};
 use crate::client::{Hello, subscription};
-use crate::harness::{ACME, tenant_id};
+use crate::harness::{ACME, BETA, tenant_id};
 
 /// The first bytes of the requests.
 const CATCH_UP: u8 = 1;
@@ -21,9 +21,11 @@ fn is_catch_up(request: &[u8]) -> bool {
 }
 
 fn take_catch_ups(cluster: &Cluster) -> Vec<u8> {
-    let mut kinds = cluster.take_request_kinds();
-    kinds.retain(|kind| KINDS.contains(kind));
-    kinds
+    let kinds = cluster
+        .take_request_kinds()
+        .into_iter()
+        .map(|(_, kind)| kind);
+    kinds.filter(|kind| KINDS.contains(kind)).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -82,5 +84,27 @@ async fn nodes_use_the_leader_and_a_log_index_only_when_all_know_these_requests(
     assert_eq!(subscribe_on_each_node().await, [true, false, false]);
     level.raise(ClusterLevel::SHARED_CATCH_UP);
     assert_eq!(subscribe_on_each_node().await[1..], [true, true]);
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_suback_waits_only_for_the_ephemeral_nodes_that_serve_its_tenant() {
+    let cluster = Cluster::with_ephemeral().await;
+    let mut publisher = cluster
+        .connected(EPHEMERAL[0], &Hello::new(BETA, "publisher"))
+        .await;
+    let mut subscriber = cluster.connected(1, &Hello::new(BETA, "subscriber")).await;
+    cluster.take_request_kinds();
+    subscriber.subscribe("t", Qos::AtLeastOnce).await;
+    let requests = cluster.take_request_kinds();
+    let is_asked = |node| requests.contains(&(node, CATCH_UP_TO));
+    assert_eq!(EPHEMERAL.map(is_asked), [true, false]);
+    publisher.publish_acknowledged("t", "told").await;
+    assert_eq!(subscriber.receive_payload().await, "told");
+    let mut late = cluster
+        .connected(EPHEMERAL[1], &Hello::new(BETA, "late"))
+        .await;
+    late.publish_acknowledged("t", "loaded").await;
+    assert_eq!(subscriber.receive_payload().await, "loaded");
     cluster.stop().await;
 }

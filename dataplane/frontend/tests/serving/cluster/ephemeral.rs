@@ -1,4 +1,4 @@
-//! Nodes without replicas of sessions and retained messages serve devices like all others. The simulation has their
+//! Nodes without replicas serve devices like all others. The simulation has their
 //! faults; these tests have what it leaves out.
 
 use tessera_mqtt::{Message, Packet, Qos, ReasonCode};
@@ -74,7 +74,12 @@ async fn what_needs_several_queries_arrives_whole() {
     assert!(receives(&mut camera, &[&large]).await);
     for node in EPHEMERAL {
         let stores = cluster.stores(node);
-        assert!(stores.inbox.shards().is_empty() && stores.retain.shards().is_empty());
+        let replicas = [
+            stores.dist.shards(),
+            stores.inbox.shards(),
+            stores.retain.shards(),
+        ];
+        assert_eq!(replicas.concat(), []);
     }
     cluster.stop().await;
 }

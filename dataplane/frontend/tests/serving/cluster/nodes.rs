@@ -114,7 +114,7 @@ impl Cluster {
             let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
             let engine = open_engine(cluster.folder.path(), node, transport, &level);
             cluster.engines.connect(NodeId(node), engine.downgrade());
-            let opening = Stores::open_ephemeral(&engine, layout.clone()).await;
+            let opening = Stores::open_with_remote(&engine, &StoreKind::ALL, layout.clone()).await;
             let stores = opening.unwrap().until_first_replicas().await;
             let started = Node::start(engine, stores, &cluster.peers, &cluster.told);
             cluster.nodes.insert(node, started.await);
@@ -136,7 +136,7 @@ impl Cluster {
         // Its routes get a range of their own. Until each node has its lease there, a SUBACK may take long.
         let is_ready = |node: &Node| {
             let last = node.stores.dist.leased_shards().pop();
-            last.is_some_and(|shard| *shard.start == SPREAD_IDS_START)
+            last.is_some_and(|shard| shard.keys.start() == SPREAD_IDS_START)
         };
         cluster.until(|| cluster.nodes.values().all(is_ready)).await;
         cluster
@@ -229,8 +229,8 @@ impl Cluster {
         self.peers.0.lock().last_blocked.is_some()
     }
 
-    /// The first bytes of the requests that front ends have got since the last call. Each names the kind of its request.
-    pub(super) fn take_request_kinds(&self) -> Vec<u8> {
+    /// For each request to a front end since the last call: its receiver, and its first byte, which names its kind.
+    pub(super) fn take_request_kinds(&self) -> Vec<(u64, u8)> {
         std::mem::take(&mut self.peers.0.lock().request_kinds)
     }
 
@@ -348,7 +348,7 @@ struct Board {
     blocking: Option<(NodeId, Matches)>,
     blocked: usize,
     last_blocked: Option<(NodeId, Bytes)>,
-    request_kinds: Vec<u8>,
+    request_kinds: Vec<(u64, u8)>,
 }
 
 type Matches = fn(&[u8]) -> bool;
@@ -452,7 +452,7 @@ impl Transport for Line {
             }
             let frontend = line.board.reach(line.from, to);
             let frontend = frontend.ok_or(TransportError::Unreachable { to })?;
-            line.board.0.lock().request_kinds.push(request[0]);
+            line.board.0.lock().request_kinds.push((to.0, request[0]));
             let fate = line.board.fate();
             if fate == Fate::Doubled {
                 frontend.handle_peer(request.clone()).await;

@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use tessera_shard::{ShardId, Visit};
 
 use super::*;
+use crate::command::Follower;
 use crate::route::Route;
 use crate::testing::{MemoryRows, persistent, route, routes, tenant, transient};
 use crate::tries::TenantRoutes;
@@ -28,6 +29,7 @@ fn open(rows: &mut MemoryRows, incarnation: u64, number_min: u64) -> Reply {
         node: NodeId(1),
         incarnation: Incarnation(incarnation),
         number_min,
+        is_remote: false,
     };
     apply(&Routes::default(), rows, Scope::Group, &command)
 }
@@ -56,7 +58,9 @@ fn by(command: Command, owner: u64) -> Command {
         Command::OpenNodeSession { .. }
         | Command::RemoveEndedRoutes { .. }
         | Command::EndNodeSession { .. }
-        | Command::EraseTenant => command,
+        | Command::EraseTenant
+        | Command::Follow(_)
+        | Command::Unfollow(_) => command,
     }
 }
 
@@ -220,6 +224,7 @@ fn ended_sessions_lose_their_routes_in_bounded_steps_and_nothing_else_does() {
         node: NodeId(2),
         incarnation: Incarnation(1),
         number_min: 0,
+        is_remote: false,
     };
     apply(&machine, rows, Scope::Group, &other_node);
     let kept = [route("k", persistent("c", 1)), route("k", transient(2, 1))];
@@ -340,6 +345,7 @@ proptest! {
                     node: NodeId(1),
                     incarnation: Incarnation(incarnation),
                     number_min: 0,
+                    is_remote: false,
                 }),
                 Move::Add(number, route) => (Scope::Tenant(tenant(number)), add(&route)),
                 Move::Remove(number, route) => (Scope::Tenant(tenant(number)), remove(&route)),
@@ -392,6 +398,7 @@ fn a_node_is_forgotten_after_its_routes_and_its_session_stays_ended() {
             node: NodeId(node),
             incarnation: Incarnation(1),
             number_min: 0,
+            is_remote: false,
         };
         apply(&machine, rows, Scope::Group, &command)
     };
@@ -419,6 +426,7 @@ fn a_node_is_forgotten_after_its_routes_and_its_session_stays_ended() {
     let reopened = Routes::default();
     reopened.opened(&rows).unwrap();
     for nodes in [machine.nodes(), reopened.nodes()] {
+        let nodes = nodes.read(Sessions::clone);
         assert_eq!(nodes.known(), []);
         assert!(nodes.has_ended(session(1, 1)) && nodes.is_forgotten(session(1, 1)));
         assert!(
@@ -427,4 +435,35 @@ fn a_node_is_forgotten_after_its_routes_and_its_session_stays_ended() {
         );
     }
     assert_eq!(open(&mut rows, 2), Reply::Opened { number: 2 });
+}
+
+#[test]
+fn a_node_follows_a_tenant_until_it_unfollows_with_its_last_token_or_its_session_ends() {
+    let (machine, mut rows) = (Routes::default(), MemoryRows::default());
+    let (node, scope) = (NodeId(1), Scope::Tenant(tenant(1)));
+    let follow = |token| Command::Follow(Follower { node, token });
+    let unfollow = |token| Command::Unfollow(Follower { node, token });
+    let refused = Reply::Refused(Refusal::SessionEnded);
+    assert_eq!(apply(&machine, &mut rows, scope, &follow(1)), refused);
+    open(&mut rows, 1, 0);
+    let session = NodeSession { node, number: 1 };
+    for (command, follows) in [
+        (follow(1), true),
+        (unfollow(1), false),
+        (follow(3), true),
+        (follow(2), true),
+        (unfollow(2), true),
+        (Command::EraseTenant, true),
+    ] {
+        apply(&machine, &mut rows, scope, &command);
+        let expected = Vec::from_iter(follows.then_some(session));
+        assert_eq!(followers_of(&rows, tenant(1)), Ok(expected), "{command:?}");
+        for neighbour in [0, 2] {
+            assert_eq!(followers_of(&rows, tenant(neighbour)), Ok(Vec::new()));
+        }
+    }
+    assert!(rows.rows.is_empty(), "the tenant has no data because of it");
+    open(&mut rows, 2, 0);
+    clear(&machine, &mut rows, 10);
+    assert!(rows.local.keys().eq([&node_session_key(node)]));
 }

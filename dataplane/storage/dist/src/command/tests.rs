@@ -32,12 +32,17 @@ fn commands_are_encoded_as_the_table_says() {
     let identity = "000000150261000001000000000000000a000000000000000b";
     let (routes, owner) = ([route.clone(), route], OwnerEpoch(13));
     let head = "000000000000000d00000002";
+    let follower = Follower {
+        node: NodeId(10),
+        token: 11,
+    };
     for (command, expected) in [
         (
             Command::OpenNodeSession {
                 node: NodeId(10),
                 incarnation: Incarnation(3),
                 number_min: 2,
+                is_remote: false,
             },
             "0101000000000000000a00000000000000030000000000000002".to_owned(),
         ),
@@ -65,6 +70,23 @@ fn commands_are_encoded_as_the_table_says() {
         (
             remove(&routes, owner),
             format!("0109{head}{identity}{identity}"),
+        ),
+        (
+            Command::OpenNodeSession {
+                node: NodeId(10),
+                incarnation: Incarnation(3),
+                number_min: 2,
+                is_remote: true,
+            },
+            "010a000000000000000a00000000000000030000000000000002".to_owned(),
+        ),
+        (
+            Command::Follow(follower),
+            "010b000000000000000a000000000000000b".to_owned(),
+        ),
+        (
+            Command::Unfollow(follower),
+            "010c000000000000000a000000000000000b".to_owned(),
         ),
         (Command::EraseTenant, "0120".to_owned()),
     ] {

@@ -58,13 +58,28 @@ fn keys_and_values_are_encoded_as_the_table_says() {
         encode_hex(&node_session_key(NodeId(10))),
         "01000000000000000a"
     );
-    assert_eq!(
-        encode_hex(&node_session_value(NodeSessionRow {
+    for (has_ended, is_remote, flags) in [
+        (false, false, ""),
+        (true, false, "01"),
+        (false, true, "02"),
+        (true, true, "03"),
+    ] {
+        let row = NodeSessionRow {
             incarnation: Incarnation(3),
             number: 11,
-            has_ended: false,
-        })),
-        "010000000000000003000000000000000b"
+            has_ended,
+            is_remote,
+        };
+        let value = node_session_value(row);
+        assert_eq!(
+            encode_hex(&value),
+            format!("010000000000000003000000000000000b{flags}")
+        );
+        assert_eq!(parse_node_session_value(&value), Ok(row));
+    }
+    assert_eq!(
+        encode_hex(&follower_key(tenant, session)),
+        format!("04{tenant_hex}000000000000000a000000000000000b")
     );
     assert_eq!(
         encode_hex(&session_route_key(session, tenant, &[1, 2])),

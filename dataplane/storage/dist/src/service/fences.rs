@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_shard::ShardStatus;
+use bytes::Bytes;
 use tessera_store_base::NodeSession;
 use tessera_store_base::fences::{Fence, Fences, SessionStamp};
 use tessera_tenancy::TenantId;
@@ -29,22 +29,22 @@ impl Dist {
 
     /// Whether a session belongs to a node that has left the cluster so long ago that it needs no fence any more.
     pub fn is_forgotten(&self, tenant: TenantId, session: NodeSession) -> bool {
-        let shard = self.store.find_shard(tenant, &[]);
-        shard.is_some_and(|shard| shard.machine().nodes().is_forgotten(session))
+        self.read_sessions(tenant, |all| all.is_forgotten(session)) == Some(true)
     }
 
     /// The stamp up to which a fence for this session reaches. `None`: the session has not ended, as far as this node
-    /// has applied the log.
+    /// has seen the log.
     pub fn ended_stamp(&self, tenant: TenantId, session: NodeSession) -> Option<SessionStamp> {
-        let shard = self.store.find_shard(tenant, &[])?;
-        let last = shard.machine().nodes().last_ended(session.node)?;
+        let last = self.read_sessions(tenant, |all| all.last_ended(session.node))??;
         (last.session >= session).then_some(last)
     }
 
     /// The fence for a stamp that [`ended_stamp`](Self::ended_stamp) has returned. It covers the tenant's range as it is
     /// now. Ranges only shrink, so the session has ended for all tenants in it.
     pub fn fence_up_to(&self, tenant: TenantId, up_to: SessionStamp) -> Option<Fence> {
-        let ShardStatus { start, end, .. } = self.store.find_shard(tenant, &[])?.status();
+        let keys = self.store.shown_keys_around(tenant)?;
+        let start = Bytes::copy_from_slice(keys.start());
+        let end = keys.end().map(Bytes::copy_from_slice);
         Some(Fence { up_to, start, end })
     }
 }

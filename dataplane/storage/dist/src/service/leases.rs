@@ -7,16 +7,17 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use tessera_shard::{ProposeError, Scope, Shard, ShardId, ShardStatus};
+use tessera_shard::{ProposeError, RangeStatus, Shard, ShardId};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{Dist, RouteError, done, end_former_sessions};
+use super::{Dist, RouteError};
 use crate::apply::Routes;
 use crate::command::Command;
 use crate::lease::{Grants, LEASE};
+use crate::nodes::Sessions;
 
 /// How often a node renews its lease, and looks for sessions whose lease is over.
 pub const RENEW_EVERY: Duration = Duration::from_millis(500);
@@ -91,21 +92,22 @@ impl Dist {
     /// Whether this node may act for a tenant, with the routes that it knows. Always `true` if the
     /// node is alone.
     ///
-    /// It must also have applied the start of its own session. A SUBACK waits for all nodes whose
+    /// It must also have seen the start of its own session. A SUBACK waits for all nodes whose
     /// session was open then. So a node whose session began later must know all earlier routes.
     #[inline]
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
-        let holds = |shard| self.holds_lease_for(&shard, tenant.as_bytes());
-        self.leases.is_none() || self.store.find_shard(tenant, &[]).is_some_and(holds)
+        let shows = |session| self.read_sessions(tenant, |all| all.is_live(session)) == Some(true);
+        self.leases.is_none() || self.leased_session(tenant.as_bytes()).is_some_and(shows)
     }
 
     /// The shards for whose tenants this node may act, in key order.
-    pub fn leased_shards(&self) -> Vec<ShardStatus> {
-        let leased = self.store.shards().filter_map(|shard| {
-            let status = shard.status();
-            (self.leases.is_none() || self.holds_lease_for(&shard, &status.start)).then_some(status)
+    pub fn leased_shards(&self) -> Vec<RangeStatus> {
+        let mut ranges = self.store.ranges();
+        ranges.retain(|range| {
+            let shows = |session| self.is_live_in(range, session) == Some(true);
+            self.leases.is_none() || self.leased_session(range.keys.start()).is_some_and(shows)
         });
-        leased.collect()
+        ranges
     }
 
     /// Whether this node has had no lease for a tenant for so long that, if the cluster has a leader, other nodes have
@@ -115,10 +117,10 @@ impl Dist {
         self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
     }
 
-    /// Whether this node has neither a replica nor a session for a tenant. Before it acts for the tenant again, it gets
+    /// Whether this node has given up its replica and its session for a tenant. Before it acts for the tenant again, it gets
     /// all routes that are committed by then.
     pub fn has_given_up(&self, tenant: TenantId) -> bool {
-        self.has_lost_session(tenant) && !self.has(tenant)
+        self.has_lost_session(tenant) && self.store.lacks(tenant)
     }
 
     /// Whether this node has no session for a tenant that a renewal could bring back.
@@ -126,33 +128,33 @@ impl Dist {
         self.own.get(tenant.as_bytes()).lease_until.is_none()
     }
 
-    fn holds_lease_for(&self, shard: &Shard<Routes>, key: &[u8]) -> bool {
+    fn leased_session(&self, key: &[u8]) -> Option<NodeSession> {
         let own = self.own.get(key);
-        own.lease_until.is_some_and(|until| Instant::now() < until)
-            && shard.machine().nodes().is_live(self.session_of(own))
+        let is_leased = own.lease_until.is_some_and(|until| Instant::now() < until);
+        is_leased.then(|| self.session_of(own))
     }
 
     /// The shards in which this node has no session and can open one. End the connections of their tenants, then call
     /// [`enter_shard`](Self::enter_shard).
-    pub fn shards_to_enter(&self) -> Vec<ShardStatus> {
-        let mut shards = self.shards();
-        shards.retain(|shard| {
-            let is_lost = self.own.get(&shard.start).lease_until.is_none();
+    pub fn shards_to_enter(&self) -> Vec<RangeStatus> {
+        let mut ranges = self.store.ranges();
+        ranges.retain(|range| {
+            let is_lost = self.own.get(range.keys.start()).lease_until.is_none();
             // Every SUBACK waits for the nodes that have a session, so a node that is far behind opens none.
-            is_lost && shard.has_joined && shard.leader.is_some() && !shard.lag.is_starting()
+            is_lost && range.is_ready && range.leader.is_some()
         });
-        shards
+        ranges
     }
 
     /// Begins a round of renewals. Returns what to ask of each leader.
     pub fn begin_renewals(&self) -> BTreeMap<NodeId, Vec<Renewal>> {
         if let Some(leases) = &self.leases {
-            let (at, leaders) = (Instant::now(), self.leaders());
+            let (at, leaders) = (Instant::now(), self.store.leaders());
             *leases.last_round.lock() = RenewalRound { at, leaders };
         }
         let mut renewals: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for status in self.shards() {
-            let own = self.own.get(&status.start);
+        for status in self.store.ranges() {
+            let own = self.own.get(status.keys.start());
             if let Some(leader) = status.leader.filter(|_| own.lease_until.is_some()) {
                 let (shard, session) = (status.id, self.session_of(own));
                 renewals
@@ -177,18 +179,12 @@ impl Dist {
     pub async fn has_new_leader(&self) {
         let Some(leases) = &self.leases else { return };
         loop {
-            let leaders = self.leaders();
+            let leaders = self.store.leaders();
             if leaders != leases.last_round.lock().leaders {
                 return;
             }
             sleep(LOOK_EVERY).await;
         }
-    }
-
-    fn leaders(&self) -> BTreeMap<ShardId, NodeId> {
-        let shards = self.store.shards();
-        let led = shards.filter_map(|shard| Some((shard.id(), shard.leader()?)));
-        led.collect()
     }
 
     /// Renews leases in the shards that this node leads. The answers are in the order of the renewals.
@@ -207,7 +203,7 @@ impl Dist {
         let (leases, shard) = (self.leases.as_ref()?, self.shard_with_id(shard)?);
         let term = term_led(&shard)?;
         shard.read_linearizable(|_rows| Ok(())).await.ok()?;
-        if !shard.machine().nodes().is_live(session) {
+        if !shard.machine().nodes().read(|all| all.is_live(session)) {
             return Some(RenewalOutcome::Ended);
         }
         let (now, epoch) = (leases.began.elapsed(), shard.status().epoch);
@@ -219,21 +215,19 @@ impl Dist {
 
     /// A leader has answered a renewal that was sent at this time.
     pub fn note_renewal(&self, renewal: Renewal, outcome: RenewalOutcome, sent: Instant) {
-        let (Some(leases), Some(shard)) = (&self.leases, self.shard_with_id(renewal.shard)) else {
+        let (Some(leases), Some(status)) = (&self.leases, self.store.range(renewal.shard)) else {
             return;
         };
-        let status = shard.status();
         let renewed = match outcome {
             RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + LEASE),
             RenewalOutcome::Granted { .. } | RenewalOutcome::NotGranted => return,
             RenewalOutcome::Ended => None,
         };
-        self.own
-            .change(&status.start, status.end.as_deref(), |own| {
-                if own.number == renewal.session.number {
-                    own.lease_until = own.lease_until.zip(renewed).map(|(old, new)| old.max(new));
-                }
-            });
+        self.own.change(&status.keys, |own| {
+            if own.number == renewal.session.number {
+                own.lease_until = own.lease_until.zip(renewed).map(|(old, new)| old.max(new));
+            }
+        });
         leases.renewed.notify_waiters();
     }
 
@@ -249,10 +243,9 @@ impl Dist {
         let open = self.own.lose_all();
         // The new shard of a split inherits the session, and has its replica here only a moment later.
         loop {
-            let ending = self.store.shards().map(async |shard| {
-                self.end_own_session(&shard).await?;
-                let status = shard.status();
-                open.lose(&status.start, status.end.as_deref());
+            let ending = self.store.ranges().into_iter().map(async |range| {
+                self.end_own_session(&range).await?;
+                open.lose(&range.keys);
                 Ok(())
             });
             for ended in join_all(ending).await {
@@ -268,17 +261,19 @@ impl Dist {
         }
     }
 
-    async fn end_own_session(&self, shard: &Shard<Routes>) -> Result<(), RouteError> {
-        let session = self.session_of(self.own.get(&shard.status().start));
+    async fn end_own_session(&self, range: &RangeStatus) -> Result<(), RouteError> {
+        let session = self.session_of(self.own.get(range.keys.start()));
         // The command has no effect if another leader was elected meanwhile.
         loop {
-            let term = shard.status().term;
-            let command = Command::EndNodeSession { session, term };
-            done(&shard.propose(Scope::Group, &command).await?)?;
-            let is_live =
-                shard.read_linearizable(|_rows| Ok(shard.machine().nodes().is_live(session)));
-            if is_live.await == Ok(false) {
-                return end_former_sessions(shard, self.node).await;
+            let term = self
+                .store
+                .range(range.id)
+                .map_or(range.term, |now| now.term);
+            self.submit_to_group(range, &Command::EndNodeSession { session, term })
+                .await?;
+            let is_current = self.store.catch_up_in(range).await.is_ok();
+            if is_current && self.is_live_in(range, session) == Some(false) {
+                return self.end_former_sessions(range, self.node).await;
             }
         }
     }
@@ -288,18 +283,19 @@ impl Dist {
     pub async fn end_overdue(&self) -> Result<bool, RouteError> {
         let mut ended = false;
         for shard in self.store.shards() {
+            let range = || RangeStatus::from(&shard.status());
             if self.begins_to_lead(&shard) {
                 // The leader before may have ended sessions without removing all their routes.
-                for node in shard.machine().nodes().known() {
-                    end_former_sessions(&shard, node).await?;
+                for node in shard.machine().nodes().read(Sessions::known) {
+                    self.end_former_sessions(&range(), node).await?;
                 }
             }
             for (session, term) in self.overdue(&shard) {
                 tracing::info!(node = %session.node, number = session.number, shard = %shard.id(),
                     "node session ended: its lease is over");
                 let command = Command::EndNodeSession { session, term };
-                done(&shard.propose(Scope::Group, &command).await?)?;
-                end_former_sessions(&shard, session.node).await?;
+                self.submit_to_group(&range(), &command).await?;
+                self.end_former_sessions(&range(), session.node).await?;
                 ended = true;
             }
         }
@@ -327,7 +323,7 @@ impl Dist {
             // This node was elected again meanwhile: look again in the new term.
             return Vec::new();
         }
-        let overdue = grants.overdue(&shard.machine().nodes().live(), now);
+        let overdue = grants.overdue(&shard.machine().nodes().read(Sessions::live), now);
         let in_term = |session| term.map(|term| (session, term));
         overdue.into_iter().filter_map(in_term).collect()
     }

@@ -292,3 +292,87 @@ fn a_reader_keeps_its_trie_while_a_split_moves_the_tenant() {
     child.commit(&nth(11), true);
     child.check(&routes);
 }
+
+/// What happens next on a node without a replica, or on the leader.
+#[derive(Debug, Clone, Copy)]
+enum Event {
+    Commit(usize, bool),
+    NoticesArrive,
+    NoticesAreLost,
+    PageIsRequested,
+    PageIsRead,
+    PageArrives,
+}
+
+fn events() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        6 => (0..6_usize, any::<bool>()).prop_map(|(at, add)| Event::Commit(at * 100, add)),
+        4 => Just(Event::NoticesArrive),
+        1 => Just(Event::NoticesAreLost),
+        3 => Just(Event::PageIsRequested),
+        4 => Just(Event::PageIsRead),
+        4 => Just(Event::PageArrives),
+    ]
+}
+
+/// A node without a replica. The changes that the shard has not published are the notices on their way.
+#[derive(Default)]
+struct Follower {
+    memory: Memory,
+    requested: Vec<pages::RequestedPage>,
+    read: Vec<(pages::RequestedPage, MemoryRows)>,
+}
+
+impl Follower {
+    fn handle(&mut self, shard: &mut Shard, event: Event) {
+        let routes = self.memory.tenant(tenant(1));
+        let take_notices = |shard: &Shard| mem::take(&mut *shard.tries.applied.lock());
+        match event {
+            Event::Commit(number, add) => shard.apply(&nth(number), add),
+            Event::NoticesArrive => drop(self.memory.show(take_notices(shard))),
+            Event::NoticesAreLost => {
+                take_notices(shard);
+                self.memory
+                    .note_outdated(&tessera_shard::KeyRange::new(&[], None));
+            }
+            Event::PageIsRequested => {
+                let page = routes
+                    .next_page()
+                    .and_then(|page| self.memory.request_page(&routes, page));
+                self.requested.extend(page.map(|(page, _query)| page));
+            }
+            Event::PageIsRead => {
+                let page = self.requested.pop();
+                self.read
+                    .extend(page.map(|page| (page, shard.rows.clone())));
+            }
+            Event::PageArrives => {
+                if let Some((page, rows)) = self.read.pop() {
+                    self.memory.add_page(&routes, page, &rows).unwrap();
+                }
+            }
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(100))]
+
+    #[test]
+    fn pages_and_notices_give_the_rows_in_whichever_order_they_arrive(
+        events in prop::collection::vec(events(), 0..60),
+    ) {
+        let (mut shard, mut node) = (Shard::with_routes(200..470), Follower::default());
+        let routes = node.memory.tenant(tenant(1));
+        for event in events {
+            node.handle(&mut shard, event);
+        }
+        while routes.next_page().is_some() {
+            for event in [Event::PageIsRequested, Event::PageIsRead, Event::PageArrives] {
+                node.handle(&mut shard, event);
+            }
+        }
+        node.handle(&mut shard, Event::NoticesArrive);
+        shard.check(&routes);
+    }
+}

@@ -17,11 +17,13 @@ use tessera_shard::{
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
-const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
-const TENANT: TenantId = TenantId::from_bytes([0x11; 16]);
+pub(super) const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+pub(super) const TENANT: TenantId = TenantId::from_bytes([0x11; 16]);
+/// Enough for the notices of a few dozen routes.
+const NOTICE_BYTES_MAX: usize = 8_000;
 /// Time passes when everybody waits.
-const PAUSE: Duration = Duration::from_millis(50);
-const OPTIONS: RouteOptions = RouteOptions {
+pub(super) const PAUSE: Duration = Duration::from_millis(50);
+pub(super) const OPTIONS: RouteOptions = RouteOptions {
     qos: Qos::AtLeastOnce,
     no_local: false,
     retain_as_published: false,
@@ -97,35 +99,30 @@ async fn a_node_that_stops_ends_its_session_also_in_a_shard_that_is_split_off_me
     }
 }
 
-fn len(routes: &TenantRoutes) -> usize {
+pub(super) fn len(routes: &TenantRoutes) -> usize {
     routes.snapshot().len()
 }
 
 /// Tries until the node has its session: a group may have no leader yet.
-async fn entered(dist: &Dist) {
+pub(super) async fn entered(dist: &Dist) {
     while dist.enter().await.is_err() {
         tokio::time::sleep(PAUSE).await;
     }
 }
 
 /// Nodes with their sessions. The one that is `late` gets no requests; its own are answered.
-async fn start(folder: &Path, board: &LocalNetwork, late: &Arc<AtomicU64>) -> Vec<(Engine, Dist)> {
+pub(super) async fn start(
+    folder: &Path,
+    board: &LocalNetwork,
+    late: &Arc<AtomicU64>,
+) -> Vec<(Engine, Dist)> {
     let mut nodes = Vec::new();
     for node in NODES {
         let line = Line {
             inner: board.transport_of(node),
             late: Arc::clone(late),
         };
-        let mut options = EngineOptions::new(
-            folder.join(node.0.to_string()),
-            node,
-            ClusterId::from_bytes([3; 16]),
-            Incarnation(1),
-            Arc::new(|| 1),
-        );
-        options.transport = Some(Arc::new(line));
-        options.environment.workers = Workers::Tasks;
-        let engine = Engine::open(options).unwrap();
+        let engine = open_engine(folder, node, Arc::new(line));
         board.connect(node, engine.downgrade());
         if node == NODES[0] {
             let made = engine.init_store(StoreKind::Dist, 1, &NODES);
@@ -141,6 +138,20 @@ async fn start(folder: &Path, board: &LocalNetwork, late: &Arc<AtomicU64>) -> Ve
         entered(dist).await;
     }
     nodes
+}
+
+pub(super) fn open_engine(folder: &Path, node: NodeId, transport: Arc<dyn Transport>) -> Engine {
+    let mut options = EngineOptions::new(
+        folder.join(node.0.to_string()),
+        node,
+        ClusterId::from_bytes([3; 16]),
+        Incarnation(1),
+        Arc::new(|| 1),
+    );
+    options.transport = Some(transport);
+    options.environment.workers = Workers::Tasks;
+    options.notice_bytes_max = NOTICE_BYTES_MAX;
+    Engine::open(options).unwrap()
 }
 
 #[derive(Debug)]

@@ -9,7 +9,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::try_join_all;
 use parking_lot::{Mutex, RwLock};
-use tessera_shard::{Engine, Freshness, Layout, OpenError, ReadError, Store, StoreKind, Watcher};
+use tessera_shard::{
+    Engine, Freshness, KeyRange, Layout, OpenError, ReadError, Store, StoreKind, Watcher,
+};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::TenantId;
 use tokio::sync::{OnceCell, watch};
@@ -204,7 +206,7 @@ impl NoticeHandler {
 }
 
 impl Watcher for NoticeHandler {
-    fn notify(&self, notices: &[Bytes]) {
+    fn notify(&self, _keys: &KeyRange, notices: &[Bytes]) {
         let mut changes = Vec::new();
         for (tenant, notice) in notices.iter().filter_map(Notice::decode) {
             match notice {
@@ -220,11 +222,9 @@ impl Watcher for NoticeHandler {
         wake_readers(&self.owners, &self.shared_members, changes.into_iter());
     }
 
-    fn note_lost(&self, start: &[u8], end: Option<&[u8]>) {
-        let is_in_range = |tenant: TenantId| {
-            let key = tenant.as_bytes().as_slice();
-            self.relies_on_notices(tenant) && start <= key && end.is_none_or(|end| key < end)
-        };
+    fn note_lost(&self, keys: &KeyRange, _summary: Option<&[u8]>) {
+        let is_in_range =
+            |tenant: TenantId| self.relies_on_notices(tenant) && keys.contains(tenant.as_bytes());
         let has_rows_in_range = |tenant: TenantId| tenant.partitions().any(is_in_range);
         wake_all(&self.owners, &self.shared_members, has_rows_in_range);
         let tenants: Vec<_> = self.followed.0.read().keys().copied().collect();

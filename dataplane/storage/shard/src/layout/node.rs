@@ -56,8 +56,8 @@ pub struct NodePlacement {
     pub node: NodeId,
     /// `None`: it shares a zone with no other node.
     pub zone: Option<Zone>,
-    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never votes, and
-    /// is a learner in all ranges of dist.
+    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never has a
+    /// replica.
     pub is_ephemeral: bool,
     /// The stores that it uses without a replica. It must not have their roles.
     pub remote_stores: Vec<StoreKind>,
@@ -102,7 +102,7 @@ impl NodePlacement {
     pub fn ephemeral(node: NodeId) -> Self {
         Self {
             is_ephemeral: true,
-            remote_stores: StoreKind::OPTIONAL.to_vec(),
+            remote_stores: StoreKind::ALL.to_vec(),
             roles: vec![Role::Devices],
             ..Self::active(node)
         }

@@ -4,7 +4,7 @@ use tessera_tenancy::TenantId;
 
 use crate::layout::{Layout, PlacementGroup, PlacementGroups};
 use crate::slots::{Slot, Slots};
-use crate::status::ShardStatus;
+use crate::status::{RangeStatus, ShardStatus};
 
 impl Layout {
     /// The group whose nodes a range should have: that of its first keys.
@@ -31,13 +31,18 @@ impl Layout {
 
     /// The groups that have all their keys in [ready](ShardStatus::is_ready) ones of these replicas of one store.
     pub fn groups_ready_in(&self, shards: &[ShardStatus]) -> PlacementGroups {
-        let ready = || shards.iter().filter(|shard| shard.is_ready());
-        let is_there = |tenant: TenantId| ready().any(|shard| shard.has(tenant));
+        self.groups_ready_in_ranges(&Vec::from_iter(shards.iter().map(RangeStatus::from)))
+    }
+
+    /// The same for ranges of which this node may have no replica.
+    pub fn groups_ready_in_ranges(&self, ranges: &[RangeStatus]) -> PlacementGroups {
+        let ready = || ranges.iter().filter(|range| range.is_ready);
+        let is_there = |tenant: TenantId| ready().any(|range| range.has(tenant));
         // A slot is complete without its separated tenants.
         let elsewhere = self.separated_tenants().filter(|tenant| !is_there(*tenant));
         let elsewhere = Vec::from_iter(elsewhere.map(keys_of));
         let mut ranges =
-            Vec::from_iter(ready().map(|shard| (&shard.start[..], shard.end.as_deref())));
+            Vec::from_iter(ready().map(|range| (range.keys.start(), range.keys.end())));
         ranges.extend(
             elsewhere
                 .iter()

@@ -1,6 +1,6 @@
 //! Takes the steps for all ranges that this node leads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -25,15 +25,12 @@ use crate::submission::{DiskUse, Submission};
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Takes steps until the engine is closed or fenced.
-pub(crate) async fn keep_placed(
-    engine: Weak<OpenEngine>,
-    mut layouts: watch::Receiver<Arc<Layout>>,
-) {
+pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiver<Arc<Layout>>) {
     // Each range takes its steps by itself, so that a slow one does not delay the others.
     let mut steps = BTreeMap::new();
     let mut missing = MissingNodes::default();
     for round in 0.. {
-        until_next_round(&mut layouts).await;
+        tokio::time::sleep(STEP_INTERVAL).await;
         let Some(engine) = engine.upgrade() else {
             return;
         };
@@ -46,7 +43,8 @@ pub(crate) async fn keep_placed(
         let level = &engine.setup.options.level;
         let has_spread_tenants =
             engine.setup.spread.exist() && level.allows(ClusterLevel::SPREAD_TENANTS);
-        keep_notices(&replicas, &layout, has_spread_tenants);
+        let notice_bytes_max = engine.setup.options.notice_bytes_max;
+        keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
         let missing = level
             .allows(ClusterLevel::EPHEMERAL_NODES)
             .then_some(&mut missing);
@@ -60,44 +58,34 @@ pub(crate) async fn keep_placed(
     }
 }
 
-/// Waits for [`STEP_INTERVAL`], or until an ephemeral node arrives. That one can do nothing before it has its routes.
-async fn until_next_round(layouts: &mut watch::Receiver<Arc<Layout>>) {
-    let ephemeral = |layout: &Layout| -> BTreeSet<NodeId> {
-        let placements = layout.placements().iter();
-        let present = placements.filter(|one| one.is_active_ephemeral() && one.is_reachable);
-        present.map(|one| one.node).collect()
-    };
-    let known = ephemeral(&layouts.borrow());
-    let arrives = async {
-        layouts
-            .wait_for(|layout| !ephemeral(layout).is_subset(&known))
-            .await
-            .is_ok()
-    };
-    tokio::select! {
-        biased;
-        () = tokio::time::sleep(STEP_INTERVAL) => {}
-        true = arrives => {}
+/// Makes all replicas keep notices while any node may watch them, so that a new leader has those that the nodes have not got.
+fn keep_notices(
+    replicas: &[Arc<Replica>],
+    (layout, has_spread_tenants): (&Layout, bool),
+    bytes_max: usize,
+) {
+    let of_routes = audience(layout, StoreKind::Dist, false);
+    let of_others = audience(layout, StoreKind::Inbox, has_spread_tenants);
+    for replica in replicas {
+        let audience = match replica.link.kind {
+            StoreKind::Dist => &of_routes,
+            StoreKind::Inbox | StoreKind::Retain => &of_others,
+        };
+        let notices = &replica.state.group.notices;
+        notices.keep_for(audience.clone(), bytes_max);
     }
 }
 
-/// Makes all replicas keep notices while there are nodes without replicas of the inbox or spread tenants, so that a new leader
-/// has those that the nodes have not got.
-fn keep_notices(replicas: &[Arc<Replica>], layout: &Layout, has_spread_tenants: bool) {
-    let members = layout
-        .placements()
-        .iter()
-        .filter(|one| one.state != PlacementState::Removed);
-    let (with_replicas, others): (Vec<_>, Vec<_>) =
-        members.partition(|one| one.keeps(StoreKind::Inbox));
+/// `None`: every node has replicas of the store, and no tenant has partitions in it.
+fn audience(layout: &Layout, kind: StoreKind, has_partitions: bool) -> Option<Audience> {
+    let placements = layout.placements().iter();
+    let members = placements.filter(|one| one.state != PlacementState::Removed);
+    let (with_replicas, others): (Vec<_>, Vec<_>) = members.partition(|one| one.keeps(kind));
     let has_others = !others.is_empty();
-    let audience = (has_others || has_spread_tenants).then(|| Audience {
+    (has_others || has_partitions).then(|| Audience {
         with_replicas: Arc::new(with_replicas.iter().map(|one| one.node).collect()),
         has_others,
-    });
-    for replica in replicas {
-        replica.state.group.notices.keep_for(audience.clone());
-    }
+    })
 }
 
 /// Begins a step for each range that has none in progress, and hands over at most one range.

@@ -20,8 +20,8 @@ use crate::state::View;
 use crate::submission::DiskUse;
 use crate::walks::{StepBudget, Walks};
 use crate::wire::{
-    Extracted, FrozenView, Proposed, RangeReport, RangeReports, Refusal, RemoteRequest, Watched,
-    answer,
+    Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, Refusal,
+    RemoteRequest, Watched, answer,
 };
 
 /// How long a query waits for this replica to apply its log.
@@ -56,6 +56,11 @@ pub(super) async fn serve(
         RemoteRequest::Watch { node, after } => {
             answer(&watch(&*replica?, NodeId(node), after).await)
         }
+        RemoteRequest::HasNotices {
+            node,
+            after,
+            at_least,
+        } => answer(&has_notices(&*replica?, NodeId(node), after, at_least).await?),
         RemoteRequest::Freeze { tenant } => {
             answer(&freeze(store, &*replica?, TenantId::from_bytes(tenant)).await?)
         }
@@ -137,13 +142,7 @@ async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watch
         let page = group.notices.page(node, after);
         let index = page.index;
         let Some(notices) = page.notices else {
-            let keys = group.extent().range;
-            let (start, end) = (keys.start(), keys.end());
-            let (start, end) = (
-                Bytes::copy_from_slice(start),
-                end.map(Bytes::copy_from_slice),
-            );
-            return Watched::Lost { index, start, end };
+            return lost(replica, index);
         };
         let next_commit = group.notices.until_visible(index.saturating_add(1));
         if !notices.is_empty() || timeout_at(deadline, next_commit).await.is_err() {
@@ -151,6 +150,38 @@ async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watch
         }
         after = Some(index);
     }
+}
+
+fn lost(replica: &Replica, index: u64) -> Watched {
+    // In this order, so that the summary is not from after a split that the keys do not show.
+    let summary = replica.state.group.machine.summary();
+    let keys = replica.state.group.extent().range;
+    let start = Bytes::copy_from_slice(keys.start());
+    let end = keys.end().map(Bytes::copy_from_slice);
+    match summary {
+        None => Watched::Lost { index, start, end },
+        Some(summary) => Watched::LostWithSummary {
+            index,
+            start,
+            end,
+            summary,
+        },
+    }
+}
+
+async fn has_notices(
+    replica: &Replica,
+    node: NodeId,
+    after: u64,
+    at_least: Option<u64>,
+) -> Result<NoticesAfter, Refusal> {
+    until_applied(replica, at_least).await?;
+    let page = replica.state.group.notices.page(node, Some(after));
+    Ok(match page.notices {
+        Some(notices) if notices.is_empty() => NoticesAfter::NoneUpTo(page.index),
+        Some(_) => NoticesAfter::SomeUpTo(page.index),
+        None => NoticesAfter::Lost,
+    })
 }
 
 async fn freeze(

@@ -166,9 +166,12 @@ impl<M: StateMachine> Store<M> {
         Err(ReadError::NotLeader { leader: None })
     }
 
-    /// Like [`catch_up`](Self::catch_up). Returns a log index with which other replicas can
-    /// [catch up as far](Self::catch_up_to) without asking the leader.
+    /// Like [`catch_up`](Self::catch_up), but in a remote store it is the watcher that catches up. Returns a log index with which
+    /// other nodes can [catch up as far](Self::catch_up_to) without a linearizable read.
     pub async fn catch_up_for_index(&self, tenant: TenantId) -> Result<u64, ReadError> {
+        if let Some(remote) = self.0.replicas.remote() {
+            return Box::pin(remote.catch_up(tenant.as_bytes(), None)).await;
+        }
         loop {
             let shard = self.catch_up(tenant).await?;
             let index = shard.0.replica.state.group.notices.visible();
@@ -179,10 +182,13 @@ impl<M: StateMachine> Store<M> {
         }
     }
 
-    /// Returns when this node has applied the tenant's log up to an index. An index stays valid across splits, because the log of
-    /// a new shard continues the numbers of its parent.
+    /// Returns when this node has applied the tenant's log up to an index, or its watcher has had those notices. An index stays
+    /// valid across splits, because the log of a new shard continues the numbers of its parent.
     pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), ReadError> {
-        self.expect_replicas()?;
+        if let Some(remote) = self.0.replicas.remote() {
+            let catching_up = remote.catch_up(tenant.as_bytes(), Some(index));
+            return Box::pin(catching_up).await.map(drop);
+        }
         let begun = Instant::now();
         while begun.elapsed() < LEADER_WAIT {
             // The wait is short, because a split may give the tenant to another shard meanwhile.

@@ -15,7 +15,7 @@ use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::{Counters, FILL, key_of, tenant};
 use crate::{
-    Capacity, DiskState, DiskUse, Engine, Faults, Freshness, Layout, NodePlacement,
+    Capacity, DiskState, DiskUse, Engine, Faults, Freshness, KeyRange, Layout, NodePlacement,
     PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind,
     Submission, Watcher,
 };
@@ -34,13 +34,13 @@ struct Told {
 }
 
 impl Watcher for Told {
-    fn notify(&self, notices: &[Bytes]) {
+    fn notify(&self, _keys: &KeyRange, notices: &[Bytes]) {
         self.keys.lock().extend(notices.iter().cloned());
     }
 
-    fn note_lost(&self, start: &[u8], end: Option<&[u8]>) {
-        let end = end.map(<[u8]>::to_vec);
-        self.lost.lock().push((start.to_vec(), end));
+    fn note_lost(&self, keys: &KeyRange, _summary: Option<&[u8]>) {
+        let end = keys.end().map(<[u8]>::to_vec);
+        self.lost.lock().push((keys.start().to_vec(), end));
     }
 }
 

@@ -15,8 +15,9 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, NodeId, decode_hex, encode_hex};
 
 use super::{
-    Envelope, Extracted, ForwardOutcome, Proposed, RangeReport, RangeReports, Refusal,
-    RemoteRequest, Request, SnapshotEnd, SnapshotPart, Watched, answer, read_answer, refuse,
+    Envelope, Extracted, ForwardOutcome, NoticesAfter, Proposed, RangeReport, RangeReports,
+    Refusal, RemoteRequest, Request, SnapshotEnd, SnapshotPart, Watched, answer, read_answer,
+    refuse,
 };
 use crate::batch::EncodedBatch;
 use crate::extract::{Extract, Query};
@@ -284,6 +285,14 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
             format!("02 {tenant} 00 01 0171"),
         ),
         (watch, "03 04 0105".to_owned()),
+        (
+            RemoteRequest::HasNotices {
+                node: 4,
+                after: 5,
+                at_least: Some(6),
+            },
+            "07 04 05 0106".to_owned(),
+        ),
     ] {
         assert_request(&Request::Remote(request), &["0a", &fields]);
     }
@@ -316,4 +325,14 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
     assert_answer(Watched::Notices { index, notices }, "00 06 01 016e");
     let (start, end) = (bytes(b"s"), Some(bytes(b"e")));
     assert_answer(Watched::Lost { index, start, end }, "01 06 0173 010165");
+    let lost = Watched::LostWithSummary {
+        index,
+        start: bytes(b"s"),
+        end: None,
+        summary: bytes(b"n"),
+    };
+    assert_answer(lost, "02 06 0173 00 016e");
+    assert_answer(NoticesAfter::NoneUpTo(index), "00 06");
+    assert_answer(NoticesAfter::SomeUpTo(index), "01 06");
+    assert_answer(NoticesAfter::Lost, "02");
 }

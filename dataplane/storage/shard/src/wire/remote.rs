@@ -33,6 +33,13 @@ pub(crate) enum RemoteRequest {
     },
     /// Answered with a [`WeightReport`]. It is about all stores.
     Weights,
+    /// Answered with [`NoticesAfter`], as soon as the replica has applied enough.
+    HasNotices {
+        node: u64,
+        after: u64,
+        /// As in a query.
+        at_least: Option<u64>,
+    },
 }
 
 /// Names rows of one moment that a node keeps.
@@ -106,4 +113,28 @@ pub(crate) enum Watched {
         start: Bytes,
         end: Option<Bytes>,
     },
+    /// The same from a store that has a [summary](crate::StateMachine::summary).
+    LostWithSummary {
+        index: u64,
+        start: Bytes,
+        end: Option<Bytes>,
+        summary: Bytes,
+    },
+}
+
+impl Watched {
+    pub(crate) const fn index(&self) -> u64 {
+        let (Self::Notices { index, .. }
+        | Self::Lost { index, .. }
+        | Self::LostWithSummary { index, .. }) = self;
+        *index
+    }
+}
+
+/// Whether there are notices for a node after the log index that it has named.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum NoticesAfter {
+    NoneUpTo(u64),
+    SomeUpTo(u64),
+    Lost,
 }

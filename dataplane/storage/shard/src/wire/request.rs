@@ -209,6 +209,7 @@ impl Request {
             Self::Remote(
                 RemoteRequest::Query { .. }
                 | RemoteRequest::Watch { .. }
+                | RemoteRequest::HasNotices { .. }
                 | RemoteRequest::Freeze { .. }
                 | RemoteRequest::Weights
                 | RemoteRequest::ReadFrozen { .. },

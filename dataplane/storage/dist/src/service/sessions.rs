@@ -1,0 +1,219 @@
+//! Opens this node's sessions, and says what it knows of those of other nodes.
+
+use std::sync::atomic::Ordering;
+
+use futures_util::future::try_join_all;
+use tessera_shard::{RangeStatus, ReadError, Shard, ShardId};
+use tessera_store_base::NodeSession;
+use tessera_tenancy::{NodeId, TenantId};
+use tokio::time::Instant;
+
+use super::{Dist, EnterError, RouteError, read_reply};
+use crate::apply::{ENDED_ROUTES_PER_STEP, Routes, followers_of};
+use crate::command::{Command, Reply};
+use crate::nodes::Sessions;
+use crate::own_sessions::OwnSession;
+
+/// How many steps of removing an ended session's routes are sent at once. They share log entries.
+const CLEARING_STEPS_IN_FLIGHT: usize = 8;
+
+impl Dist {
+    /// Does [`enter_shard`](Self::enter_shard) for all shards that this node uses.
+    pub async fn enter(&self) -> Result<(), EnterError> {
+        let ranges = self.store.ranges().into_iter();
+        let entering = ranges.map(|range| self.enter_shard(range.id));
+        try_join_all(entering).await.map(drop)
+    }
+
+    /// Opens this node's session in a shard. If the session before has ended, this is a new one.
+    /// When this returns, the node's former sessions have ended, and their transient routes are
+    /// removed: O(those routes), in steps of at most 500.
+    ///
+    /// When this returns, this node also knows every route that was committed before the session
+    /// was open: nobody waited for this node before that.
+    pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
+        let range = self.range_with_id(shard)?;
+        let number = self.open_node_session(&range).await?;
+        self.end_former_sessions(&range, self.node).await?;
+        self.store.catch_up_in(&range).await?;
+        let keys = self.range_with_id(shard)?.keys;
+        if self.has_no_replicas() {
+            // The new session follows no tenant yet.
+            self.memory.note_outdated(&keys);
+            Box::pin(self.reload_in_use(&keys)).await?;
+        }
+        let lease_until = Some(Instant::now());
+        self.own.change(&keys, |own| {
+            *own = OwnSession {
+                number,
+                lease_until,
+            }
+        });
+        // The replica may have been removed just before that.
+        Ok(self
+            .check_replica(shard)
+            .inspect_err(|_| self.own.lose(&keys))?)
+    }
+
+    /// This node's session in the shard of a tenant. Its transient routes name it.
+    pub fn node_session(&self, tenant: TenantId) -> NodeSession {
+        self.session_of(self.own.get(tenant.as_bytes()))
+    }
+
+    /// Grows with each change of node sessions that this node sees.
+    pub fn sessions_generation(&self) -> u64 {
+        self.generation.load(Ordering::Acquire)
+    }
+
+    /// Whether a node session has not ended, as far as this node has seen the log. A session
+    /// that this node does not know yet counts as live.
+    pub fn is_live(&self, tenant: TenantId, session: NodeSession) -> bool {
+        self.read_sessions(tenant, |all| all.has_ended(session)) != Some(true)
+    }
+
+    /// Whether this node has no replica, and hears nothing of the tenant's shard, as just after a split. Sessions may have
+    /// ended there that it still takes for live.
+    pub fn is_unwatched(&self, tenant: TenantId) -> bool {
+        self.has_no_replicas() && self.store.shown_keys_around(tenant).is_none()
+    }
+
+    /// The node sessions that have not ended, as far as this node has seen the log.
+    pub fn live_sessions(&self, tenant: TenantId) -> Vec<NodeSession> {
+        self.read_sessions(tenant, Sessions::live)
+            .unwrap_or_default()
+    }
+
+    /// Those of them whose nodes may have the tenant's routes in memory. The others load all that this node has applied, before
+    /// they use any.
+    pub fn sessions_with_routes(&self, tenant: TenantId) -> Vec<NodeSession> {
+        let split = |all: &Sessions| -> (Vec<_>, Vec<_>) {
+            all.live()
+                .into_iter()
+                .partition(|one| all.is_remote(one.node))
+        };
+        let (mut remote, mut sessions) = self.read_sessions(tenant, split).unwrap_or_default();
+        if !remote.is_empty()
+            && let Ok(followers) = self
+                .store
+                .read_replica(tenant, |rows| followers_of(rows, tenant))
+        {
+            remote.retain(|session| followers.contains(session));
+        }
+        sessions.append(&mut remote);
+        sessions
+    }
+
+    /// Calls `read` with the node sessions of a tenant's shard. `None`: this node has replicas, but not that one.
+    pub(super) fn read_sessions<R>(
+        &self,
+        tenant: TenantId,
+        read: impl FnOnce(&Sessions) -> R,
+    ) -> Option<R> {
+        match &self.remote {
+            Some(remote) => Some(remote.mirror.read_sessions(tenant.as_bytes(), read)),
+            None => Some(
+                self.store
+                    .find_shard(tenant, &[])?
+                    .machine()
+                    .nodes()
+                    .read(read),
+            ),
+        }
+    }
+
+    /// Whether this node has seen the start of a session in a range, and not its end. `None`: it has given up its replica.
+    pub(super) fn is_live_in(&self, range: &RangeStatus, session: NodeSession) -> Option<bool> {
+        let is_live = |all: &Sessions| all.is_live(session);
+        match &self.remote {
+            Some(remote) => Some(remote.mirror.read_sessions(range.keys.start(), is_live)),
+            None => Some(
+                self.shard_with_id(range.id)?
+                    .machine()
+                    .nodes()
+                    .read(is_live),
+            ),
+        }
+    }
+
+    pub(super) const fn session_of(&self, own: OwnSession) -> NodeSession {
+        NodeSession {
+            node: self.node,
+            number: own.number,
+        }
+    }
+
+    pub(super) fn shard_with_id(&self, id: ShardId) -> Option<Shard<Routes>> {
+        self.store.shards().find(|shard| shard.id() == id)
+    }
+
+    pub(super) fn range_with_id(&self, id: ShardId) -> Result<RangeStatus, ReadError> {
+        self.store
+            .range(id)
+            .ok_or(ReadError::NotLeader { leader: None })
+    }
+
+    fn check_replica(&self, id: ShardId) -> Result<(), ReadError> {
+        match self.shard_with_id(id) {
+            Some(shard) => shard.read(|_rows| Ok(())),
+            None if self.has_no_replicas() => Ok(()),
+            None => Err(ReadError::NotLeader { leader: None }),
+        }
+    }
+
+    /// Submits a command to a range's group at once. The future has the reply, or an error if the shard has refused.
+    pub(super) fn submit_to_group(
+        &self,
+        range: &RangeStatus,
+        command: &Command,
+    ) -> impl Future<Output = Result<Reply, RouteError>> + use<> {
+        let proposal = self.store.submit_to_group(range, command);
+        async move { read_reply(&proposal?.await?) }
+    }
+
+    /// Returns the number of the session.
+    async fn open_node_session(&self, range: &RangeStatus) -> Result<u64, RouteError> {
+        let command = Command::OpenNodeSession {
+            node: self.node,
+            incarnation: self.incarnation,
+            number_min: 1,
+            is_remote: self.has_no_replicas(),
+        };
+        match self.submit_to_group(range, &command).await? {
+            Reply::Opened { number } => Ok(number),
+            Reply::Done | Reply::Removed { .. } | Reply::Refused(_) => {
+                Err(RouteError::UnexpectedReply)
+            }
+        }
+    }
+
+    /// Removes the routes of a node's ended sessions.
+    pub(super) async fn end_former_sessions(
+        &self,
+        range: &RangeStatus,
+        node: NodeId,
+    ) -> Result<(), RouteError> {
+        let command = Command::RemoveEndedRoutes {
+            node,
+            limit: ENDED_ROUTES_PER_STEP,
+        };
+        let mut steps = 1;
+        while steps > 0 {
+            let replies = Vec::from_iter((0..steps).map(|_| self.submit_to_group(range, &command)));
+            let mut more_left = false;
+            for reply in replies {
+                match reply.await? {
+                    Reply::Removed { more, .. } => more_left = more,
+                    Reply::Done | Reply::Opened { .. } | Reply::Refused(_) => {
+                        return Err(RouteError::UnexpectedReply);
+                    }
+                }
+            }
+            steps = if more_left {
+                CLEARING_STEPS_IN_FLIGHT
+            } else {
+                0
+            };
+        }
+        Ok(())
+    }
+}
