@@ -3,6 +3,7 @@
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
+//! - `threads`: where the link and Raft run.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status` and `tenant_placement`:
 //!   what operators see.
 
@@ -20,6 +21,7 @@ mod serving;
 mod silent;
 mod status;
 mod tenant_placement;
+mod threads;
 mod view;
 
 use std::io;
@@ -39,7 +41,7 @@ use tessera_frontend::{Frontend, Stores, StoresError};
 use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
 use tessera_tenancy::{ClusterId, NodeId, TenantId};
 use tokio::net::TcpListener;
-use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -50,6 +52,7 @@ use self::member_info::{MemberInfo, OwnMemberInfo};
 pub use self::operator::{OperatorError, join_token, request_cluster};
 pub(crate) use self::requests::OperatorRequests;
 use self::serving::Serving;
+use self::threads::ClusterThreads;
 pub(crate) use self::view::ClusterView;
 use crate::acceptance::Acceptance;
 
@@ -168,20 +171,7 @@ pub(crate) struct ClusterMember {
     pub(crate) view: ClusterView,
     pub(crate) membership: Membership,
     info: OwnMemberInfo,
-    _threads: LinkThreads,
-}
-
-/// The link has a thread of its own, so that heartbeats do not wait for the work of tenants.
-#[derive(Debug)]
-struct LinkThreads(Option<Runtime>);
-
-impl Drop for LinkThreads {
-    fn drop(&mut self) {
-        // The usual way would block, which is not allowed in a task.
-        if let Some(runtime) = self.0.take() {
-            runtime.shutdown_background();
-        }
-    }
+    pub(crate) threads: ClusterThreads,
 }
 
 /// Asks the members to admit a new node. Until its identity is written, it may ask again.
@@ -226,12 +216,7 @@ impl ClusterMember {
             };
         };
         let info = first_member_info(&folder, options, identity.node)?;
-        let threads = Builder::new_multi_thread()
-            .worker_threads(1)
-            .thread_name("cluster")
-            .enable_all()
-            .build()
-            .map_err(ClusterError::Threads)?;
+        let threads = ClusterThreads::start().map_err(ClusterError::Threads)?;
         let _within = threads.enter();
         let start = getrandom::u64().map_err(ClusterError::Random)?;
         let link = Link::start(LinkOptions {
@@ -261,7 +246,7 @@ impl ClusterMember {
             info: OwnMemberInfo::new(info, membership.clone()),
             link,
             membership,
-            _threads: LinkThreads(Some(threads)),
+            threads,
         }))
     }
 

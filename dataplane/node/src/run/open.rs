@@ -43,8 +43,11 @@ impl Node {
         let link = member.as_ref().map(|member| &member.link);
         let engine = open_engine(shards, identity, &clock, link)?;
         let stores = if let Some(member) = &member {
-            member.open(&engine, options.initial_ranges).await?;
-            let Some(stores) = member.open_stores(&engine).await.map_err(not_opened)? else {
+            let opening = async {
+                member.open(&engine, options.initial_ranges).await?;
+                member.open_stores(&engine).await.map_err(not_opened)
+            };
+            let Some(stores) = member.threads.host(opening).await? else {
                 engine.shutdown().await;
                 member.leave().await;
                 return Ok(None);

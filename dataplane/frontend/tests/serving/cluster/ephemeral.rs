@@ -9,7 +9,7 @@ use tessera_tenancy::{
 
 use super::nodes::{Cluster, EPHEMERAL};
 use crate::client::{Hello, message};
-use crate::harness::{ACME, free_but, set_tenant, tenant_id};
+use crate::harness::{ACME, BETA, free_but, set_tenant, tenant_id};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 use crate::stored::{ask, lines, receivers};
 
@@ -161,5 +161,34 @@ async fn it_tells_of_its_own_clients_and_changes_them() {
     publisher.send_publish(second).await;
     let refusal = format!("{:?}", publisher.next().await);
     assert!(refusal.contains("retained_messages"), "{refusal}");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_question_about_a_tenant_that_it_does_not_serve_loads_no_routes() {
+    let cluster = Cluster::with_ephemeral().await;
+    let (topic, client_id) = ("t".to_owned(), None);
+    let request = NodeRequest {
+        id: NodeRequestId::from_bytes([1; 16]),
+        tenant: Some(tenant_id(BETA)),
+        kind: NodeRequestKind::Stored {
+            request: StoredRequest::Receivers { topic, client_id },
+        },
+    };
+    let response = cluster.frontend(A).respond(request).await.unwrap();
+    let NodeResponse::Stored {
+        response: StoredResponse::Receivers(found),
+    } = response
+    else {
+        panic!("{response:?}")
+    };
+    assert!(found.is_complete && found.transient.first.is_empty());
+    let (dist, beta) = (&cluster.stores(1).dist, tenant_id(BETA));
+    dist.catch_up(beta).await.unwrap();
+    assert!(
+        dist.sessions_with_routes(beta)
+            .iter()
+            .all(|session| session.node.0 != A)
+    );
     cluster.stop().await;
 }
