@@ -97,10 +97,15 @@ impl FrontendState {
     async fn coordinate_catch_up(&self, peers: &Peers, tenant: TenantId) {
         let round = async {
             // This node first: then it knows who else has a session.
-            let index = loop {
-                match self.dist.catch_up(tenant).await {
-                    Ok(index) => break index,
-                    Err(error) => tracing::debug!(%error, "this node does not show all routes yet"),
+            let (index, sessions) = loop {
+                match (
+                    self.dist.catch_up(tenant).await,
+                    self.dist.sessions_with_routes(tenant),
+                ) {
+                    (Ok(index), Some(sessions)) => break (index, sessions),
+                    (outcome, _) => {
+                        tracing::debug!(?outcome, "this node does not show all routes yet")
+                    }
                 }
                 sleep(RETRY_PAUSE).await;
             };
@@ -109,7 +114,6 @@ impl FrontendState {
                 .level
                 .allows(ClusterLevel::SHARED_CATCH_UP)
                 .then_some(index);
-            let sessions = self.dist.sessions_with_routes(tenant);
             peers
                 .ask_to_catch_up(&self.dist, tenant, sessions, index)
                 .await;

@@ -61,7 +61,7 @@ async fn renew(state: &FrontendState) -> BTreeMap<NodeId, Vec<TenantDemand>> {
             continue;
         };
         state.spending_tenants.lock().insert(tenant);
-        let sessions = state.dist.live_sessions(tenant).into_iter();
+        let sessions = state.dist.live_sessions(tenant).into_iter().flatten();
         for other in sessions.filter(|session| session.node != own) {
             news.entry(other.node)
                 .or_default()

@@ -84,7 +84,9 @@ impl ClusterNodes {
         if unfenced.is_empty() {
             return true;
         }
-        let sessions = self.dist.live_sessions(tenant);
+        let Some(sessions) = self.dist.live_sessions(tenant) else {
+            return false;
+        };
         self.peers
             .ask_to_catch_up(&self.dist, tenant, sessions, None)
             .await;

@@ -36,7 +36,9 @@ pub(super) async fn remove_silent(view: ClusterView, dist: Dist, membership: Mem
         if overdue.is_empty() || !leads() || dist.catch_up(FIRST_TENANT).await.is_err() {
             continue;
         }
-        let live = dist.live_sessions(FIRST_TENANT);
+        let Some(live) = dist.live_sessions(FIRST_TENANT) else {
+            continue;
+        };
         for node in overdue {
             if !live.iter().any(|session| session.node == node) {
                 tracing::info!(%node, "an ephemeral node is removed because it does not answer");

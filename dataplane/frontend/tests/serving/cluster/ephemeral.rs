@@ -187,6 +187,7 @@ async fn a_question_about_a_tenant_that_it_does_not_serve_loads_no_routes() {
     dist.catch_up(beta).await.unwrap();
     assert!(
         dist.sessions_with_routes(beta)
+            .unwrap()
             .iter()
             .all(|session| session.node.0 != A)
     );

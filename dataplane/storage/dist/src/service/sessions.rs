@@ -77,21 +77,21 @@ impl Dist {
         self.has_no_replicas() && self.store.shown_keys_around(tenant).is_none()
     }
 
-    /// The node sessions that have not ended, as far as this node has seen the log.
-    pub fn live_sessions(&self, tenant: TenantId) -> Vec<NodeSession> {
+    /// The node sessions that have not ended, as far as this node has seen the log. `None`: no replica here has the tenant, as
+    /// just after a split.
+    pub fn live_sessions(&self, tenant: TenantId) -> Option<Vec<NodeSession>> {
         self.read_sessions(tenant, Sessions::live)
-            .unwrap_or_default()
     }
 
     /// Those of them whose nodes may have the tenant's routes in memory. The others load all that this node has applied, before
     /// they use any.
-    pub fn sessions_with_routes(&self, tenant: TenantId) -> Vec<NodeSession> {
+    pub fn sessions_with_routes(&self, tenant: TenantId) -> Option<Vec<NodeSession>> {
         let split = |all: &Sessions| -> (Vec<_>, Vec<_>) {
             all.live()
                 .into_iter()
                 .partition(|one| all.is_remote(one.node))
         };
-        let (mut remote, mut sessions) = self.read_sessions(tenant, split).unwrap_or_default();
+        let (mut remote, mut sessions) = self.read_sessions(tenant, split)?;
         if !remote.is_empty()
             && let Ok(followers) = self
                 .store
@@ -100,7 +100,7 @@ impl Dist {
             remote.retain(|session| followers.contains(session));
         }
         sessions.append(&mut remote);
-        sessions
+        Some(sessions)
     }
 
     /// Calls `read` with the node sessions of a tenant's shard. `None`: this node has replicas, but not that one.

@@ -434,7 +434,7 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     assert_eq!(dist.shards_to_enter().len(), 1);
     dist.end_own_sessions().await.unwrap();
     assert_eq!(
-        tenants().map(|tenant| dist.live_sessions(tenant).len()),
+        tenants().map(|tenant| dist.live_sessions(tenant).unwrap().len()),
         [0; 2]
     );
     engine.shutdown().await;

@@ -111,6 +111,7 @@ impl Cluster {
         leader.catch_up(tenant).await.unwrap();
         leader
             .sessions_with_routes(tenant)
+            .unwrap()
             .iter()
             .any(|session| session.node == REMOTE)
     }
