@@ -45,7 +45,7 @@ struct Shares {
     connect: Cost,
     subscribe: Cost,
     deliver: Cost,
-    /// Blocks of an ephemeral node's database files, which have the routes.
+    /// Blocks of an ephemeral node's database files.
     disk_bytes: PerNode,
 }
 

@@ -99,6 +99,8 @@ impl NeighbourOptions {
             machines.start_up_to(PERMANENT_NODES).await?;
             machines.start_ephemeral(PERMANENT_NODES).await?;
             machines.serves(PERMANENT_NODES).await?;
+            // A new cluster still moves its leaders, which would disturb the first measurements.
+            machines.settled().await?;
             let installation = Installation::on_ephemeral_node(&machines, PERMANENT_NODES);
             self.measure_tessera(&installation, table).await
         };

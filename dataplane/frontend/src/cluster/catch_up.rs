@@ -104,7 +104,7 @@ impl FrontendState {
                 ) {
                     (Ok(index), Some(sessions)) => break (index, sessions),
                     (outcome, _) => {
-                        tracing::debug!(?outcome, "this node does not show all routes yet")
+                        tracing::debug!(?outcome, "this node does not show all routes yet");
                     }
                 }
                 sleep(RETRY_PAUSE).await;
