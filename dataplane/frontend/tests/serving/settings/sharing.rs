@@ -31,24 +31,29 @@ async fn publish(publisher: &mut Device, jobs: usize) {
     }
 }
 
+/// The jobs that a member got since the last call.
+async fn jobs_of(member: &mut Device) -> Vec<usize> {
+    let mut jobs = Vec::new();
+    member.send(&Packet::PingReq).await;
+    loop {
+        match member.next().await {
+            Packet::Publish(publish) => {
+                let ack = Ack::new(publish.packet_id.unwrap());
+                member.send(&Packet::PubAck(ack)).await;
+                let job = str::from_utf8(&publish.payload).unwrap();
+                jobs.push(job.parse().unwrap());
+            }
+            Packet::PingResp => return jobs,
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
 /// How many messages each member got since the last call.
 async fn shares(members: &mut [Device]) -> Vec<usize> {
     let mut shares = Vec::new();
     for member in members {
-        let mut share = 0;
-        member.send(&Packet::PingReq).await;
-        loop {
-            match member.next().await {
-                Packet::Publish(publish) => {
-                    let ack = Ack::new(publish.packet_id.unwrap());
-                    member.send(&Packet::PubAck(ack)).await;
-                    share += 1;
-                }
-                Packet::PingResp => break,
-                other => panic!("{other:?}"),
-            }
-        }
-        shares.push(share);
+        shares.push(jobs_of(member).await.len());
     }
     shares
 }
@@ -70,14 +75,17 @@ async fn the_strategy_is_followed_from_the_change_on_without_a_reconnection() {
 
         set(&harness, ACME, shared(Random));
         publish(&mut publisher, 300).await;
-        let random = shares(&mut members).await;
-        assert_eq!(random.iter().sum::<usize>(), 300);
-        assert_ne!(random, [100, 100, 100], "not in turns");
-        // Six standard deviations are 49.
-        assert!(
-            random.iter().all(|share| share.abs_diff(100) < 49),
-            "{random:?}"
-        );
+        let mut total = 0;
+        for member in &mut members {
+            let jobs = jobs_of(member).await;
+            // Equal shares would not prove turns: a random choice gives them in one run of 360.
+            let is_in_turns = jobs.iter().all(|job| job % 3 == jobs[0] % 3);
+            assert!(!is_in_turns, "{jobs:?}");
+            // Six standard deviations are 49.
+            assert!(jobs.len().abs_diff(100) < 49, "{jobs:?}");
+            total += jobs.len();
+        }
+        assert_eq!(total, 300);
 
         set(&harness, ACME, shared(RoundRobin));
         publish(&mut publisher, 30).await;
