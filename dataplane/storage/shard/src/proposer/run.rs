@@ -230,14 +230,24 @@ impl Proposer {
             Target::Remote(_) if !self.queue.lock().in_flight.has_unsent() => target,
             Target::Remote(leader) => {
                 let next = self.forward(context, new_leaders, leader).await;
-                // Nothing else wakes this task if the answers have made room for waiting commands, or if this
-                // node has become the leader.
-                if next == Target::Local || self.can_form_batch(&self.queue.lock(), next) {
+                // Nothing else wakes this task if the answers have made room for waiting commands, or have named the leader.
+                if self.is_new_leader(next, leader) || self.can_form_batch(&self.queue.lock(), next)
+                {
                     self.wake.notify_one();
                 }
                 next
             }
             Target::Unknown(_) => target,
+        }
+    }
+
+    /// Whether a redirect leads to this node, or to the leader that it knows. Other redirects are followed after a pause,
+    /// because during a hand-over the former and the next leader name each other.
+    fn is_new_leader(&self, next: Target, former: NodeId) -> bool {
+        match next {
+            Target::Local => true,
+            Target::Remote(node) => node != former && self.destination.leader() == Some(node),
+            Target::Unknown(_) => false,
         }
     }
 

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::try_join_all;
-use tokio::time::Instant;
+use tessera_tenancy::NodeId;
+use tokio::time::{Instant, sleep};
 
 use super::cluster::Cluster;
 use super::determinism::simulate;
@@ -27,6 +28,26 @@ fn a_burst_of_many_windows_waits_for_no_timer_on_any_node() {
             let took = began.elapsed();
             assert!(took < Duration::from_millis(500), "node {node}: {took:?}");
         }
+        cluster.end().await;
+    });
+}
+
+#[test]
+fn a_command_that_is_redirected_to_the_new_leader_waits_for_no_timer() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(74);
+        cluster.begin(&[1, 2, 3], 1).await;
+        let former = cluster.leader(1, 7).await;
+        let (next, follower) = (former % 3 + 1, (former + 1) % 3 + 1);
+        cluster.add(follower, 7, b"finds the leader").await;
+        let shard = cluster.shard(former, 7).await;
+        shard.transfer_leader(NodeId(next)).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+
+        let began = Instant::now();
+        cluster.add(follower, 7, b"goes to the former leader").await;
+        let took = began.elapsed();
+        assert!(took < Duration::from_millis(50), "{took:?}");
         cluster.end().await;
     });
 }
