@@ -130,6 +130,8 @@ pub(crate) struct Draft<'a> {
     tenants: usize,
     tenants_max: usize,
     writes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// The tenant of the last credential, which is known to exist. The credentials of an import follow each other.
+    known_tenant: Option<TenantId>,
 }
 
 impl<'a> Draft<'a> {
@@ -148,6 +150,7 @@ impl<'a> Draft<'a> {
             tenants,
             tenants_max,
             writes: BTreeMap::new(),
+            known_tenant: None,
         }
     }
 
@@ -250,6 +253,7 @@ impl<'a> Draft<'a> {
 
     fn remove_tenant(&mut self, tenant: TenantId) -> Result<(), DraftError> {
         self.refuse_in_snapshot()?;
+        self.known_tenant = None;
         // Also of a tenant that is not known: the node may have data of it all the same.
         self.put(keys::erasure(tenant), Vec::new());
         if let Some(former) = self.tenant(tenant)? {
@@ -341,7 +345,9 @@ impl<'a> Draft<'a> {
 
     /// A snapshot may name the tenant later; until then it has an orphan row.
     fn expect_tenant(&mut self, tenant: TenantId) -> Result<(), DraftError> {
-        let known = self.get(&keys::tenant(self.bank, tenant))?.is_some();
+        let known = self.known_tenant == Some(tenant)
+            || self.get(&keys::tenant(self.bank, tenant))?.is_some();
+        self.known_tenant = known.then_some(tenant);
         match (known, self.purpose) {
             (true, _) => Ok(()),
             (false, Purpose::Changes) => Err(InvalidChange::UnknownTenant.into()),

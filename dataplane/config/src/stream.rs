@@ -11,7 +11,7 @@ use crate::snapshot::{Announced, Staging};
 /// How far the stream brought the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
-    /// The revision that this line put in force, if any. It is durable, and every listener has received it: it
+    /// The revision that these lines put in force, if any. It is durable, and every listener has received it: it
     /// may be acknowledged.
     pub applied: Option<Revision>,
     /// The newest revision that the control plane has. If it is above the applied one, this node is behind.
@@ -67,14 +67,28 @@ impl PushStream {
     /// Takes one line, without its line feed. Blocks for the disk: when it returns, what the line says is durable
     /// and listeners have received it. After an error every further line is refused.
     pub fn handle_line(&mut self, line: &str) -> Result<Progress, PushRefused> {
-        let state = std::mem::replace(&mut self.state, State::Over);
+        self.handle_lines([line])
+    }
+
+    /// The same for several lines. The changes of consecutive frames share one write, so all of them are applied or none.
+    pub fn handle_lines<'a>(
+        &mut self,
+        lines: impl IntoIterator<Item = &'a str>,
+    ) -> Result<Progress, PushRefused> {
+        let mut state = std::mem::replace(&mut self.state, State::Over);
         if matches!(state, State::Over) {
             return Err(PushRefused::Over);
         }
-        let frame = self.open(line)?;
-        let begins = matches!(frame, Frame::Hello { .. } | Frame::SnapshotBegin { .. });
+        let mut frames = Vec::new();
+        for line in lines {
+            append_frame(&mut frames, self.open(line)?)?;
+        }
+        let begins = matches!(frames.last(), None | Some(Frame::Hello { .. }));
         let before = self.config.position();
-        self.state = self.step(state, frame)?;
+        for frame in frames {
+            state = self.step(state, frame)?;
+        }
+        self.state = state;
         let after = self.config.position();
         Ok(Progress {
             applied: (after != before).then_some(after.1),
@@ -164,10 +178,6 @@ impl PushStream {
         changes: &[Change],
         last: Option<ChangeId>,
     ) -> Result<State, PushRefused> {
-        let count = changes.len();
-        if count > Frame::CHANGES_MAX {
-            return Err(PushRefused::TooManyChanges { count });
-        }
         match state {
             State::Open(timeline) | State::Following(timeline) => {
                 self.apply(timeline, changes, last)?;
@@ -226,6 +236,28 @@ impl PushStream {
         self.head = self.head.max(found);
         Ok(())
     }
+}
+
+/// Merges a frame of changes into the last frame, if that has changes too.
+fn append_frame(frames: &mut Vec<Frame>, frame: Frame) -> Result<(), PushRefused> {
+    match (frames.last_mut(), frame) {
+        (_, Frame::Changes { changes, .. }) if changes.len() > Frame::CHANGES_MAX => {
+            let count = changes.len();
+            return Err(PushRefused::TooManyChanges { count });
+        }
+        (
+            Some(Frame::Changes { changes, last }),
+            Frame::Changes {
+                changes: more,
+                last: id,
+            },
+        ) if !more.is_empty() => {
+            changes.extend(more);
+            *last = id;
+        }
+        (_, frame) => frames.push(frame),
+    }
+    Ok(())
 }
 
 fn stage(staging: &mut Staging, changes: &[Change]) -> Result<(), PushRefused> {

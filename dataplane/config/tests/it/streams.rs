@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use tessera_config::{
-    Config, ConfigOptions, Disk, InvalidChange, MemoryDisk, OpenError, PushRefused,
+    Config, ConfigOptions, Disk, InvalidChange, MemoryDisk, OpenError, PushRefused, PushStream,
 };
 use tessera_tenancy::{Frame, HistoryPoint, Revision};
 
@@ -39,6 +39,60 @@ fn changes_are_in_force_when_the_line_returns_and_after_a_restart() {
         assert_eq!((id, &*record), (credential_id(1), &credential("s-1", &[1])));
         assert!(config.credential(GLOBEX, &"s-1".parse().unwrap()).is_none());
     }
+}
+
+fn send_together(config: &Config, frames: Vec<Frame>) -> Result<Option<Revision>, PushRefused> {
+    let lines = lines(frames);
+    let progress =
+        PushStream::new(config, key(), NONCE).handle_lines(lines.iter().map(String::as_str))?;
+    Ok(progress.applied)
+}
+
+#[test]
+fn frames_that_arrive_together_are_applied_in_their_order_up_to_the_last_id() {
+    let disk = MemoryDisk::new();
+    let frames = vec![
+        hello(7),
+        begin(4),
+        staged(4, vec![set_credential(ACME, 1, "s-1", &[1])]),
+        staged(4, vec![set_tenant(ACME, "acme")]),
+        end(4),
+        changes(4, vec![remove_credential(ACME, 1)]),
+        changes(5, vec![set_credential(ACME, 2, "s-1", &[1])]),
+        changes(6, vec![set_tenant(GLOBEX, "globex")]),
+        heartbeat(7),
+    ];
+    assert_eq!(send_together(&open(&disk), frames), Ok(Some(Revision(7))));
+    let config = open(&disk);
+    assert_eq!(config.history_point().change, Some(change_id(7)));
+    let (id, _) = config.credential(ACME, &"s-1".parse().unwrap()).unwrap();
+    assert_eq!((id, config.tenant_count()), (credential_id(2), 2));
+}
+
+#[test]
+fn a_credential_of_a_tenant_that_was_just_removed_is_refused_with_the_frames_before_it() {
+    let config = open(&MemoryDisk::new());
+    let frames = vec![
+        hello(4),
+        changes(
+            0,
+            vec![
+                set_tenant(ACME, "acme"),
+                set_credential(ACME, 1, "s-1", &[1]),
+            ],
+        ),
+        changes(
+            2,
+            vec![remove_tenant(ACME), set_credential(ACME, 2, "s-2", &[2])],
+        ),
+    ];
+    let refused = PushRefused::Change {
+        revision: Revision(4),
+        tenant: ACME,
+        cause: InvalidChange::UnknownTenant,
+    };
+    assert_eq!(send_together(&config, frames), Err(refused));
+    assert_eq!(config.position().1, Revision::ZERO);
 }
 
 #[test]

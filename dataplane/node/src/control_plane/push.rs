@@ -3,13 +3,15 @@
 //! Without the control plane the last good configuration stays in use, and this loop connects again and again,
 //! with growing pauses.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::StatusCode;
 use tessera_config::{Config, Progress, PushRefused, PushStream};
 use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, Incarnation, NodeId};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
@@ -25,6 +27,11 @@ const RETRY_MAX: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longest wait for the response to an acknowledgement.
 const ACKNOWLEDGE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Lines that are read while others are applied. They share one write to the disk.
+const LINES_PER_WRITE: usize = 8;
+
+/// A stream runs until it fails.
+type StreamEnd = Result<Infallible, PushStreamError>;
 
 /// Why a stream ended.
 #[derive(Debug, thiserror::Error)]
@@ -159,33 +166,31 @@ impl PushClient {
     }
 
     /// One stream, from its request to its end.
-    async fn follow(&mut self) -> Result<std::convert::Infallible, PushStreamError> {
+    async fn follow(&mut self) -> StreamEnd {
         let nonce = nonce().map_err(PushStreamError::Random)?;
-        let (mut response, version) = self.open(&nonce).await?;
+        let (response, version) = self.open(&nonce).await?;
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
-        let mut pending = Vec::new();
+        let (mut received, mut reader) = read_ahead(response);
         self.acknowledge(version).await;
         loop {
-            let chunk = tokio::time::timeout(SILENCE_MAX, response.chunk())
-                .await
-                .map_err(|_elapsed| PushStreamError::Silent)??
-                .ok_or(PushStreamError::Ended)?;
-            pending.extend_from_slice(&chunk);
-            while let Some(line) = take_line(&mut pending)? {
-                let (back, outcome) = apply_line(stream, line).await?;
-                stream = back;
-                let progress = outcome?;
-                self.streams.note_success();
-                let solved = progress.same_history && self.problem.set(None);
-                if solved {
-                    warn!(node = %self.node, "new configurations are taken again");
-                }
-                if let Some(revision) = progress.applied {
-                    info!(node = %self.node, %revision, "configuration applied");
-                }
-                if solved || progress.applied.is_some() {
-                    self.acknowledge(version).await;
-                }
+            let mut lines = Vec::new();
+            if received.recv_many(&mut lines, LINES_PER_WRITE).await == 0 {
+                let end = reader.join_next().await.ok_or(PushStreamError::Ended)?;
+                return end.map_err(PushStreamError::Apply)?;
+            }
+            let (back, outcome) = apply_lines(stream, lines).await?;
+            stream = back;
+            let progress = outcome?;
+            self.streams.note_success();
+            let solved = progress.same_history && self.problem.set(None);
+            if solved {
+                warn!(node = %self.node, "new configurations are taken again");
+            }
+            if let Some(revision) = progress.applied {
+                info!(node = %self.node, %revision, "configuration applied");
+            }
+            if solved || progress.applied.is_some() {
+                self.acknowledge(version).await;
             }
         }
     }
@@ -284,13 +289,41 @@ impl PushProblem {
     }
 }
 
+/// Reads lines in a task, which ends when its set is dropped.
+fn read_ahead(response: reqwest::Response) -> (mpsc::Receiver<String>, JoinSet<StreamEnd>) {
+    let ((lines, received), mut reader) = (mpsc::channel(LINES_PER_WRITE), JoinSet::new());
+    reader.spawn(read_lines(response, lines));
+    (received, reader)
+}
+
+async fn read_lines(mut response: reqwest::Response, lines: mpsc::Sender<String>) -> StreamEnd {
+    let mut pending = Vec::new();
+    loop {
+        let chunk = tokio::time::timeout(SILENCE_MAX, response.chunk())
+            .await
+            .map_err(|_elapsed| PushStreamError::Silent)??
+            .ok_or(PushStreamError::Ended)?;
+        pending.extend_from_slice(&chunk);
+        // Otherwise a long line would be searched again with each of its chunks.
+        if !chunk.contains(&b'\n') && pending.len() <= Frame::LINE_BYTES_MAX {
+            continue;
+        }
+        while let Some(line) = take_line(&mut pending)? {
+            lines
+                .send(line)
+                .await
+                .map_err(|_closed| PushStreamError::Ended)?;
+        }
+    }
+}
+
 /// Applying writes to the disk and waits for it, so it runs on a thread for blocking work.
-async fn apply_line(
+async fn apply_lines(
     mut stream: PushStream,
-    line: String,
+    lines: Vec<String>,
 ) -> Result<(PushStream, Result<Progress, PushRefused>), PushStreamError> {
     tokio::task::spawn_blocking(move || {
-        let outcome = stream.handle_line(&line);
+        let outcome = stream.handle_lines(lines.iter().map(String::as_str));
         (stream, outcome)
     })
     .await

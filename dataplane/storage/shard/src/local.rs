@@ -5,8 +5,10 @@ use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use redb::{Builder, Database, DatabaseError, Durability, ReadableDatabase as _};
+use parking_lot::RwLock;
+use redb::{Builder, Database, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _};
 
 use crate::checksum::{Definition, Tag, insert_sealed, unseal};
 use crate::disk::Storage;
@@ -25,6 +27,8 @@ const SPACE_PER_WRITE: u64 = 512 * 1024;
 /// format.
 const BEGINNING_LEN: u64 = 9;
 
+type Table = ReadOnlyTable<&'static [u8], &'static [u8]>;
+
 /// Why a local store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum LocalStoreError {
@@ -41,6 +45,8 @@ pub enum LocalStoreError {
 
 /// A file of rows. Its calls block. It can be shared between threads.
 pub struct LocalStore {
+    /// The rows as of the last write, once somebody has read them. Opening them costs more than a lookup.
+    current: RwLock<Option<Arc<Table>>>,
     database: Database,
     /// The disk that contains the file.
     storage: Storage,
@@ -90,6 +96,7 @@ impl LocalStore {
         let opened = storage.open_database(path, &builder, Writeback::AtCommit);
         let store = match opened {
             Ok(database) => Self {
+                current: RwLock::default(),
                 database,
                 storage: storage.clone(),
                 folder: folder_of(path).to_owned(),
@@ -116,8 +123,7 @@ impl LocalStore {
 
     /// The value of `key`.
     pub fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, LocalStoreError> {
-        let txn = self.database.begin_read().map_err(failed)?;
-        let table = txn.open_table(ROWS).map_err(failed)?;
+        let table = self.table()?;
         let Some(guard) = table.get(key).map_err(failed)? else {
             return Ok(None);
         };
@@ -128,8 +134,7 @@ impl LocalStore {
     /// Visits the rows whose key starts with `prefix`, in key order. Return `Break` to end the
     /// scan.
     pub fn scan(&self, prefix: &[u8], visit: &mut Visit<'_>) -> Result<(), LocalStoreError> {
-        let txn = self.database.begin_read().map_err(failed)?;
-        let table = txn.open_table(ROWS).map_err(failed)?;
+        let table = self.table()?;
         for row in table.range(prefix..).map_err(failed)? {
             let (key, stored) = row.map_err(failed)?;
             let key = key.value();
@@ -161,7 +166,20 @@ impl LocalStore {
             }
         }
         drop(table);
-        txn.commit().map_err(failed)
+        let committed = txn.commit();
+        *self.current.write() = None;
+        committed.map_err(failed)
+    }
+
+    fn table(&self) -> Result<Arc<Table>, LocalStoreError> {
+        if let Some(table) = &*self.current.read() {
+            return Ok(Arc::clone(table));
+        }
+        // Under the lock, so that a write which ends meanwhile discards it.
+        let mut current = self.current.write();
+        let txn = self.database.begin_read().map_err(failed)?;
+        let table = Arc::new(txn.open_table(ROWS).map_err(failed)?);
+        Ok(Arc::clone(current.insert(table)))
     }
 }
 
@@ -238,6 +256,25 @@ mod tests {
         fs::write(&path, "something else").unwrap();
         assert!(LocalStore::open(&path).is_err());
         assert_eq!(fs::read(&path).unwrap(), b"something else");
+    }
+
+    #[test]
+    fn a_read_sees_each_write_that_has_returned_while_others_read() {
+        let temp = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(&temp.path().join("f")).unwrap();
+        std::thread::scope(|threads| {
+            let writer = threads.spawn(|| {
+                for value in 0..50 {
+                    store
+                        .write(vec![(b"a".to_vec(), Some(vec![value]))])
+                        .unwrap();
+                    assert_eq!(store.get(b"a").unwrap(), Some(vec![value]));
+                }
+            });
+            while !writer.is_finished() {
+                store.get(b"a").unwrap();
+            }
+        });
     }
 
     #[test]
