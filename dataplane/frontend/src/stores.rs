@@ -145,7 +145,7 @@ impl Stores {
 
     /// The groups whose tenants this node can serve now: it can use all stores for them, and has its lease.
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
-        layout.groups_ready_in_ranges(&self.dist.leased_shards())
+        layout.groups_ready_in(&self.dist.leased_shards())
             & self.inbox.ready_groups(layout)
             & self.retain.ready_groups(layout)
     }

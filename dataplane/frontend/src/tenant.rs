@@ -26,7 +26,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tessera_dist::{Dist, LoadError, NodeSession, TenantRoutes};
-use tessera_inbox::{FollowedTenant, Inbox, InsertRequest};
+use tessera_inbox::{Inbox, InsertRequest, WatchedTenant};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::Walks;
@@ -55,7 +55,7 @@ pub(crate) struct Tenant {
     /// yet.
     pub(crate) connecting: Mutex<BTreeMap<PrincipalId, usize>>,
     pub(crate) routes: Arc<TenantRoutes>,
-    _followed: FollowedTenant,
+    _watched: WatchedTenant,
     /// The transient sessions on this node.
     pub(crate) local: LocalMembers,
     /// What the other nodes know of them.
@@ -186,7 +186,7 @@ impl Tenants {
             return Ok(tenant);
         }
         let routes = dist.tenant(id).await?;
-        let followed = inbox.follow(id).await?;
+        let watched = inbox.watch_tenant(id).await?;
         let mut known = self.known.lock();
         // Another connection may have created it meanwhile. All connections of a tenant must use the same one.
         if let Some(tenant) = live_in(&known, id, &limits) {
@@ -197,7 +197,7 @@ impl Tenants {
             counts: counts.ensure(&limits),
             limits,
             routes,
-            _followed: followed,
+            _watched: watched,
             connection_limits: ConnectionLimits::default(),
             connecting: Mutex::default(),
             local: LocalMembers::default(),

@@ -2,7 +2,7 @@
 //! rows.
 
 mod erase;
-mod followers;
+mod watchers;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -17,9 +17,9 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{
-    DecodeError, FORGOTTEN_KEY, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, follower_key,
-    node_session_key, node_session_value, parse_node_session_value, parse_route_value,
-    parse_session_route_key, route_key, route_value, session_route_key, session_routes_start,
+    DecodeError, FORGOTTEN_KEY, Identity, NodeSessionRow, SESSION_ROUTE_VALUE, node_session_key,
+    node_session_value, parse_node_session_value, parse_route_value, parse_session_route_key,
+    route_key, route_value, session_route_key, session_routes_start, watcher_key,
 };
 use crate::nodes::{NodeSessions, Sessions, forgotten_up_to};
 use crate::notice::Notice;
@@ -27,7 +27,7 @@ use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Change, Memory, Tries};
 
-pub(crate) use followers::followers_of;
+pub(crate) use watchers::watchers_of;
 
 /// Routes that one [`Command::RemoveEndedRoutes`] removes at most. Each has two rows, so the
 /// command touches at most 1,000.
@@ -100,9 +100,9 @@ impl StateMachine for Routes {
             (Ok(Command::RemoveRoutes { routes, owner }), Scope::Tenant(tenant)) => {
                 self.remove_routes(rows, tenant, routes, owner)?
             }
-            (Ok(Command::Follow(by)), Scope::Tenant(tenant)) => followers::add(rows, tenant, by)?,
-            (Ok(Command::Unfollow(by)), Scope::Tenant(tenant)) => {
-                followers::remove(rows, tenant, by)?
+            (Ok(Command::Watch(by)), Scope::Tenant(tenant)) => watchers::add(rows, tenant, by)?,
+            (Ok(Command::Unwatch(by)), Scope::Tenant(tenant)) => {
+                watchers::remove(rows, tenant, by)?
             }
             (Ok(_) | Err(DecodeError(_)), _) => Reply::Refused(Refusal::Malformed),
         };
@@ -119,7 +119,7 @@ impl StateMachine for Routes {
             notices.add_for_all(Notice::of_sessions(&Sessions::stored_in(rows)?));
         }
         self.tries
-            .read_unpublished(|changes| followers::notify(rows, changes, notices))
+            .read_unpublished(|changes| watchers::notify(rows, changes, notices))
     }
 
     fn summary(&self) -> Option<Bytes> {
@@ -223,7 +223,7 @@ impl Routes {
         for listed in ended {
             let (session, tenant, identity) = parse_session_route_key(&listed).map_err(damaged)?;
             match identity {
-                [] => drop(rows.delete_local(&follower_key(tenant, session))?),
+                [] => drop(rows.delete_local(&watcher_key(tenant, session))?),
                 identity => self.remove_listed_route(rows, tenant, identity)?,
             }
             rows.delete_local(&listed)?;

@@ -12,8 +12,8 @@
 //! | `08` | [`Command::AddRoutes`] | tenant | owner (8) · routes (4) · (length (4) · identity · options)… |
 //! | `09` | [`Command::RemoveRoutes`] | tenant | owner (8) · routes (4) · (length (4) · identity)… |
 //! | `0a` | [`Command::OpenNodeSession`] of a node without a replica | group | as `01` |
-//! | `0b` | [`Command::Follow`] | tenant | node (8) · token (8) |
-//! | `0c` | [`Command::Unfollow`] | tenant | node (8) · token (8) |
+//! | `0b` | [`Command::Watch`] | tenant | node (8) · token (8) |
+//! | `0c` | [`Command::Unwatch`] | tenant | node (8) · token (8) |
 //! | `20` | [`Command::EraseTenant`] | tenant | |
 //!
 //! | ordinal | reply | body |
@@ -50,8 +50,8 @@ const REMOVE_OWNED_ROUTE: u8 = 7;
 const ADD_ROUTES: u8 = 8;
 const REMOVE_ROUTES: u8 = 9;
 const OPEN_REMOTE_NODE_SESSION: u8 = 0x0a;
-const FOLLOW: u8 = 0x0b;
-const UNFOLLOW: u8 = 0x0c;
+const WATCH: u8 = 0x0b;
+const UNWATCH: u8 = 0x0c;
 const ERASE_TENANT: u8 = 0x20;
 
 const DONE: u8 = 1;
@@ -91,14 +91,14 @@ pub(crate) enum Command {
     /// Removes some routes of a deleted tenant.
     EraseTenant,
     /// From now on, the node's present session gets a notice of each change of the tenant's routes.
-    Follow(Follower),
+    Watch(TenantWatcher),
     /// Ends that, unless the node has sent a larger token.
-    Unfollow(Follower),
+    Unwatch(TenantWatcher),
 }
 
 /// A node without a replica that keeps a tenant's routes in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Follower {
+pub(crate) struct TenantWatcher {
     pub(crate) node: NodeId,
     /// Larger each time that the node begins to keep them. So the order of its commands does not matter.
     pub(crate) token: u64,
@@ -140,8 +140,8 @@ impl Command {
             | Self::RemoveEndedRoutes { .. }
             | Self::EndNodeSession { .. }
             | Self::EraseTenant
-            | Self::Unfollow(_) => DiskUse::Frees,
-            Self::AddRoutes { .. } | Self::Follow(_) => DiskUse::Serves,
+            | Self::Unwatch(_) => DiskUse::Frees,
+            Self::AddRoutes { .. } | Self::Watch(_) => DiskUse::Serves,
         }
     }
 }
@@ -221,8 +221,8 @@ impl Command {
                 put_numbers(&mut out, END_NODE_SESSION, &numbers);
             }
             Self::EraseTenant => out.push(ERASE_TENANT),
-            Self::Follow(by) => put_numbers(&mut out, FOLLOW, &[by.node.0, by.token]),
-            Self::Unfollow(by) => put_numbers(&mut out, UNFOLLOW, &[by.node.0, by.token]),
+            Self::Watch(by) => put_numbers(&mut out, WATCH, &[by.node.0, by.token]),
+            Self::Unwatch(by) => put_numbers(&mut out, UNWATCH, &[by.node.0, by.token]),
         }
         out
     }
@@ -278,8 +278,8 @@ fn decode_command(bytes: &[u8]) -> Option<Command> {
             term: rest.u64()?,
         },
         ERASE_TENANT => Command::EraseTenant,
-        FOLLOW => Command::Follow(take_follower(&mut rest)?),
-        UNFOLLOW => Command::Unfollow(take_follower(&mut rest)?),
+        WATCH => Command::Watch(take_watcher(&mut rest)?),
+        UNWATCH => Command::Unwatch(take_watcher(&mut rest)?),
         _unknown => return None,
     };
     rest.end(command)
@@ -360,8 +360,8 @@ fn put_numbers(out: &mut Vec<u8>, ordinal: u8, numbers: &[u64]) {
     out.extend(numbers.iter().flat_map(|number| number.to_be_bytes()));
 }
 
-fn take_follower(rest: &mut Reader<'_>) -> Option<Follower> {
-    Some(Follower {
+fn take_watcher(rest: &mut Reader<'_>) -> Option<TenantWatcher> {
+    Some(TenantWatcher {
         node: NodeId(rest.u64()?),
         token: rest.u64()?,
     })

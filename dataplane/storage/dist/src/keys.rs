@@ -6,10 +6,10 @@
 //! | node session (local) | `01` · node (8) | `01` · incarnation (8) · number (8), then *flags* unless they are 0 |
 //! | route of a node session (local) | `02` · node (8) · number (8) · tenant (16) · *identity* | `01` |
 //! | largest number of a forgotten node session (local) | `03` | number (8) |
-//! | follower of a tenant (local) | `04` · tenant (16) · node (8) · number (8) | token (8) |
+//! | watcher of a tenant (local) | `04` · tenant (16) · node (8) · number (8) | token (8) |
 //!
 //! - *flags* = one byte: bit 0 if the session has ended, bit 1 if its node has no replica.
-//! - A follower is also listed among the routes of its node session, with an empty *identity*.
+//! - A watcher is also listed among the routes of its node session, with an empty *identity*.
 //! - *identity* = *levels* · *share* · *receiver*: identifies a route of its tenant.
 //! - *levels* = the filter's levels, then `00`. A level of up to 252 bytes is its length + 1 in one
 //!   byte, then its bytes. A longer one is `fe` · length (2), then its bytes.
@@ -39,7 +39,7 @@ const KIND_ROUTE: u8 = 1;
 const LOCAL_NODE_SESSION: u8 = 1;
 const LOCAL_SESSION_ROUTE: u8 = 2;
 const LOCAL_FORGOTTEN: u8 = 3;
-const LOCAL_FOLLOWER: u8 = 4;
+const LOCAL_WATCHER: u8 = 4;
 
 /// The key of the largest number that the session of a forgotten node had.
 pub(crate) const FORGOTTEN_KEY: [u8; 1] = [LOCAL_FORGOTTEN];
@@ -78,7 +78,7 @@ pub(crate) struct NodeSessionRow {
     pub(crate) number: u64,
     /// Its lease was over, so the leader ended it.
     pub(crate) has_ended: bool,
-    /// Its node has no replica, and knows only the routes of the tenants that it follows.
+    /// Its node has no replica, and knows only the routes of the tenants that it watches.
     pub(crate) is_remote: bool,
 }
 
@@ -315,28 +315,28 @@ pub(crate) fn parse_session_route_key(
     parse(key).ok_or(DecodeError("a route of a node session"))
 }
 
-/// The key of the local row which says that a node session follows a tenant.
-pub(crate) fn follower_key(tenant: TenantId, session: NodeSession) -> Vec<u8> {
+/// The key of the local row which says that a node session watches a tenant.
+pub(crate) fn watcher_key(tenant: TenantId, session: NodeSession) -> Vec<u8> {
     let (node, number) = (session.node.0.to_be_bytes(), session.number.to_be_bytes());
-    [&[LOCAL_FOLLOWER][..], tenant.as_bytes(), &node, &number].concat()
+    [&[LOCAL_WATCHER][..], tenant.as_bytes(), &node, &number].concat()
 }
 
-/// `from` and `until` of a scan of a tenant's followers.
-pub(crate) fn followers_span(tenant: TenantId) -> (Vec<u8>, Vec<u8>) {
-    let from = [&[LOCAL_FOLLOWER][..], tenant.as_bytes()].concat();
+/// `from` and `until` of a scan of a tenant's watchers.
+pub(crate) fn watchers_span(tenant: TenantId) -> (Vec<u8>, Vec<u8>) {
+    let from = [&[LOCAL_WATCHER][..], tenant.as_bytes()].concat();
     let until = [&from[..], &[0xff; 17]].concat();
     (from, until)
 }
 
-/// The node session of a [`follower_key`].
-pub(crate) fn parse_follower_key(key: &[u8]) -> Result<NodeSession, DecodeError> {
+/// The node session of a [`watcher_key`].
+pub(crate) fn parse_watcher_key(key: &[u8]) -> Result<NodeSession, DecodeError> {
     let parse = |key: &[u8]| {
-        let mut rest = Reader::new(key.strip_prefix(&[LOCAL_FOLLOWER])?);
+        let mut rest = Reader::new(key.strip_prefix(&[LOCAL_WATCHER])?);
         rest.id()?;
         let (node, number) = (NodeId(rest.u64()?), rest.u64()?);
         rest.end(NodeSession { node, number })
     };
-    parse(key).ok_or(DecodeError("a follower's key"))
+    parse(key).ok_or(DecodeError("a watcher's key"))
 }
 
 const fn flag(is_set: bool, bit: u8) -> u8 {

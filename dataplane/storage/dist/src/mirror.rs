@@ -1,5 +1,5 @@
 //! What a node without a replica keeps in place of the state machines: the node sessions of all shards, and the tries of the
-//! tenants that it follows. Notices keep both current.
+//! tenants that it watches. Notices keep both current.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -3,7 +3,7 @@
 //! | notice | for | bytes |
 //! |---|---|---|
 //! | node sessions | all | `01` · all sessions of the shard ([`Sessions::put`]) |
-//! | a route was set | the tenant's followers | `02` · tenant (16) · *options* · *identity* |
+//! | a route was set | the tenant's watchers | `02` · tenant (16) · *options* · *identity* |
 //! | a route was removed | the same | `03` · tenant (16) · *identity* |
 
 use bytes::Bytes;

@@ -122,7 +122,7 @@ pub enum LoadError {
     Read(#[from] ReadError),
     /// This node has no replica, and the shard has not agreed to tell it of changes.
     #[error(transparent)]
-    Follow(#[from] RouteError),
+    Watch(#[from] RouteError),
     /// The process is shutting down.
     #[error("the runtime is shutting down")]
     Stopped,
@@ -284,7 +284,7 @@ impl Dist {
         }
         let evicted = self.memory.evict_idle();
         if self.has_no_replicas() {
-            evicted.iter().for_each(|routes| self.unfollow(routes));
+            evicted.iter().for_each(|routes| self.unwatch(routes));
         }
         if !evicted.is_empty() {
             // `None`: the process is shutting down.

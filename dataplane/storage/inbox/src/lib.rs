@@ -152,7 +152,7 @@ pub use queue::{
 pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
 pub use routes_walk::{RoutesCursor, SessionRoutes};
-pub use service::{Dropped, FollowedTenant, Inbox, LiveOutcome, PendingDisconnect, ShareMembers};
+pub use service::{Dropped, Inbox, LiveOutcome, PendingDisconnect, ShareMembers, WatchedTenant};
 pub use session::{
     AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
     NewSubscription, Owner, SessionKind, StoredSubscription, SubscriptionState, TenantFigures,

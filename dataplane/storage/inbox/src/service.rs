@@ -63,8 +63,8 @@ use acknowledge::DelayedAcks;
 pub use browse::Dropped;
 pub use event_log::PendingDisconnect;
 use expire::Round;
-pub use remote::FollowedTenant;
-use remote::{FollowedTenants, NoticeHandler};
+pub use remote::WatchedTenant;
+use remote::{NoticeHandler, WatchedTenants};
 pub use review::ShareMembers;
 
 /// How old the figures of a tenant may be on a node without a replica.
@@ -93,7 +93,7 @@ struct Inner {
     recent: RecentRows<Machine>,
     spread_figures: PartitionFigures<Machine, TenantFigures>,
     share_members: OnceLock<Box<dyn ShareMembers>>,
-    followed: Arc<FollowedTenants>,
+    watched: Arc<WatchedTenants>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     owners: Arc<Owners>,
@@ -166,7 +166,7 @@ impl Inbox {
             recent: RecentRows::new(store.clone()),
             spread_figures: PartitionFigures::new(store.clone()),
             share_members: OnceLock::new(),
-            followed: memory.followed,
+            watched: memory.watched,
             store,
             bounds_of: OnceLock::new(),
             owners: memory.owners,
@@ -254,7 +254,7 @@ impl Inbox {
     }
 
     /// The node that has the connection of a client, as far as this node knows. The tenant must be
-    /// [followed](Self::follow). `None`: the client is not connected, or there is only one node.
+    /// [watched](Self::watch_tenant). `None`: the client is not connected, or there is only one node.
     pub fn owner_node(
         &self,
         tenant: TenantId,
@@ -266,7 +266,7 @@ impl Inbox {
         let client = client.as_bytes();
         let tenant = tenant.partition_of(client);
         if self.inner.store.is_remote(tenant) {
-            return Ok(self.inner.followed.owner_node(tenant, client));
+            return Ok(self.inner.watched.owner_node(tenant, client));
         }
         let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
         Ok(row.map(|row| row.owner))
@@ -434,7 +434,7 @@ struct Memory {
     ended: Arc<DueTenants>,
     logs_due: Arc<DueTenants>,
     full_scan_due: Arc<AtomicBool>,
-    followed: Arc<FollowedTenants>,
+    watched: Arc<WatchedTenants>,
 }
 
 impl Memory {

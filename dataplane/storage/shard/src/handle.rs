@@ -139,14 +139,6 @@ impl<M: StateMachine> Shard<M> {
         self.0.replica.read(read)
     }
 
-    /// Runs a long read without blocking the caller's thread. Returns `None` if it panicked.
-    pub async fn run_blocking<T: Send + 'static>(
-        &self,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> Option<T> {
-        self.0.replica.link.node_link.workers.run(work).await
-    }
-
     /// Reads everything that was committed before the call: confirms the leader (read index), waits
     /// until this node has applied it, then reads.
     pub async fn read_linearizable<R>(

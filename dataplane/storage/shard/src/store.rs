@@ -200,7 +200,7 @@ impl<M: StateMachine> Store<M> {
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
         match self.0.replicas.remote() {
             Some(remote) => PlacementGroups::of_slots(remote.known_slots()),
-            None => layout.groups_ready_in(&Vec::from_iter(self.shards().map(|one| one.status()))),
+            None => layout.groups_ready_in(&self.ranges()),
         }
     }
 

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use tessera_shard::{ShardId, Visit};
 
 use super::*;
-use crate::command::Follower;
+use crate::command::TenantWatcher;
 use crate::route::Route;
 use crate::testing::{MemoryRows, persistent, route, routes, tenant, transient};
 use crate::tries::TenantRoutes;
@@ -59,8 +59,8 @@ fn by(command: Command, owner: u64) -> Command {
         | Command::RemoveEndedRoutes { .. }
         | Command::EndNodeSession { .. }
         | Command::EraseTenant
-        | Command::Follow(_)
-        | Command::Unfollow(_) => command,
+        | Command::Watch(_)
+        | Command::Unwatch(_) => command,
     }
 }
 
@@ -438,28 +438,28 @@ fn a_node_is_forgotten_after_its_routes_and_its_session_stays_ended() {
 }
 
 #[test]
-fn a_node_follows_a_tenant_until_it_unfollows_with_its_last_token_or_its_session_ends() {
+fn a_node_watches_a_tenant_until_it_unwatches_with_its_last_token_or_its_session_ends() {
     let (machine, mut rows) = (Routes::default(), MemoryRows::default());
     let (node, scope) = (NodeId(1), Scope::Tenant(tenant(1)));
-    let follow = |token| Command::Follow(Follower { node, token });
-    let unfollow = |token| Command::Unfollow(Follower { node, token });
+    let watch = |token| Command::Watch(TenantWatcher { node, token });
+    let unwatch = |token| Command::Unwatch(TenantWatcher { node, token });
     let refused = Reply::Refused(Refusal::SessionEnded);
-    assert_eq!(apply(&machine, &mut rows, scope, &follow(1)), refused);
+    assert_eq!(apply(&machine, &mut rows, scope, &watch(1)), refused);
     open(&mut rows, 1, 0);
     let session = NodeSession { node, number: 1 };
-    for (command, follows) in [
-        (follow(1), true),
-        (unfollow(1), false),
-        (follow(3), true),
-        (follow(2), true),
-        (unfollow(2), true),
+    for (command, watches) in [
+        (watch(1), true),
+        (unwatch(1), false),
+        (watch(3), true),
+        (watch(2), true),
+        (unwatch(2), true),
         (Command::EraseTenant, true),
     ] {
         apply(&machine, &mut rows, scope, &command);
-        let expected = Vec::from_iter(follows.then_some(session));
-        assert_eq!(followers_of(&rows, tenant(1)), Ok(expected), "{command:?}");
+        let expected = Vec::from_iter(watches.then_some(session));
+        assert_eq!(watchers_of(&rows, tenant(1)), Ok(expected), "{command:?}");
         for neighbour in [0, 2] {
-            assert_eq!(followers_of(&rows, tenant(neighbour)), Ok(Vec::new()));
+            assert_eq!(watchers_of(&rows, tenant(neighbour)), Ok(Vec::new()));
         }
     }
     assert!(rows.rows.is_empty(), "the tenant has no data because of it");

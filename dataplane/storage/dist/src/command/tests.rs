@@ -32,7 +32,7 @@ fn commands_are_encoded_as_the_table_says() {
     let identity = "000000150261000001000000000000000a000000000000000b";
     let (routes, owner) = ([route.clone(), route], OwnerEpoch(13));
     let head = "000000000000000d00000002";
-    let follower = Follower {
+    let watcher = TenantWatcher {
         node: NodeId(10),
         token: 11,
     };
@@ -81,11 +81,11 @@ fn commands_are_encoded_as_the_table_says() {
             "010a000000000000000a00000000000000030000000000000002".to_owned(),
         ),
         (
-            Command::Follow(follower),
+            Command::Watch(watcher),
             "010b000000000000000a000000000000000b".to_owned(),
         ),
         (
-            Command::Unfollow(follower),
+            Command::Unwatch(watcher),
             "010c000000000000000a000000000000000b".to_owned(),
         ),
         (Command::EraseTenant, "0120".to_owned()),

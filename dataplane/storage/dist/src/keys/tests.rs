@@ -78,7 +78,7 @@ fn keys_and_values_are_encoded_as_the_table_says() {
         assert_eq!(parse_node_session_value(&value), Ok(row));
     }
     assert_eq!(
-        encode_hex(&follower_key(tenant, session)),
+        encode_hex(&watcher_key(tenant, session)),
         format!("04{tenant_hex}000000000000000a000000000000000b")
     );
     assert_eq!(

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::{Dist, DistOpenError, LoadError, RouteError, Shared, done};
-use crate::command::{Command, Follower};
+use crate::command::{Command, TenantWatcher};
 use crate::mirror::Mirror;
 use crate::tries::{NextPage, TenantRoutes};
 
@@ -101,7 +101,7 @@ impl Dist {
         let _turn = routes.turn_to_load().await;
         while let Some(page) = routes.next_page() {
             if page.is_first {
-                self.follow(routes).await?;
+                self.watch(routes).await?;
             }
             self.load_page(routes, page).await?;
         }
@@ -109,8 +109,8 @@ impl Dist {
     }
 
     /// Returns when the node gets notices of the tenant's changes, and has had all that are older.
-    async fn follow(&self, routes: &TenantRoutes) -> Result<(), LoadError> {
-        let (tenant, command) = (routes.tenant(), Command::Follow(self.follower(routes)));
+    async fn watch(&self, routes: &TenantRoutes) -> Result<(), LoadError> {
+        let (tenant, command) = (routes.tenant(), Command::Watch(self.watcher(routes)));
         let answer = self
             .store
             .submit(tenant, Vec::new(), Submission::from(&command))
@@ -139,16 +139,16 @@ impl Dist {
     }
 
     /// Nobody waits for the answer. If the command fails, the node only gets needless notices until its session ends.
-    pub(super) fn unfollow(&self, routes: &TenantRoutes) {
-        let command = Command::Unfollow(self.follower(routes));
+    pub(super) fn unwatch(&self, routes: &TenantRoutes) {
+        let command = Command::Unwatch(self.watcher(routes));
         drop(
             self.store
                 .submit(routes.tenant(), Vec::new(), Submission::from(&command)),
         );
     }
 
-    const fn follower(&self, routes: &TenantRoutes) -> Follower {
-        Follower {
+    const fn watcher(&self, routes: &TenantRoutes) -> TenantWatcher {
+        TenantWatcher {
             node: self.node,
             token: routes.serial(),
         }

@@ -9,7 +9,7 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::Instant;
 
 use super::{Dist, EnterError, RouteError, read_reply};
-use crate::apply::{ENDED_ROUTES_PER_STEP, Routes, followers_of};
+use crate::apply::{ENDED_ROUTES_PER_STEP, Routes, watchers_of};
 use crate::command::{Command, Reply};
 use crate::nodes::Sessions;
 use crate::own_sessions::OwnSession;
@@ -38,7 +38,7 @@ impl Dist {
         self.store.catch_up_in(&range).await?;
         let keys = self.range_with_id(shard)?.keys;
         if self.has_no_replicas() {
-            // The new session follows no tenant yet.
+            // The new session watches no tenant yet.
             self.memory.note_outdated(&keys);
             Box::pin(self.reload_in_use(&keys)).await?;
         }
@@ -93,11 +93,11 @@ impl Dist {
         };
         let (mut remote, mut sessions) = self.read_sessions(tenant, split)?;
         if !remote.is_empty()
-            && let Ok(followers) = self
+            && let Ok(watchers) = self
                 .store
-                .read_replica(tenant, |rows| followers_of(rows, tenant))
+                .read_replica(tenant, |rows| watchers_of(rows, tenant))
         {
-            remote.retain(|session| followers.contains(session));
+            remote.retain(|session| watchers.contains(session));
         }
         sessions.append(&mut remote);
         Some(sessions)

@@ -43,7 +43,7 @@ impl Pages {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct NextPage {
     version: u64,
-    /// Before the first one is requested, the node must follow the tenant, and have had all notices up to that command.
+    /// Before the first one is requested, the node must watch the tenant, and have had all notices up to that command.
     pub(crate) is_first: bool,
 }
 
@@ -80,7 +80,7 @@ impl Memory {
             .as_mut()
             .filter(|one| one.pages.version == page.version)?;
         if page.is_first {
-            // The changes so far may be followed by a gap, in which the node did not follow the tenant.
+            // The changes so far may be followed by a gap, in which the node did not watch the tenant.
             loading.trie = Trie::default();
         }
         let (version, recorded) = (self.next_generation(), Some(Vec::new()));

@@ -317,13 +317,13 @@ fn events() -> impl Strategy<Value = Event> {
 
 /// A node without a replica. The changes that the shard has not published are the notices on their way.
 #[derive(Default)]
-struct Follower {
+struct TenantWatcher {
     memory: Memory,
     requested: Vec<pages::RequestedPage>,
     read: Vec<(pages::RequestedPage, MemoryRows)>,
 }
 
-impl Follower {
+impl TenantWatcher {
     fn handle(&mut self, shard: &mut Shard, event: Event) {
         let routes = self.memory.tenant(tenant(1));
         let take_notices = |shard: &Shard| mem::take(&mut *shard.tries.applied.lock());
@@ -362,7 +362,7 @@ proptest! {
     fn pages_and_notices_give_the_rows_in_whichever_order_they_arrive(
         events in prop::collection::vec(events(), 0..60),
     ) {
-        let (mut shard, mut node) = (Shard::with_routes(200..470), Follower::default());
+        let (mut shard, mut node) = (Shard::with_routes(200..470), TenantWatcher::default());
         let routes = node.memory.tenant(tenant(1));
         for event in events {
             node.handle(&mut shard, event);

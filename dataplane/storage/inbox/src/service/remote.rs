@@ -36,18 +36,18 @@ const PARTITION_KEPT_MIN: Duration = Duration::from_mins(1);
 
 /// While this exists, [`Inbox::owner_node`] knows the clients of its tenant.
 #[derive(Debug)]
-pub struct FollowedTenant(#[expect(dead_code, reason = "keeps it")] Vec<Arc<Followed>>);
+pub struct WatchedTenant(#[expect(dead_code, reason = "keeps it")] Vec<Arc<TenantDirectory>>);
 
-/// The tenants and partitions whose registrations this node follows.
+/// The tenants and partitions whose registrations this node watches.
 #[derive(Default)]
-pub(super) struct FollowedTenants(RwLock<BTreeMap<TenantId, Weak<Followed>>>);
+pub(super) struct WatchedTenants(RwLock<BTreeMap<TenantId, Weak<TenantDirectory>>>);
 
-struct Followed {
+struct TenantDirectory {
     tenant: TenantId,
     store: Store<Machine>,
     directory: Mutex<Directory>,
     first_scan: OnceCell<()>,
-    all: Arc<FollowedTenants>,
+    all: Arc<WatchedTenants>,
 }
 
 /// Takes the notices for this node.
@@ -56,7 +56,7 @@ pub(super) struct NoticeHandler {
     has_no_replicas: bool,
     owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
-    followed: Arc<FollowedTenants>,
+    watched: Arc<WatchedTenants>,
 }
 
 impl Inbox {
@@ -82,30 +82,30 @@ impl Inbox {
     }
 
     /// Call it before this node routes messages of a tenant. Without a replica, it reads the tenant's registrations.
-    pub async fn follow(&self, tenant: TenantId) -> Result<FollowedTenant, ReadError> {
+    pub async fn watch_tenant(&self, tenant: TenantId) -> Result<WatchedTenant, ReadError> {
         let partitions = tenant.partitions().filter(|_| self.is_remote(tenant));
         let all =
-            Vec::from_iter(partitions.map(|id| self.inner.followed.ensure(id, &self.inner.store)));
+            Vec::from_iter(partitions.map(|id| self.inner.watched.ensure(id, &self.inner.store)));
         if !all.is_empty() {
-            Box::pin(try_join_all(all.iter().map(Followed::until_scanned))).await?;
+            Box::pin(try_join_all(all.iter().map(TenantDirectory::until_scanned))).await?;
         }
-        Ok(FollowedTenant(all))
+        Ok(WatchedTenant(all))
     }
 }
 
-impl FollowedTenants {
+impl WatchedTenants {
     pub(super) fn owner_node(&self, tenant: TenantId, client: &[u8]) -> Option<NodeSession> {
         self.get(tenant)?.directory.lock().get(client)
     }
 
-    fn get(&self, tenant: TenantId) -> Option<Arc<Followed>> {
+    fn get(&self, tenant: TenantId) -> Option<Arc<TenantDirectory>> {
         self.0.read().get(&tenant)?.upgrade()
     }
 
-    fn ensure(self: &Arc<Self>, tenant: TenantId, store: &Store<Machine>) -> Arc<Followed> {
+    fn ensure(self: &Arc<Self>, tenant: TenantId, store: &Store<Machine>) -> Arc<TenantDirectory> {
         let mut all = self.0.write();
         all.get(&tenant).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let new = Arc::new(Followed {
+            let new = Arc::new(TenantDirectory {
                 tenant,
                 store: store.clone(),
                 directory: Mutex::default(),
@@ -118,7 +118,7 @@ impl FollowedTenants {
     }
 }
 
-impl Followed {
+impl TenantDirectory {
     async fn until_scanned(self: &Arc<Self>) -> Result<(), ReadError> {
         let first_scan = async || {
             let scan = self.directory.lock().begin_scan();
@@ -155,7 +155,7 @@ impl Followed {
     }
 }
 
-impl Drop for Followed {
+impl Drop for TenantDirectory {
     fn drop(&mut self) {
         let mut all = self.all.0.write();
         if all
@@ -167,24 +167,24 @@ impl Drop for Followed {
     }
 }
 
-impl fmt::Debug for Followed {
+impl fmt::Debug for TenantDirectory {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the registrations of {}", self.tenant)
     }
 }
 
-async fn keep_for_a_while(_followed: Arc<Followed>) {
+async fn keep_for_a_while(_watched: Arc<TenantDirectory>) {
     sleep(PARTITION_KEPT_MIN).await;
 }
 
 /// Reads a tenant's registrations again, until that succeeds or is not needed any more.
-async fn read_again(followed: Weak<Followed>, scan: Scan) {
-    while let Some(followed) = followed.upgrade() {
-        let is_latest = followed.directory.lock().is_latest(scan);
-        if !is_latest || matches!(followed.read(scan).await, Ok(()) | Err(ReadError::Closed)) {
+async fn read_again(watched: Weak<TenantDirectory>, scan: Scan) {
+    while let Some(watched) = watched.upgrade() {
+        let is_latest = watched.directory.lock().is_latest(scan);
+        if !is_latest || matches!(watched.read(scan).await, Ok(()) | Err(ReadError::Closed)) {
             return;
         }
-        drop(followed);
+        drop(watched);
         sleep(RETRY_PAUSE).await;
     }
 }
@@ -195,7 +195,7 @@ impl NoticeHandler {
             has_no_replicas,
             owners: Arc::clone(&memory.owners),
             shared_members: Arc::clone(&memory.shared_members),
-            followed: Arc::clone(&memory.followed),
+            watched: Arc::clone(&memory.watched),
         }
     }
 
@@ -213,8 +213,8 @@ impl Watcher for NoticeHandler {
                 _ if !self.relies_on_notices(tenant) => {}
                 Notice::QueueChange(change) => changes.push((tenant, change)),
                 Notice::Registration(client, session) => {
-                    if let Some(followed) = self.followed.get(tenant) {
-                        followed.directory.lock().set(&client, session);
+                    if let Some(watched) = self.watched.get(tenant) {
+                        watched.directory.lock().set(&client, session);
                     }
                 }
             }
@@ -227,11 +227,11 @@ impl Watcher for NoticeHandler {
             |tenant: TenantId| self.relies_on_notices(tenant) && keys.contains(tenant.as_bytes());
         let has_rows_in_range = |tenant: TenantId| tenant.partitions().any(is_in_range);
         wake_all(&self.owners, &self.shared_members, has_rows_in_range);
-        let tenants: Vec<_> = self.followed.0.read().keys().copied().collect();
+        let tenants: Vec<_> = self.watched.0.read().keys().copied().collect();
         let tenants = tenants.into_iter().filter(|tenant| is_in_range(*tenant));
-        for followed in tenants.filter_map(|tenant| self.followed.get(tenant)) {
-            let scan = followed.directory.lock().begin_scan();
-            tokio::spawn(read_again(Arc::downgrade(&followed), scan));
+        for watched in tenants.filter_map(|tenant| self.watched.get(tenant)) {
+            let scan = watched.directory.lock().begin_scan();
+            tokio::spawn(read_again(Arc::downgrade(&watched), scan));
         }
     }
 }

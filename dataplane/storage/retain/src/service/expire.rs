@@ -76,8 +76,10 @@ impl Retain {
             round.end_scan();
             return Ok(());
         };
-        let reader = shard.clone();
-        let reading = shard.run_blocking(move || reader.read(|rows| full_scan(rows, from)));
+        let shard = shard.clone();
+        let reading = self
+            .store
+            .run_blocking(move || shard.read(|rows| full_scan(rows, from)));
         let found = reading.await.ok_or(ReadError::Closed)??;
         for (tenant, due_ms) in found.dues {
             self.due.note(tenant, due_ms);

@@ -29,13 +29,8 @@ impl Layout {
         })
     }
 
-    /// The groups that have all their keys in [ready](ShardStatus::is_ready) ones of these replicas of one store.
-    pub fn groups_ready_in(&self, shards: &[ShardStatus]) -> PlacementGroups {
-        self.groups_ready_in_ranges(&Vec::from_iter(shards.iter().map(RangeStatus::from)))
-    }
-
-    /// The same for ranges of which this node may have no replica.
-    pub fn groups_ready_in_ranges(&self, ranges: &[RangeStatus]) -> PlacementGroups {
+    /// The groups that have all their keys in [ready](RangeStatus::is_ready) ones of these ranges of one store.
+    pub fn groups_ready_in(&self, ranges: &[RangeStatus]) -> PlacementGroups {
         let ready = || ranges.iter().filter(|range| range.is_ready);
         let is_there = |tenant: TenantId| ready().any(|range| range.has(tenant));
         // A slot is complete without its separated tenants.

@@ -435,9 +435,9 @@ fn a_tenant_gets_a_range_of_its_own_that_moves_to_its_dedicated_nodes_and_back()
     );
 
     // The common nodes are ready for all other tenants of the slot.
-    let (layout, mut others) = (cluster.layout(), cluster.ranges.clone());
-    others.retain(|range| !range.has(tenant));
-    let ready = layout.groups_ready_in(&others);
+    let layout = cluster.layout();
+    let others = cluster.ranges.iter().filter(|range| !range.has(tenant));
+    let ready = layout.groups_ready_in(&Vec::from_iter(others.map(Into::into)));
     assert!(ready.contains(Slot::of(tenant)) && !ready.contains(layout.group_of(tenant)));
 
     for placement in &mut cluster.placements[3..] {

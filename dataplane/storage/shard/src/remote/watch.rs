@@ -61,15 +61,15 @@ impl Watch {
     async fn take(&self, watched: Watched) {
         match watched {
             Watched::Notices { index, notices } => self.deliver(index, &notices).await,
-            Watched::Lost { index, start, end } => {
-                self.restart(index, KeyRange::new(&start, end.as_deref()), None);
-            }
-            Watched::LostWithSummary {
+            Watched::Lost {
                 index,
                 start,
                 end,
                 summary,
-            } => self.restart(index, KeyRange::new(&start, end.as_deref()), Some(&summary)),
+            } => {
+                let keys = KeyRange::new(&start, end.as_deref());
+                self.restart(index, keys, summary.as_deref());
+            }
         }
     }
 

@@ -156,16 +156,11 @@ fn lost(replica: &Replica, index: u64) -> Watched {
     // In this order, so that the summary is not from after a split that the keys do not show.
     let summary = replica.state.group.machine.summary();
     let keys = replica.state.group.extent().range;
-    let start = Bytes::copy_from_slice(keys.start());
-    let end = keys.end().map(Bytes::copy_from_slice);
-    match summary {
-        None => Watched::Lost { index, start, end },
-        Some(summary) => Watched::LostWithSummary {
-            index,
-            start,
-            end,
-            summary,
-        },
+    Watched::Lost {
+        index,
+        start: Bytes::copy_from_slice(keys.start()),
+        end: keys.end().map(Bytes::copy_from_slice),
+        summary,
     }
 }
 

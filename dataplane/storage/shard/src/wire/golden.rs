@@ -323,15 +323,13 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
     assert_answer(Extracted { extract, index }, "00 00 06");
     let notices = vec![bytes(b"n")];
     assert_answer(Watched::Notices { index, notices }, "00 06 01 016e");
-    let (start, end) = (bytes(b"s"), Some(bytes(b"e")));
-    assert_answer(Watched::Lost { index, start, end }, "01 06 0173 010165");
-    let lost = Watched::LostWithSummary {
+    let lost = Watched::Lost {
         index,
         start: bytes(b"s"),
-        end: None,
-        summary: bytes(b"n"),
+        end: Some(bytes(b"e")),
+        summary: Some(bytes(b"n")),
     };
-    assert_answer(lost, "02 06 0173 00 016e");
+    assert_answer(lost, "01 06 0173 010165 01016e");
     assert_answer(NoticesAfter::NoneUpTo(index), "00 06");
     assert_answer(NoticesAfter::SomeUpTo(index), "01 06");
     assert_answer(NoticesAfter::Lost, "02");

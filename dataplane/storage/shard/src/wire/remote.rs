@@ -112,21 +112,14 @@ pub(crate) enum Watched {
         index: u64,
         start: Bytes,
         end: Option<Bytes>,
-    },
-    /// The same from a store that has a [summary](crate::StateMachine::summary).
-    LostWithSummary {
-        index: u64,
-        start: Bytes,
-        end: Option<Bytes>,
-        summary: Bytes,
+        /// See [`StateMachine::summary`](crate::StateMachine::summary).
+        summary: Option<Bytes>,
     },
 }
 
 impl Watched {
     pub(crate) const fn index(&self) -> u64 {
-        let (Self::Notices { index, .. }
-        | Self::Lost { index, .. }
-        | Self::LostWithSummary { index, .. }) = self;
+        let (Self::Notices { index, .. } | Self::Lost { index, .. }) = self;
         *index
     }
 }

@@ -10,9 +10,9 @@ use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 
 use super::{damaged, node_session};
-use crate::command::{Follower, Refusal, Reply};
+use crate::command::{Refusal, Reply, TenantWatcher};
 use crate::keys::{
-    SESSION_ROUTE_VALUE, follower_key, followers_span, parse_follower_key, session_route_key,
+    SESSION_ROUTE_VALUE, parse_watcher_key, session_route_key, watcher_key, watchers_span,
 };
 use crate::notice::Notice;
 use crate::tries::Change;
@@ -20,14 +20,14 @@ use crate::tries::Change;
 pub(super) fn add(
     rows: &mut dyn RowsMut,
     tenant: TenantId,
-    follower: Follower,
+    watcher: TenantWatcher,
 ) -> Result<Reply, RowError> {
-    let Some(session) = live_session(rows, follower.node)? else {
+    let Some(session) = live_session(rows, watcher.node)? else {
         return Ok(Reply::Refused(Refusal::SessionEnded));
     };
-    let key = follower_key(tenant, session);
-    if !has_larger_token(rows, &key, follower)? {
-        rows.put_local(&key, &follower.token.to_be_bytes())?;
+    let key = watcher_key(tenant, session);
+    if !has_larger_token(rows, &key, watcher)? {
+        rows.put_local(&key, &watcher.token.to_be_bytes())?;
         rows.put_local(
             &session_route_key(session, tenant, &[]),
             &SESSION_ROUTE_VALUE,
@@ -39,11 +39,11 @@ pub(super) fn add(
 pub(super) fn remove(
     rows: &mut dyn RowsMut,
     tenant: TenantId,
-    follower: Follower,
+    watcher: TenantWatcher,
 ) -> Result<Reply, RowError> {
-    if let Some(session) = live_session(rows, follower.node)? {
-        let key = follower_key(tenant, session);
-        if !has_larger_token(rows, &key, follower)? {
+    if let Some(session) = live_session(rows, watcher.node)? {
+        let key = watcher_key(tenant, session);
+        if !has_larger_token(rows, &key, watcher)? {
             rows.delete_local(&key)?;
             rows.delete_local(&session_route_key(session, tenant, &[]))?;
         }
@@ -51,31 +51,28 @@ pub(super) fn remove(
     Ok(Reply::Done)
 }
 
-/// The node sessions that follow a tenant. Some may have just ended.
-pub(crate) fn followers_of(
-    rows: &dyn Rows,
-    tenant: TenantId,
-) -> Result<Vec<NodeSession>, RowError> {
-    let ((from, until), mut followers) = (followers_span(tenant), Vec::new());
+/// The node sessions that watch a tenant. Some may have just ended.
+pub(crate) fn watchers_of(rows: &dyn Rows, tenant: TenantId) -> Result<Vec<NodeSession>, RowError> {
+    let ((from, until), mut watchers) = (watchers_span(tenant), Vec::new());
     rows.scan_local(&from, &until, &mut |key, _token| {
-        followers.push(parse_follower_key(key).map_err(damaged));
+        watchers.push(parse_watcher_key(key).map_err(damaged));
         ControlFlow::Continue(())
     })?;
-    followers.into_iter().collect()
+    watchers.into_iter().collect()
 }
 
-/// Leaves a notice of each change for the followers of its tenant.
+/// Leaves a notice of each change for the watchers of its tenant.
 pub(super) fn notify(
     rows: &dyn Rows,
     changes: &[Change],
     notices: &mut NewNotices,
 ) -> Result<(), RowError> {
     for changes in changes.chunk_by(|a, b| a.tenant == b.tenant) {
-        let followers = followers_of(rows, changes[0].tenant)?;
-        if followers.is_empty() {
+        let watchers = watchers_of(rows, changes[0].tenant)?;
+        if watchers.is_empty() {
             continue;
         }
-        let nodes: Arc<[NodeId]> = followers.iter().map(|session| session.node).collect();
+        let nodes: Arc<[NodeId]> = watchers.iter().map(|session| session.node).collect();
         for change in changes {
             notices.add_for_each(&nodes, Notice::of_route(change));
         }
@@ -91,9 +88,13 @@ fn live_session(rows: &dyn RowsMut, node: NodeId) -> Result<Option<NodeSession>,
     }))
 }
 
-fn has_larger_token(rows: &dyn RowsMut, key: &[u8], follower: Follower) -> Result<bool, RowError> {
+fn has_larger_token(
+    rows: &dyn RowsMut,
+    key: &[u8],
+    watcher: TenantWatcher,
+) -> Result<bool, RowError> {
     // Big-endian numbers compare like their bytes.
-    let token = follower.token.to_be_bytes();
+    let token = watcher.token.to_be_bytes();
     Ok(rows
         .get_local(key)?
         .is_some_and(|stored| stored[..] > token[..]))
