@@ -4,8 +4,10 @@
 //! quotas and settings are checked by the domain's rules, from which the document has them.
 
 mod rules;
+mod schema;
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use axum::extract::MatchedPath;
 use axum::http::{Extensions, Method};
@@ -16,23 +18,42 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::quote::shortened;
+use schema::{Schema, Typed};
 
 /// Faults that one refusal names. A body may hold thousands.
 const VIOLATIONS_MAX: usize = 20;
-/// Where the document keeps its schemas.
-const SCHEMAS: &str = "#/components/schemas/";
 
 /// The API document, ready to check requests.
 #[derive(Debug)]
 pub(crate) struct Contract {
     document: Value,
+    schemas: BTreeMap<String, Schema>,
     texts: BTreeMap<&'static str, TextRule>,
+}
+
+/// Where a value stands in a body. It becomes a JSON pointer only if the value is wrong.
+#[derive(Debug, Clone, Copy)]
+enum Pointer<'a> {
+    Root,
+    Member(&'a Self, &'a str),
+    Item(&'a Self, usize),
+}
+
+impl fmt::Display for Pointer<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Root => Ok(()),
+            Self::Member(parent, name) => write!(f, "{parent}{}", member("", &shortened(name))),
+            Self::Item(parent, index) => write!(f, "{parent}/{index}"),
+        }
+    }
 }
 
 impl Contract {
     pub(crate) fn new(document: Value) -> Self {
         let texts = text_rules().into_iter();
         Self {
+            schemas: Schema::read_each(&document["components"]["schemas"]),
             document,
             texts: texts.map(|rule| (rule.name, rule)).collect(),
         }
@@ -64,48 +85,46 @@ impl Contract {
         });
         let mut found = Vec::new();
         if let Some(schema) = schema {
-            self.check(schema, body, "", &mut found);
+            self.check(&Schema::read(schema), body, Pointer::Root, &mut found);
         }
         found.truncate(VIOLATIONS_MAX);
         found
     }
 
-    fn check(&self, schema: &Value, value: &Value, at: &str, found: &mut Vec<Violation>) {
-        if found.len() >= VIOLATIONS_MAX {
-            return;
-        }
-        if let Some(name) = referred(schema) {
-            self.check_named(name, value, at, found);
-        } else if let Some(choices) = schema["oneOf"].as_array() {
-            // In requests, a choice is between null and one other schema.
-            let is_null = |choice: &&Value| choice["type"] == "null";
-            if !(value.is_null() && choices.iter().any(|choice| is_null(&choice))) {
-                let something = choices.iter().find(|choice| !is_null(choice));
-                self.check(something.unwrap_or(&Value::Null), value, at, found);
+    fn check(&self, schema: &Schema, value: &Value, at: Pointer<'_>, found: &mut Vec<Violation>) {
+        match (schema, value) {
+            _ if found.len() >= VIOLATIONS_MAX => {}
+            (Schema::Named(name), _) => self.check_named(name, value, at, found),
+            (Schema::Nullable(other), _) if !value.is_null() => self.check(other, value, at, found),
+            (Schema::OneOf(words), _) if !words.contains(value) => {
+                found.push(unknown_value(at, words, value))
             }
-        } else if let Some(words) = schema["enum"].as_array() {
-            if !words.contains(value) {
-                found.push(unknown_value(at, words, value));
+            (Schema::Typed(typed), _) if !typed.admits(value) => {
+                found.push(wrong_type(at, typed, value))
             }
-        } else if let Some(detail) = type_fault(schema, value) {
-            found.push(Violation::new(at, code_of_type(schema, value), detail));
-        } else if let Some(members) = value.as_object() {
-            self.check_members(schema, members, at, found);
-        } else if let Some(items) = value.as_array() {
-            for (index, item) in items.iter().enumerate() {
-                self.check(&schema["items"], item, &format!("{at}/{index}"), found);
+            (Schema::Typed(typed), Value::Object(members)) => {
+                self.check_members(typed, members, at, found)
             }
+            (Schema::Typed(typed), Value::Array(items)) => {
+                for (index, item) in items.iter().enumerate() {
+                    self.check(&typed.items, item, Pointer::Item(&at, index), found);
+                }
+            }
+            (Schema::Any | Schema::Nullable(_) | Schema::OneOf(_) | Schema::Typed(_), _) => {}
         }
     }
 
-    fn check_named(&self, name: &str, value: &Value, at: &str, found: &mut Vec<Violation>) {
+    fn check_named(&self, name: &str, value: &Value, at: Pointer<'_>, found: &mut Vec<Violation>) {
         if let (Some(rule), Value::String(text)) = (self.texts.get(name), value) {
-            found.extend((rule.check)(at, text).err());
+            if (rule.check)("", text).is_err() {
+                found.extend((rule.check)(&at.to_string(), text).err());
+            }
             return;
         }
-        let schema = &self.document["components"]["schemas"][name];
-        self.check(schema, value, at, found);
-        for violation in rules::check(name, value, at)
+        if let Some(schema) = self.schemas.get(name) {
+            self.check(schema, value, at, found);
+        }
+        for violation in rules::check(name, value, &at)
             .into_iter()
             .take(VIOLATIONS_MAX)
         {
@@ -118,53 +137,44 @@ impl Contract {
 
     fn check_members(
         &self,
-        schema: &Value,
+        schema: &Typed,
         members: &Map<String, Value>,
-        at: &str,
+        at: Pointer<'_>,
         found: &mut Vec<Violation>,
     ) {
-        let required = schema["required"].as_array().into_iter().flatten();
-        for name in required.filter_map(Value::as_str) {
-            if !members.contains_key(name) {
-                found.push(Violation::new(member(at, name), "missing", "is required"));
-            }
+        for name in schema
+            .required
+            .iter()
+            .filter(|name| !members.contains_key(*name))
+        {
+            let at = Pointer::Member(&at, name).to_string();
+            found.push(Violation::new(at, "missing", "is required"));
         }
         for (name, value) in members {
-            let at = member(at, &shortened(name));
-            let names = &schema["propertyNames"];
-            if referred(names).is_some() {
-                self.check(names, &Value::String(name.clone()), &at, found);
+            let at = Pointer::Member(&at, name);
+            if let Some(names) = &schema.member_names {
+                self.check_named(names, &Value::String(name.clone()), at, found);
             }
-            if let Some(known) = schema["properties"].get(name) {
-                self.check(known, value, &at, found);
-            } else if schema["additionalProperties"] == false {
-                found.push(Violation::new(at, "unknown_field", unknown_field(schema)));
-            } else {
-                self.check(&schema["additionalProperties"], value, &at, found);
+            match schema.members.get(name).or(schema.other_members.as_ref()) {
+                Some(schema) => self.check(schema, value, at, found),
+                None => found.push(unknown_field(at, schema)),
+            }
+            if found.len() >= VIOLATIONS_MAX {
+                return;
             }
         }
     }
 }
 
-/// The name of the schema that this one refers to.
-fn referred(schema: &Value) -> Option<&str> {
-    schema["$ref"].as_str()?.strip_prefix(SCHEMAS)
-}
-
-fn unknown_field(schema: &Value) -> String {
-    let known = schema["properties"].as_object();
-    let known: Vec<_> = known
-        .into_iter()
-        .flat_map(Map::keys)
-        .map(String::as_str)
-        .collect();
-    match known.as_slice() {
+fn unknown_field(at: Pointer<'_>, schema: &Typed) -> Violation {
+    let detail = match Vec::from_iter(schema.members.keys().map(String::as_str)).as_slice() {
         [] => "is not a field here: no field is".to_owned(),
         known => format!("is not a field here; the fields are: {}", known.join(", ")),
-    }
+    };
+    Violation::new(at.to_string(), "unknown_field", detail)
 }
 
-fn unknown_value(at: &str, words: &[Value], value: &Value) -> Violation {
+fn unknown_value(at: Pointer<'_>, words: &[Value], value: &Value) -> Violation {
     let words: Vec<_> = words.iter().filter_map(Value::as_str).collect();
     let detail = format!("must be one of {}; is {}", words.join(", "), told(value));
     let code = if value.is_string() {
@@ -172,49 +182,20 @@ fn unknown_value(at: &str, words: &[Value], value: &Value) -> Violation {
     } else {
         "invalid_type"
     };
-    Violation::new(at, code, detail)
+    Violation::new(at.to_string(), code, detail)
 }
 
-/// What is wrong with the type of a value. A schema without a type takes every one.
-fn type_fault(schema: &Value, value: &Value) -> Option<String> {
-    let one = schema["type"].as_str();
-    let several = schema["type"].as_array().into_iter().flatten();
-    let types: Vec<&str> = one
-        .into_iter()
-        .chain(several.filter_map(Value::as_str))
-        .collect();
-    if types.is_empty() {
-        return None;
-    }
-    let fits = |wanted: &&str| match *wanted {
-        "null" => value.is_null(),
-        "boolean" => value.is_boolean(),
-        // No number of this API is negative.
-        "integer" => value.is_u64(),
-        "number" => value.is_number(),
-        "string" => value.is_string(),
-        "array" => value.is_array(),
-        _ => value.is_object(),
-    };
-    if types.iter().any(fits) {
-        return None;
-    }
-    let wanted: Vec<_> = types.iter().map(|name| in_words(name)).collect();
-    Some(format!(
-        "must be {}; is {}",
-        wanted.join(" or "),
-        told(value)
-    ))
-}
-
-/// A number below zero has the right type, but no member accepts it.
-fn code_of_type(schema: &Value, value: &Value) -> &'static str {
-    let takes_numbers = type_fault(schema, &Value::from(0)).is_none();
-    if takes_numbers && value.as_i64().is_some_and(|number| number < 0) {
+fn wrong_type(at: Pointer<'_>, schema: &Typed, value: &Value) -> Violation {
+    let wanted: Vec<_> = schema.types.iter().map(|name| in_words(name)).collect();
+    let detail = format!("must be {}; is {}", wanted.join(" or "), told(value));
+    // A number below zero has the right type, but no member accepts it.
+    let is_negative = value.as_i64().is_some_and(|number| number < 0);
+    let code = if is_negative && schema.admits(&Value::from(0)) {
         "invalid_value"
     } else {
         "invalid_type"
-    }
+    };
+    Violation::new(at.to_string(), code, detail)
 }
 
 fn in_words(name: &str) -> &str {
@@ -306,9 +287,9 @@ mod tests {
 
     fn faults(schema: &str, body: &Value) -> Vec<(String, &'static str, String)> {
         let contract = contract();
-        let schema = json!({"$ref": format!("{SCHEMAS}{schema}")});
+        let schema = Schema::Named(schema.to_owned());
         let mut found = Vec::new();
-        contract.check(&schema, body, "", &mut found);
+        contract.check(&schema, body, Pointer::Root, &mut found);
         let found = found.into_iter();
         found
             .map(|one| (one.pointer, one.code, one.detail))

@@ -1,6 +1,7 @@
 //! Rules of the domain for members whose schema has a name, beyond their types.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -13,10 +14,10 @@ type Members = BTreeMap<String, Value>;
 
 /// What is wrong with a value of the schema `name` that stands at `at`. One that is not of its type is
 /// left to the check of types.
-pub(super) fn check(name: &str, value: &Value, at: &str) -> Vec<Violation> {
+pub(super) fn check(name: &str, value: &Value, at: &dyn Display) -> Vec<Violation> {
     let members = || read::<Members>(value).unwrap_or_default();
     let faults: Vec<Option<Violation>> = match name {
-        "Labels" => vec![check_label_count(at, members().len()).err()],
+        "Labels" => vec![check_label_count(&at.to_string(), members().len()).err()],
         "TenantSettingsPatch" => {
             let names = members().into_keys();
             let known = |name: String| setting::set(&mut SettingValues::default(), &name, None);
@@ -38,10 +39,10 @@ fn quota_fault(name: &str, to: &Value) -> Option<Violation> {
     checked.err()
 }
 
-fn policy_fault(statements: Vec<Statement>, at: &str) -> Option<Violation> {
+fn policy_fault(statements: Vec<Statement>, at: &dyn Display) -> Option<Violation> {
     policy::check(&format!("{at}/statements"), statements).err()
 }
 
 fn read<T: DeserializeOwned>(value: &Value) -> Option<T> {
-    serde_json::from_value(value.clone()).ok()
+    T::deserialize(value).ok()
 }
