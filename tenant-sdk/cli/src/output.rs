@@ -4,10 +4,14 @@
 //! can neither steer a terminal nor begin a line of its own.
 
 use std::io::{self, Write as _};
+use std::iter::repeat_n;
 
 use serde::Serialize;
 pub(crate) use tessera_tenancy::names::escape;
 use tessera_tenancy::names::is_invisible;
+
+/// Spaces between the columns of a table.
+const COLUMN_GAP: usize = 2;
 
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -81,15 +85,15 @@ impl Table {
         };
         let mut text = String::new();
         for row in std::iter::once(&headings).chain(&self.rows) {
-            let cells = row.cells.iter().enumerate().map(|(at, cell)| {
-                let padding = " ".repeat(widths[at] - cell.chars().count());
-                if at < self.first_number {
-                    cell.clone() + &padding
-                } else {
-                    padding + cell
-                }
-            });
-            text.push_str(cells.collect::<Vec<_>>().join("  ").trim_end());
+            let start = text.len();
+            for (at, (cell, width)) in row.cells.iter().zip(&widths).enumerate() {
+                let padding = width - cell.chars().count();
+                let before = if at < self.first_number { 0 } else { padding };
+                text.extend(repeat_n(' ', before));
+                text.push_str(cell);
+                text.extend(repeat_n(' ', padding - before + COLUMN_GAP));
+            }
+            text.truncate(start + text[start..].trim_end().len());
             text.push('\n');
             text.extend(row.details.iter().map(|line| format!("    {line}\n")));
         }

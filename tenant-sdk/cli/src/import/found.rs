@@ -1,6 +1,6 @@
 //! What an import finds in the files of another broker.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use tessera_tenancy::{Action, DeviceUsername, Effect, PasswordHash, Statement, Statements};
@@ -155,23 +155,28 @@ pub(super) fn read_username(name: &str) -> Result<DeviceUsername, String> {
 }
 
 /// Leaves one login for each user name. The last one in the file counts, as it does for the other broker.
-pub(super) fn without_repetitions(devices: Vec<Device>, remarks: &mut Vec<Remark>) -> Vec<Device> {
-    let last: HashMap<String, Location> = devices
+pub(super) fn without_repetitions(
+    mut devices: Vec<Device>,
+    remarks: &mut Vec<Remark>,
+) -> Vec<Device> {
+    let names = devices
         .iter()
-        .map(|device| (device.username.as_str().to_owned(), device.location))
-        .collect();
-    let mut kept = Vec::with_capacity(last.len());
-    for device in devices {
-        match last.get(device.username.as_str()) {
-            Some(location) if *location != device.location => {
-                let text = format!(
-                    "{} is there again in {location}, which counts",
-                    device.username
-                );
-                remarks.push(Remark::note(device.location, text));
-            }
-            Some(_) | None => kept.push(device),
+        .map(|device| (device.username.as_str(), device.location));
+    let last: HashMap<&str, Location> = names.collect();
+    let mut repeated = BTreeSet::new();
+    for device in &devices {
+        if let Some(location) = last
+            .get(device.username.as_str())
+            .filter(|last| **last != device.location)
+        {
+            let text = format!(
+                "{} is there again in {location}, which counts",
+                device.username
+            );
+            remarks.push(Remark::note(device.location, text));
+            repeated.insert(device.location);
         }
     }
-    kept
+    devices.retain(|device| !repeated.contains(&device.location));
+    devices
 }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use tessera_api_types::{
-    CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule, Secret,
-    TenantPatch,
+    CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule,
+    PolicyRules, Secret, TenantPatch,
 };
 use tessera_login_methods::password::hash_password;
 use tessera_sdk::rest::{TenantClient, Wait};
@@ -85,7 +85,7 @@ async fn ensure_policy(
     name: &str,
     statements: &Statements,
 ) -> anyhow::Result<Result<(), String>> {
-    let rules: Vec<PolicyRule> = serde_json::from_value(serde_json::to_value(statements)?)?;
+    let rules = rules_of(statements);
     match tenant.policies().get(name).await {
         Ok(existing) if existing.value.statements == rules => return Ok(Ok(())),
         Ok(_) => return Ok(Err("it was changed since an earlier import".to_owned())),
@@ -110,7 +110,9 @@ pub(super) async fn create_credentials(
     tenant: &TenantClient,
     found: &mut Found,
 ) -> anyhow::Result<()> {
-    let devices = std::mem::take(&mut found.devices);
+    let mut devices = std::mem::take(&mut found.devices);
+    // Then the names of a batch stand together in the indexes of the database and of the nodes, and few pages are written.
+    devices.sort_unstable_by(|a, b| a.username.as_str().cmp(b.username.as_str()));
     let count = devices.len();
     let mut created = Vec::with_capacity(count);
     let mut devices = devices.into_iter().peekable();
@@ -142,6 +144,7 @@ pub(super) async fn create_credentials(
             note(&format!("{} of {count} …", created.len()));
         }
     }
+    created.sort_unstable_by_key(|device| device.location);
     found.devices = created;
     Ok(())
 }
@@ -160,14 +163,24 @@ fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
     match &device.rights {
         Rights::Everything => {}
         Rights::Statements(statements) => {
-            let rules = serde_json::json!({ "statements": statements });
-            credential.policy = Some(serde_json::from_value(rules)?);
+            credential.policy = Some(PolicyRules {
+                statements: rules_of(statements),
+            });
         }
         Rights::NewPolicy { name, .. } | Rights::ExistingPolicy(name) => {
             credential.policy_name = Some(name.clone());
         }
     }
     Ok(credential)
+}
+
+fn rules_of(statements: &Statements) -> Vec<PolicyRule> {
+    statements
+        .as_slice()
+        .iter()
+        .cloned()
+        .map(PolicyRule::from)
+        .collect()
 }
 
 /// Why a credential was not created.
