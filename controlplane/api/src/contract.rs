@@ -97,13 +97,13 @@ impl Contract {
             (Schema::Named(name), _) => self.check_named(name, value, at, found),
             (Schema::Nullable(other), _) if !value.is_null() => self.check(other, value, at, found),
             (Schema::OneOf(words), _) if !words.contains(value) => {
-                found.push(unknown_value(at, words, value))
+                found.push(unknown_value(at, words, value));
             }
             (Schema::Typed(typed), _) if !typed.admits(value) => {
-                found.push(wrong_type(at, typed, value))
+                found.push(wrong_type(at, typed, value));
             }
             (Schema::Typed(typed), Value::Object(members)) => {
-                self.check_members(typed, members, at, found)
+                self.check_members(typed, members, at, found);
             }
             (Schema::Typed(typed), Value::Array(items)) => {
                 for (index, item) in items.iter().enumerate() {

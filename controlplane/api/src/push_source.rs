@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tessera_push::{Head, PushSource, SnapshotSource};
-use tessera_store::{CommittedChange, ConfigHeadRow, SnapshotReader, Store, StoreError};
-use tessera_tenancy::{Change, ChangeId, HistoryPoint, Revision};
+use tessera_store::{ConfigHeadRow, SnapshotReader, Store, StoreError};
+use tessera_tenancy::{Change, ChangeBatch, HistoryPoint, Revision};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Allows a limited number of reads at once, so that connections are left for requests.
@@ -30,12 +30,10 @@ impl PushSource for StoreSource {
     async fn changes_after(
         &self,
         after: HistoryPoint,
-        limit: usize,
-    ) -> Result<Option<Vec<(ChangeId, Change)>>, StoreError> {
+        revisions: usize,
+    ) -> Result<Option<Vec<ChangeBatch>>, StoreError> {
         let _permit = self.permit().await;
-        let changes = self.store.changes_after(after, rows(limit)).await?;
-        let pair = |committed: CommittedChange| (committed.id, committed.change);
-        Ok(changes.map(|changes| changes.into_iter().map(pair).collect()))
+        self.store.changes_after(after, rows(revisions)).await
     }
 
     async fn snapshot(&self) -> Result<StoreSnapshot, StoreError> {

@@ -1,6 +1,6 @@
 //! Numbers the frames of one stream, ties them to it, and signs them.
 
-use tessera_tenancy::{Change, ChangeId, Frame, FrameKey, PushEnvelope, SignedFrame};
+use tessera_tenancy::{Change, ChangeId, EncodedBody, Frame, FrameKey, PushEnvelope, SignedFrame};
 
 /// Seals the frames of one stream.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ impl StreamSealer {
     }
 
     /// The next frame.
-    pub fn seal(&mut self, frame: Frame) -> SignedFrame {
+    pub fn seal(&mut self, frame: Frame<EncodedBody>) -> SignedFrame {
         let envelope = PushEnvelope {
             nonce: self.nonce.clone(),
             number: self.number,
@@ -37,31 +37,14 @@ impl StreamSealer {
     }
 
     /// The next frame, with at most [`Frame::CHANGES_MAX`] changes. `last` is the id of the last one.
-    pub fn seal_changes(&mut self, changes: Vec<Change>, last: Option<ChangeId>) -> SignedFrame {
+    pub fn seal_changes(
+        &mut self,
+        changes: Vec<Change<EncodedBody>>,
+        last: Option<ChangeId>,
+    ) -> SignedFrame {
         debug_assert!(changes.len() <= Frame::CHANGES_MAX, "pages are bounded");
         self.seal(Frame::Changes { changes, last })
     }
-}
-
-/// Bytes of changes in one frame. One change more still fits a line.
-const FRAME_BYTES: usize = Frame::LINE_BYTES_MAX / 2;
-
-/// Divides changes into parts that each fit a frame, in their order. `change_of` returns the change in `T`.
-pub(crate) fn frames_of<T>(all: Vec<T>, change_of: impl Fn(&T) -> &Change) -> Vec<Vec<T>> {
-    let (mut frames, mut bytes) = (Vec::new(), usize::MAX);
-    for one in all {
-        // Serialising these types cannot fail: no map has keys that are not text.
-        let len = serde_json::to_vec(change_of(&one)).map_or(0, |json| json.len());
-        bytes = bytes.saturating_add(len);
-        match frames.last_mut() {
-            Some(frame) if bytes <= FRAME_BYTES => Vec::push(frame, one),
-            Some(_) | None => {
-                bytes = len;
-                frames.push(vec![one]);
-            }
-        }
-    }
-    frames
 }
 
 #[cfg(test)]
@@ -69,18 +52,18 @@ mod tests {
     use super::*;
     use tessera_tenancy::{
         Action, CertificateFingerprint, ChangeBody, CredentialId, CredentialRecord,
-        CredentialSecret, Effect, GeneratedSecret, LIMITS, LimitValues, ObjectId, PasswordHash,
-        Policy, PolicyError, QueueOverflow, Revision, ScramKeys, SecretDigest, SecretKind,
-        SharedSubscriptionStrategy, Statement, Statements, TenantId, TenantObject, TenantRecord,
-        TenantSettings, TenantStatus,
+        CredentialSecret, Effect, FrameUse, GeneratedSecret, LIMITS, LimitValues, ObjectId,
+        PasswordHash, Policy, PolicyError, QueueOverflow, Revision, ScramKeys, SecretDigest,
+        SecretKind, SharedSubscriptionStrategy, Statement, Statements, TenantId, TenantObject,
+        TenantRecord, TenantSettings, TenantStatus, divide_into_frames,
         object::{EventWebhook, WebhookSecret},
     };
 
-    fn change(body: ChangeBody) -> Change {
+    fn change(body: &ChangeBody) -> Change<EncodedBody> {
         Change {
             revision: Revision(u64::MAX),
             tenant: TenantId::from_bytes([255; 16]),
-            body,
+            body: body.encode(),
         }
     }
 
@@ -101,7 +84,7 @@ mod tests {
     }
 
     /// The longest of each kind: names at their bounds, numbers at theirs, all secrets.
-    fn largest() -> [Change; 3] {
+    fn largest() -> [Change<EncodedBody>; 3] {
         let limits = LIMITS.iter().fold(LimitValues::UNSET, |all, row| {
             all.with(row.code, Some(row.value_max))
         });
@@ -117,7 +100,7 @@ mod tests {
         let password = format!("${}", "a".repeat(PasswordHash::LEN_MAX - 1));
         let certificate = CertificateFingerprint::from_bytes([255; 32]);
         [
-            change(ChangeBody::Tenant(TenantRecord {
+            change(&ChangeBody::Tenant(TenantRecord {
                 slug: "a".repeat(63).parse().unwrap(),
                 status: TenantStatus::Suspended,
                 plan: "a".repeat(63).parse().unwrap(),
@@ -129,7 +112,7 @@ mod tests {
                 }
                 .into(),
             })),
-            change(ChangeBody::Credential {
+            change(&ChangeBody::Credential {
                 id: CredentialId::from_bytes([255; 16]),
                 record: CredentialRecord {
                     username: "a".repeat(128).parse().unwrap(),
@@ -139,7 +122,7 @@ mod tests {
                     certificates: vec![certificate; CredentialRecord::CERTIFICATES_MAX],
                 },
             }),
-            change(ChangeBody::Object {
+            change(&ChangeBody::Object {
                 id: ObjectId::from_bytes([255; 16]),
                 object: TenantObject::EventWebhook(EventWebhook {
                     name: "a".repeat(63).parse().unwrap(),
@@ -157,7 +140,9 @@ mod tests {
         for change in largest() {
             let mut sealer = StreamSealer::new(key.clone(), "n".repeat(64));
             let last = Some(ChangeId::from_bytes([255; 16]));
-            let frames = frames_of(vec![change; Frame::CHANGES_MAX], |change| change);
+            let frames = divide_into_frames(vec![change; Frame::CHANGES_MAX], |change| {
+                FrameUse::of([&change.body])
+            });
             assert_eq!(
                 frames.iter().map(Vec::len).sum::<usize>(),
                 Frame::CHANGES_MAX
@@ -174,7 +159,7 @@ mod tests {
         let key = FrameKey::from_bytes([1; 32]);
         let mut sealer = StreamSealer::new(key.clone(), "nonce".into());
         let lines = [
-            sealer.seal_changes(vec![change(ChangeBody::TenantRemoved)], None),
+            sealer.seal_changes(vec![change(&ChangeBody::TenantRemoved)], None),
             sealer.seal(Frame::Heartbeat { head: Revision(3) }),
         ];
         for (number, line) in (0..).zip(&lines) {

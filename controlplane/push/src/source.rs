@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::future::Future;
 
-use tessera_tenancy::{Change, ChangeId, HistoryPoint, Revision, TimelineId};
+use tessera_tenancy::{Change, ChangeBatch, HistoryPoint, Revision, TimelineId};
 
 /// The newest change of the configuration, and the oldest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,13 +31,13 @@ pub trait PushSource: Send + Sync {
         revisions: &[Revision],
     ) -> impl Future<Output = Result<Vec<HistoryPoint>, Self::Error>> + Send;
 
-    /// At most `limit` changes after one, in ascending order, without a gap among them. `None` if the
-    /// history does not have that one (any more).
+    /// The next batch after a change, and those that end less than `revisions` after that batch, in ascending order. `None` if the
+    /// history does not have the change (any more).
     fn changes_after(
         &self,
         after: HistoryPoint,
-        limit: usize,
-    ) -> impl Future<Output = Result<Option<Vec<(ChangeId, Change)>>, Self::Error>> + Send;
+        revisions: usize,
+    ) -> impl Future<Output = Result<Option<Vec<ChangeBatch>>, Self::Error>> + Send;
 
     /// Begins to read the whole configuration at one revision.
     fn snapshot(&self) -> impl Future<Output = Result<Self::Snapshot, Self::Error>> + Send;

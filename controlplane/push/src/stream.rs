@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use tessera_tenancy::{
-    Change, Frame, FrameKey, HistoryPoint, Incarnation, NodeId, Revision, SignedFrame, TimelineId,
+    Change, ChangeBatch, EncodedBody, Frame, FrameKey, FrameUse, HistoryPoint, Incarnation, NodeId,
+    Revision, SignedFrame, TimelineId, divide_into_frames,
 };
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -11,7 +12,7 @@ use tokio::time::timeout;
 
 use crate::hub::Hub;
 use crate::plan::Start;
-use crate::sealing::{StreamSealer, frames_of};
+use crate::sealing::StreamSealer;
 use crate::source::{Head, PushSource, SnapshotSource};
 
 /// How often a stream without changes sends a heartbeat.
@@ -20,8 +21,10 @@ pub const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
 pub const LINES_WAITING_MAX: usize = 4;
 /// How long a stream waits for a slow node to take a line.
 pub const SLOW_NODE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Entries that one read of a snapshot or of changes asks for.
+/// Entries that one read of a snapshot asks for.
 const PAGE: usize = Frame::CHANGES_MAX;
+/// Revisions that one read of changes asks for. It is enough for a whole import.
+const REVISIONS_PER_READ: usize = 4 * Frame::CHANGES_MAX;
 /// Pages of a snapshot that wait to be sent.
 const PAGES_AHEAD: usize = 2;
 
@@ -156,33 +159,38 @@ impl<S: PushSource> Stream<'_, S> {
     }
 
     async fn send_changes(&mut self) -> Result<Sent, StreamEnd> {
-        let changes = match self.source.changes_after(self.last_sent, PAGE).await {
-            Ok(changes) => changes,
+        let batches = match self
+            .source
+            .changes_after(self.last_sent, REVISIONS_PER_READ)
+            .await
+        {
+            Ok(batches) => batches,
             Err(error) => {
                 tracing::debug!(%error, node = %self.request.node, "no changes to push now");
                 return Ok(Sent::NoAnswer);
             }
         };
-        let changes = changes.ok_or(StreamEnd::Gap)?;
-        if changes.is_empty() {
+        let batches = batches.ok_or(StreamEnd::Gap)?;
+        if batches.is_empty() {
             return Ok(Sent::Nothing);
         }
         let mut revision = self.last_sent.revision;
-        for (_, change) in &changes {
+        for change in batches.iter().flat_map(|batch| &batch.changes) {
             if change.revision != revision.next() {
                 return Err(StreamEnd::Gap);
             }
             revision = change.revision;
         }
-        for frame in frames_of(changes, |(_, change)| change) {
-            let last = frame.last().map(|(id, change)| (*id, change.revision));
-            let (id, revision) = last.ok_or(StreamEnd::Gap)?;
+        // A batch is never divided, so that a node's last change is always one that the database has a row of.
+        let use_of = |batch: &ChangeBatch| FrameUse::of(batch.changes.iter().map(|one| &one.body));
+        for frame in divide_into_frames(batches, use_of) {
+            let id = frame.last().map(|batch| batch.id);
+            let changes = Vec::from_iter(frame.into_iter().flat_map(|batch| batch.changes));
             self.note_sent(HistoryPoint {
-                revision,
-                change: Some(id),
+                revision: changes.last().ok_or(StreamEnd::Gap)?.revision,
+                change: id,
             });
-            let changes: Vec<Change> = frame.into_iter().map(|(_, change)| change).collect();
-            let line = self.sealer.seal_changes(changes, Some(id));
+            let line = self.sealer.seal_changes(changes, id);
             self.send(line).await?;
         }
         Ok(Sent::Changes)
@@ -213,7 +221,8 @@ impl<S: PushSource> Stream<'_, S> {
             if page.is_empty() {
                 break;
             }
-            for frame in frames_of(page, |change| change) {
+            let page = Vec::from_iter(page.iter().map(Change::encode));
+            for frame in divide_into_frames(page, |change| FrameUse::of([&change.body])) {
                 let line = self.sealer.seal_changes(frame, None);
                 self.send(line).await?;
             }
@@ -239,13 +248,13 @@ impl<S: PushSource> Stream<'_, S> {
         StreamEnd::SourceFailed
     }
 
-    async fn write(&mut self, frame: Frame) -> Result<(), StreamEnd> {
+    async fn write(&mut self, frame: Frame<EncodedBody>) -> Result<(), StreamEnd> {
         let line = self.sealer.seal(frame);
         self.send(line).await
     }
 
     async fn send(&self, line: SignedFrame) -> Result<(), StreamEnd> {
-        let line = format!("{}\n", line.as_line());
+        let line = [line.as_line(), "\n"].concat();
         match timeout(SLOW_NODE_TIMEOUT, self.lines.send(line)).await {
             Ok(Ok(())) => {
                 self.hub

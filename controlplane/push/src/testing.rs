@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tessera_tenancy::{Change, ChangeBody, ChangeId, HistoryPoint, Revision, TenantId, TimelineId};
+use tessera_tenancy::{
+    Change, ChangeBatch, ChangeBody, ChangeId, HistoryPoint, Revision, TenantId, TimelineId,
+};
 
 use crate::source::{Head, PushSource, SnapshotSource};
 
@@ -101,7 +103,7 @@ impl PushSource for Memory {
         &self,
         after: HistoryPoint,
         limit: usize,
-    ) -> Result<Option<Vec<(ChangeId, Change)>>, &'static str> {
+    ) -> Result<Option<Vec<ChangeBatch>>, &'static str> {
         let all = self.all()?;
         if after != HistoryPoint::START && !all.iter().any(|one| point_of(one) == after) {
             return Ok(None);
@@ -109,7 +111,11 @@ impl PushSource for Memory {
         let later = all
             .into_iter()
             .filter(|(_, change)| change.revision > after.revision);
-        Ok(Some(later.take(limit).collect()))
+        let batch = |(id, change): (ChangeId, Change)| ChangeBatch {
+            id,
+            changes: vec![change.encode()],
+        };
+        Ok(Some(later.take(limit).map(batch).collect()))
     }
 
     async fn snapshot(&self) -> Result<MemorySnapshot, &'static str> {

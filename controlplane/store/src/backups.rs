@@ -186,6 +186,15 @@ impl Tx {
         }
     }
 
+    /// A connection keeps the plan that checks a foreign key. If it has made that plan while `credentials` was small, each
+    /// new secret would scan the table, until the statistics catch up.
+    async fn plan_for_many_credentials(&mut self) -> Result<(), StoreError> {
+        self.prefer_index_scans().await?;
+        sqlx::Executor::execute(&mut *self.sql, "set local enable_sort = off; discard plans")
+            .await?;
+        Ok(())
+    }
+
     async fn add_live_credentials(
         &mut self,
         tenant: TenantId,

@@ -1,8 +1,13 @@
 //! The revision counter, and the changes that are sent to nodes.
+//!
+//! A row holds a batch: as many changes of one statement as fit into a frame. Its revision is that of the last one.
 
-use tessera_tenancy::{Change, ChangeBody, ChangeId, HistoryPoint, Revision, TenantId, TimelineId};
+use tessera_tenancy::{
+    Change, ChangeBatch, ChangeBody, EncodedBody, FrameUse, HistoryPoint, Revision, TenantId,
+    TimelineId, divide_into_frames,
+};
 
-use crate::convert::{change_id, id_bytes, revision, signed, timeline, to_json_text};
+use crate::convert::{change_id, id_bytes, revision, signed, timeline};
 use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
@@ -16,19 +21,27 @@ pub struct ConfigHeadRow {
     pub timeline: TimelineId,
     /// The newest committed change.
     pub newest: HistoryPoint,
-    /// The oldest change that is kept.
+    /// The last change of the oldest batch that is kept.
     pub oldest_change: Option<Revision>,
     /// An operator said that the database is right although it has no tenant.
     pub empty_allowed: bool,
 }
 
-/// A committed change, and its id.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CommittedChange {
-    /// Which one.
-    pub id: ChangeId,
-    /// What it says.
-    pub change: Change,
+/// Batches to insert, column by column.
+#[derive(Default)]
+struct NewBatches {
+    /// How many changes there are up to the end of each.
+    ends: Vec<i64>,
+    earlier_bodies: Vec<String>,
+    last_bodies: Vec<String>,
+}
+
+struct BatchRow {
+    revision: i64,
+    change_id: Vec<u8>,
+    tenant_id: Vec<u8>,
+    earlier_bodies: String,
+    body: String,
 }
 
 impl Tx {
@@ -48,19 +61,21 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let bodies: Vec<String> = bodies.iter().map(to_json_text).collect::<Result<_, _>>()?;
+        let batches = NewBatches::of(bodies);
         let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
                 written as (
-                    insert into config_changes (revision, tenant_id, body)
-                    select head.revision - $2 + new.place, $1, new.body::jsonb
-                    from head, unnest($3::text[]) with ordinality as new (body, place)
+                    insert into config_changes (revision, tenant_id, earlier_bodies, body)
+                    select head.revision - $2 + unnest($3::bigint[]), $1, unnest($4::text[]), unnest($5::text[])::jsonb
+                    from head
                     returning revision, change_id)
             select revision, change_id from written order by revision desc limit 1"#,
             tenant.as_bytes(),
             count,
-            &bodies
+            &batches.ends,
+            &batches.earlier_bodies,
+            &batches.last_bodies
         )
         .fetch_one(&mut *self.sql)
         .await?;
@@ -110,17 +125,21 @@ impl Tx {
         Ok(())
     }
 
-    /// Deletes some changes beyond [`CHANGES_KEPT`]; returns how many.
-    pub async fn prune_changes(&mut self) -> Result<u64, StoreError> {
-        let statement = sqlx::query!(
-            r#"delete from config_changes where revision = any(array(
-                select revision from config_changes
-                where revision <= (select revision from config_head) - $1
-                order by revision limit $2))"#,
+    /// Deletes some changes beyond [`CHANGES_KEPT`], and returns whether more may be left. A step is bounded by revisions,
+    /// because a row may hold hundreds.
+    pub async fn prune_changes(&mut self) -> Result<bool, StoreError> {
+        let has_more = sqlx::query_scalar!(
+            r#"with up_to as (
+                    select revision - $1 as expired, (select min(revision) from config_changes) + $2 - 1 as step
+                    from config_head),
+                deleted as (delete from config_changes where revision = any(array(
+                    select revision from config_changes where revision <= (select least(expired, step) from up_to)
+                    order by revision limit $2)))
+            select coalesce(step < expired, false) as "has_more!" from up_to"#,
             signed(CHANGES_KEPT)?,
             i64::from(STEP_ROWS_MAX)
         );
-        self.run(statement).await
+        Ok(has_more.fetch_one(&mut *self.sql).await?)
     }
 }
 
@@ -144,7 +163,9 @@ impl Store {
             .collect();
         let mut tx = self.begin(View::Platform).await?;
         let rows = sqlx::query!(
-            "select revision, change_id from config_changes where revision = any($1)",
+            r#"select asked as "revision!", batch.change_id from unnest($1::bigint[]) as asked,
+                lateral (select change_id from config_changes where revision >= asked order by revision limit 1) as batch
+            where asked >= (select min(revision) from config_changes)"#,
             &revisions?
         )
         .fetch_all(&mut *tx.sql)
@@ -160,48 +181,81 @@ impl Store {
             .collect()
     }
 
-    /// At most `limit` changes after one, in ascending order. `None` if the history does not have that one
-    /// (any more).
+    /// The next batch after a change, and those that end less than `revisions` after that batch, in ascending order. `None` if
+    /// the history does not have the change (any more).
     pub async fn changes_after(
         &self,
         after: HistoryPoint,
-        limit: u32,
-    ) -> Result<Option<Vec<CommittedChange>>, StoreError> {
+        revisions: u32,
+    ) -> Result<Option<Vec<ChangeBatch>>, StoreError> {
         let mut tx = self.begin(View::Platform).await?;
-        let rows = sqlx::query!(
-            r#"select revision, change_id, tenant_id, body::text as "body!" from config_changes
-            where revision >= $1 order by revision limit $2"#,
+        let rows = sqlx::query_as!(
+            BatchRow,
+            r#"select revision, change_id, tenant_id, body::text as "body!",
+                case when revision > $1 then earlier_bodies else '' end as "earlier_bodies!"
+            from config_changes
+            where revision >= $1
+                and revision < coalesce((select min(revision) from config_changes where revision > $1), $1) + $2
+            order by revision limit $2 + 1"#,
             signed(after.revision.0)?,
-            i64::from(limit) + 1
+            i64::from(revisions)
         )
         .fetch_all(&mut *tx.sql)
         .await?;
         tx.commit().await?;
-        let mut rows = rows.into_iter();
-        if after != HistoryPoint::START {
-            let Some(first) = rows.next() else {
-                return Ok(None);
-            };
-            let found = HistoryPoint {
-                revision: revision(first.revision)?,
-                change: Some(change_id(&first.change_id)?),
-            };
-            if found != after {
-                return Ok(None);
-            }
+        let mut rows = rows.iter();
+        if after != HistoryPoint::START
+            && rows.next().map(BatchRow::end).transpose()? != Some(after)
+        {
+            return Ok(None);
         }
-        let changes: Result<Vec<CommittedChange>, StoreError> = rows
-            .map(|row| {
-                let change = Change {
-                    revision: revision(row.revision)?,
-                    tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
-                    body: serde_json::from_str(&row.body)
-                        .map_err(|_| StoreError::Corrupt("pushed change"))?,
-                };
-                let id = change_id(&row.change_id)?;
-                Ok(CommittedChange { id, change })
+        rows.map(BatchRow::batch)
+            .collect::<Result<_, _>>()
+            .map(Some)
+    }
+}
+
+impl NewBatches {
+    fn of(bodies: &[ChangeBody]) -> Self {
+        let bodies = Vec::from_iter(bodies.iter().map(ChangeBody::encode));
+        let (mut batches, mut end) = (Self::default(), 0);
+        for batch in divide_into_frames(bodies, |body| FrameUse::of([body])) {
+            end += i64::try_from(batch.len()).unwrap_or_default();
+            let mut lines = Vec::from_iter(batch.iter().map(EncodedBody::as_json));
+            batches.ends.push(end);
+            batches.last_bodies.extend(lines.pop().map(str::to_owned));
+            batches.earlier_bodies.push(lines.join("\n"));
+        }
+        batches
+    }
+}
+
+impl BatchRow {
+    fn end(&self) -> Result<HistoryPoint, StoreError> {
+        Ok(HistoryPoint {
+            revision: revision(self.revision)?,
+            change: Some(change_id(&self.change_id)?),
+        })
+    }
+
+    fn batch(&self) -> Result<ChangeBatch, StoreError> {
+        let tenant = TenantId::from_bytes(id_bytes(&self.tenant_id)?);
+        let change = |(number, json)| {
+            Ok(Change {
+                revision: revision(number)?,
+                tenant,
+                body: EncodedBody::from_json(json).ok_or(StoreError::Corrupt("pushed change"))?,
             })
-            .collect();
-        changes.map(Some)
+        };
+        let earlier = Vec::from_iter(self.earlier_bodies.lines());
+        let first = self.revision - i64::try_from(earlier.len()).unwrap_or_default();
+        let bodies = earlier.into_iter().chain([self.body.as_str()]);
+        Ok(ChangeBatch {
+            id: change_id(&self.change_id)?,
+            changes: (first..)
+                .zip(bodies)
+                .map(change)
+                .collect::<Result<_, StoreError>>()?,
+        })
     }
 }

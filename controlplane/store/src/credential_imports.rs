@@ -17,6 +17,13 @@ use crate::credential_writes::{WriteCredentialError, columns_of};
 use crate::error::StoreError;
 use crate::store::Tx;
 
+/// A plan that is made under these settings holds for a table of any size.
+const ONLY_INDEX_SCANS: &str = "set local enable_seqscan = off; set local enable_bitmapscan = off; \
+    set local enable_sort = off; set local jit = off";
+/// Ends them. Otherwise the connection would keep distorted plans for the statements that other requests use too.
+const ALL_PLANS: &str = "set local enable_seqscan to default; set local enable_bitmapscan to default; \
+    set local enable_sort to default";
+
 /// A credential to import.
 #[derive(Debug, Clone)]
 pub struct CredentialToImport {
@@ -40,7 +47,7 @@ impl Tx {
         tenant: TenantId,
         all: &[&CredentialToImport],
     ) -> Result<HashSet<CredentialId>, WriteCredentialError> {
-        self.plan_for_many_credentials().await?;
+        self.plan_for_any_values().await?;
         let taken = self.taken_usernames(tenant, all).await?;
         let mut taken: HashSet<&str> = taken.iter().map(String::as_str).collect();
         let mut new = all.to_vec();
@@ -54,16 +61,6 @@ impl Tx {
         Ok(new.iter().map(|one| one.id).collect())
     }
 
-    /// Call it before many credentials are inserted. A connection keeps the plan that checks a foreign key. If it has made
-    /// that plan while the table was small, each new row would scan the table, until the statistics catch up.
-    pub(crate) async fn plan_for_many_credentials(&mut self) -> Result<(), StoreError> {
-        self.prefer_index_scans().await?;
-        self.sql
-            .execute("set local enable_sort = off; discard plans")
-            .await?;
-        Ok(())
-    }
-
     async fn taken_usernames(
         &mut self,
         tenant: TenantId,
@@ -71,14 +68,23 @@ impl Tx {
     ) -> Result<Vec<String>, StoreError> {
         let usernames: Vec<&str> = all.iter().map(|one| one.username.as_str()).collect();
         // Only the index by user name has this order. With `=`, the planner could take another one, and scan the tenant.
+        // If the import is sorted, the first condition mostly spares the search for each name.
         let taken = sqlx::query_scalar!(
             r#"select wanted.username as "username!" from unnest($2::text[]) as wanted (username)
-            where (select true from credentials c where c.tenant_id = $1 and c.username between wanted.username and wanted.username
-                order by c.username limit 1)"#,
+            where (select true from credentials c where c.tenant_id = $1 and c.username between $3 and $4
+                    order by c.username limit 1)
+                and (select true from credentials c
+                    where c.tenant_id = $1 and c.username between wanted.username and wanted.username
+                    order by c.username limit 1)"#,
             tenant.as_bytes(),
-            &usernames as _
+            &usernames as _,
+            usernames.iter().min().copied(),
+            usernames.iter().max().copied()
         );
-        Ok(taken.fetch_all(&mut *self.sql).await?)
+        self.sql.execute(ONLY_INDEX_SCANS).await?;
+        let taken = taken.fetch_all(&mut *self.sql).await?;
+        self.sql.execute(ALL_PLANS).await?;
+        Ok(taken)
     }
 
     /// `first` is the revision of the first one's change. The others follow it.
@@ -93,24 +99,28 @@ impl Tx {
         let hashes: Vec<&str> = new.iter().map(|one| one.password.as_str()).collect();
         let policies: Result<Vec<_>, _> = new.iter().map(|one| columns_of(&one.policy)).collect();
         let (statements, shared): (Vec<_>, Vec<_>) = policies?.into_iter().unzip();
-        let labels = new.iter().map(|one| to_json_text(&one.labels));
-        let labels: Vec<String> = labels.collect::<Result<_, _>>()?;
+        let labels = new
+            .iter()
+            .map(|one| (!one.labels.is_empty()).then(|| to_json_text(&one.labels)));
+        let labels: Vec<Option<String>> =
+            labels.map(Option::transpose).collect::<Result<_, _>>()?;
+        // In the list of a `select`, `unnest` passes each element on. In `from`, it would copy all of them first.
         self.run(sqlx::query!(
             r#"with inserted as (
                 insert into credentials
                     (tenant_id, credential_id, username, statements, shared_policy_id, labels, config_revision)
-                select $1, new.id, new.username, new.statements, new.shared_policy_id, new.labels::jsonb,
-                    $8 + new.place - 1
-                from unnest($2::bytea[], $3::text[], $4::jsonb[], $5::bytea[], $6::text[]) with ordinality
-                    as new (id, username, statements, shared_policy_id, labels, place))
+                select $1, id, username, statements::jsonb, shared_policy_id, coalesce(labels::jsonb, '{}'), revision
+                from (select unnest($2::bytea[]) as id, unnest($3::text[]) as username, unnest($4::text[]) as statements,
+                    unnest($5::bytea[]) as shared_policy_id, unnest($6::text[]) as labels,
+                    generate_series($8::bigint, $8 + cardinality($2) - 1) as revision) as new)
             insert into credential_passwords (tenant_id, credential_id, hash, generation)
-            select $1, new.id, new.hash, 1 from unnest($2::bytea[], $7::text[]) as new (id, hash)"#,
+            select $1, unnest($2::bytea[]), unnest($7::text[]), 1"#,
             tenant.as_bytes(),
             &ids as _,
             &usernames as _,
             &statements as _,
             &shared as _,
-            &labels,
+            &labels as _,
             &hashes as _,
             signed(first.0)?
         ))

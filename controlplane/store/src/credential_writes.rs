@@ -12,7 +12,7 @@ use tessera_tenancy::{
     TenantId,
 };
 
-use crate::convert::{id_bytes, signed, to_json};
+use crate::convert::{id_bytes, signed, to_json, to_json_text};
 use crate::credentials::{CredentialKeys, CredentialRow};
 use crate::error::StoreError;
 use crate::store::Tx;
@@ -240,8 +240,8 @@ impl Tx {
         let inserted = sqlx::query_scalar!(
             r#"insert into credentials
                 (tenant_id, credential_id, username, policy, statements, shared_policy_id, labels)
-            select $1, new.id, new.username, $2, new.statements, new.shared_policy_id, new.labels
-            from unnest($3::bytea[], $4::text[], $5::jsonb[], $6::bytea[], $7::jsonb[])
+            select $1, new.id, new.username, $2, new.statements::jsonb, new.shared_policy_id, new.labels
+            from unnest($3::bytea[], $4::text[], $5::text[], $6::bytea[], $7::jsonb[])
                 as new (id, username, statements, shared_policy_id, labels)
             on conflict (tenant_id, username) do nothing returning credential_id"#,
             tenant.as_bytes(),
@@ -293,7 +293,7 @@ impl Tx {
     ) -> Result<(), StoreError> {
         let (statements, shared) = columns_of(policy)?;
         self.run(sqlx::query!(
-            r#"update credentials set statements = $3, shared_policy_id = $4
+            r#"update credentials set statements = $3::text::jsonb, shared_policy_id = $4
             where tenant_id = $1 and credential_id = $2"#,
             tenant.as_bytes(),
             id.as_bytes(),
@@ -378,15 +378,13 @@ fn only(mut rows: Vec<CredentialRow>) -> Result<CredentialRow, StoreError> {
     rows.pop().ok_or(missing)
 }
 
-/// A policy in its two columns: the statements of its own, and the id of the shared one. Both are null if it allows
+/// A policy in its two columns: the statements of its own as JSON, and the id of the shared one. Both are null if it allows
 /// everything.
-pub(crate) fn columns_of(
-    policy: &Policy,
-) -> Result<(Option<serde_json::Value>, Option<Vec<u8>>), StoreError> {
+pub(crate) fn columns_of(policy: &Policy) -> Result<(Option<String>, Option<Vec<u8>>), StoreError> {
     let shared = |id: &ObjectId| id.as_bytes().to_vec();
     Ok(match policy {
         Policy::AllowAll => (None, None),
-        Policy::Statements(statements) => (Some(to_json(statements)?), None),
+        Policy::Statements(statements) => (Some(to_json_text(statements)?), None),
         Policy::Shared(id) => (None, Some(shared(id))),
     })
 }

@@ -40,7 +40,8 @@
 //!   nodes sign with them.
 //!
 //! # Decisions
-//! - A change is stored whole, as it is pushed, so that what a node gets is what was committed.
+//! - A change is stored whole, as it is pushed, so that what a node gets is what was committed. The changes of an import
+//!   share rows, because a row costs far more than its bytes.
 //! - Queries are checked at compile time against `.sqlx`; `prepare-queries.sh` writes it and a test
 //!   of `tessera-api` compares it with a database. A build needs no database.
 //! - Deleting a tenant deletes its own row at once, and leaves one that says so for ever: a node that was away
@@ -103,7 +104,7 @@ pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
 pub use attempts::Attempt;
 pub use audit::{AuditLogs, AuditOrigin, AuditRecord};
 pub use audit_pages::{ActorFilter, AuditId, AuditLog, AuditPage, AuditQuery, AuditRow};
-pub use changes::{CommittedChange, ConfigHeadRow};
+pub use changes::ConfigHeadRow;
 pub use check_ins::{CheckInRow, CheckedIn};
 pub use credential_imports::CredentialToImport;
 pub use credential_search::{CredentialFilter, FoundCredentials};

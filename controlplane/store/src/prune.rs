@@ -10,7 +10,6 @@ impl Tx {
         let steps = [
             self.prune_answers().await?,
             self.prune_audit_entries().await?,
-            self.prune_changes().await?,
             self.prune_unknown_tenants().await?,
             self.prune_refused_connections().await?,
             self.prune_requests().await?,
@@ -20,6 +19,7 @@ impl Tx {
             self.prune_links().await?,
             self.prune_attempts().await?,
         ];
-        Ok(steps.contains(&u64::from(STEP_ROWS_MAX)))
+        let has_more_changes = self.prune_changes().await?;
+        Ok(has_more_changes || steps.contains(&u64::from(STEP_ROWS_MAX)))
     }
 }

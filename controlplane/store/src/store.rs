@@ -224,6 +224,13 @@ impl Tx {
         Ok(())
     }
 
+    /// From here on, each statement has one plan for all parameters. A plan for the given ones would copy large arrays.
+    pub(crate) async fn plan_for_any_values(&mut self) -> Result<(), StoreError> {
+        let statement = "set local plan_cache_mode = force_generic_plan";
+        self.sql.execute(statement).await?;
+        Ok(())
+    }
+
     /// Runs a statement. Returns how many rows it has written.
     pub(crate) async fn run(
         &mut self,

@@ -2,6 +2,16 @@
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
+/// The digit of each byte.
+const DIGITS: [Option<u8>; 256] = {
+    let (mut digits, mut digit) = ([None; 256], 0);
+    while digit < 32 {
+        digits[ALPHABET[digit as usize] as usize] = Some(digit);
+        digit += 1;
+    }
+    digits
+};
+
 /// Characters that 128 bits take.
 pub(crate) const TEXT_LEN: usize = 26;
 
@@ -22,7 +32,7 @@ pub(crate) fn decode(text: &str) -> Option<[u8; 16]> {
     }
     let mut value: u128 = 0;
     for (at, byte) in text.bytes().enumerate() {
-        let digit = ALPHABET.iter().position(|known| *known == byte)? as u128;
+        let digit = u128::from(DIGITS[usize::from(byte)]?);
         // 26 digits hold 130 bits: the first may use only three of its five.
         if at == 0 && digit > 7 {
             return None;

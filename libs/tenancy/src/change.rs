@@ -111,13 +111,13 @@ pub struct CredentialSecret {
 /// One change of one tenant, whole: applying it twice is applying it once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Change {
+pub struct Change<Body = ChangeBody> {
     /// Its number. In a snapshot: the snapshot's.
     pub revision: Revision,
     /// Whose it is.
     pub tenant: TenantId,
     /// What it says.
-    pub body: ChangeBody,
+    pub body: Body,
 }
 
 /// What a change says.
@@ -161,7 +161,7 @@ pub enum ChangeBody {
 /// One message of a push stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "frame", rename_all = "snake_case")]
-pub enum Frame {
+pub enum Frame<Body = ChangeBody> {
     /// Opens every stream.
     Hello {
         /// The history that the revisions below belong to.
@@ -184,7 +184,7 @@ pub enum Frame {
     /// Changes in ascending revision; inside a snapshot, in any order.
     Changes {
         /// At most [`Frame::CHANGES_MAX`].
-        changes: Vec<Change>,
+        changes: Vec<Change<Body>>,
         /// The id of the last one; none inside a snapshot.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         last: Option<ChangeId>,
@@ -219,13 +219,13 @@ const fn is_false(flag: &bool) -> bool {
 /// A frame with what ties it to its stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct PushEnvelope {
+pub struct PushEnvelope<Body = ChangeBody> {
     /// The nonce that the node asked with.
     pub nonce: String,
     /// 0, 1, 2, … in this stream.
     pub number: u64,
     /// The message.
-    pub frame: Frame,
+    pub frame: Frame<Body>,
 }
 
 /// The key under which frames and node requests are signed: shared by control plane and nodes. What was signed under
@@ -292,10 +292,10 @@ impl FrameKey {
     }
 
     /// The signed line of an envelope.
-    pub fn seal(&self, envelope: &PushEnvelope) -> SignedFrame {
+    pub fn seal<Body: Serialize>(&self, envelope: &PushEnvelope<Body>) -> SignedFrame {
         // Serialising these types cannot fail: no map has keys that are not text.
         let json = serde_json::to_string(envelope).unwrap_or_default();
-        SignedFrame(format!("{} {json}", self.sign(json.as_bytes())))
+        SignedFrame([&self.sign(json.as_bytes()), " ", &json].concat())
     }
 
     /// Verifies a line and reads it. The signature is checked before anything is parsed.

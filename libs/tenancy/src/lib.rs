@@ -11,7 +11,7 @@
 //! - [`object`]: what else a tenant has: shared policies, token issuers, certificate authorities, webhooks, bans.
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
-//! - [`change`]: what the control plane pushes and how a frame is signed.
+//! - [`change`]: what the control plane pushes and how a frame is signed. `encoded_change`: the same as JSON, divided into frames.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
 //! - [`event_request`]: its requests about events, presence and event webhooks.
@@ -30,6 +30,7 @@
 pub mod backup;
 pub mod change;
 pub mod diagnosis;
+mod encoded_change;
 pub mod event_request;
 pub mod history;
 pub mod ids;
@@ -65,6 +66,7 @@ pub use change::{
 pub use check_in::{AcceptedCluster, CheckIn, CheckInResponse, NodeProfile};
 pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
+pub use encoded_change::{ChangeBatch, EncodedBody, FrameUse, divide_into_frames};
 pub use event_cursor::{EventCursor, EventCursorError};
 pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};

@@ -107,7 +107,7 @@ fn referred(schema: &Value) -> Option<String> {
 fn texts(value: &Value) -> Vec<String> {
     let all = value
         .as_array()
-        .map_or(std::slice::from_ref(value), Vec::as_slice);
+        .map_or_else(|| std::slice::from_ref(value), Vec::as_slice);
     all.iter()
         .filter_map(Value::as_str)
         .map(str::to_owned)

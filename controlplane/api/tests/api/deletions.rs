@@ -419,7 +419,6 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
         cascades.fetch_all(&mut owner).await.unwrap(),
         [
             "credentials > credential_certificates",
-            "credentials > credential_passwords",
             "credentials > credential_secrets",
             "deleted_tenants > tenant_erasures",
             "organizations > api_keys",

@@ -71,14 +71,16 @@ async fn changes_beyond_what_is_kept_are_forgotten() {
     let store = store(&rig).await;
     rig.tenant("acme").await;
     rig.tenant("beta").await;
-    assert_eq!(committed(&store, Tx::prune_changes).await, 0);
+    assert!(!committed(&store, Tx::prune_changes).await);
+    let head = store.config_head().await.unwrap();
+    assert_eq!(head.oldest_change, Some(Revision(1)));
     let mut owner = rig.database.owner().await;
     sqlx::query("update config_head set revision = $1")
         .bind(i64::try_from(CHANGES_KEPT).unwrap() + 1)
         .execute(&mut owner)
         .await
         .unwrap();
-    assert_eq!(committed(&store, Tx::prune_changes).await, 1);
+    assert!(!committed(&store, Tx::prune_changes).await);
     let head = store.config_head().await.unwrap();
     assert_eq!(head.oldest_change, Some(Revision(2)));
 }

@@ -1,0 +1,138 @@
+//! The changes of an import are stored in batches, and reach the nodes one by one.
+
+use serde_json::{Value, json};
+use tessera_store::changes::CHANGES_KEPT;
+use tessera_store::{Store, Tx};
+use tessera_tenancy::{Change, ChangeBody, ChangeId, Frame, HistoryPoint, Revision};
+
+use crate::pruning::{committed, store};
+use crate::push::Node;
+use crate::rig::Rig;
+
+const PATH: &str = "/v1/tenants/acme/credentials";
+const BCRYPT: &str = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
+
+/// A tenant at revision 1, and a node that has it.
+async fn start() -> (Rig, Node) {
+    let rig = Rig::start().await;
+    let tenant = json!({"slug": "acme", "plan": "enterprise"});
+    rig.post("/v1/tenants", &tenant).expect(201).await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    assert_eq!(node.snapshot().await.0, Revision(1));
+    (rig, node)
+}
+
+async fn import(rig: &Rig, numbers: std::ops::Range<u32>, policy: &Value) -> u64 {
+    let one = |at| json!({"username": format!("u{at}"), "password_hash": BCRYPT, "policy": policy});
+    let body = json!({"credentials": Vec::from_iter(numbers.map(one))});
+    let done = rig.post(&format!("{PATH}/import"), &body).expect(200).await;
+    done.number("/created")
+}
+
+async fn next_frame(node: &mut Node) -> Vec<Change> {
+    loop {
+        if let Frame::Changes { changes, last } = node.frame().await {
+            assert!(changes.len() <= Frame::CHANGES_MAX);
+            node.told = HistoryPoint {
+                revision: changes.last().unwrap().revision,
+                change: last,
+            };
+            return changes;
+        }
+    }
+}
+
+async fn count(rig: &Rig, table: &str) -> i64 {
+    let query = sqlx::query_scalar(sqlx::AssertSqlSafe(format!("select count(*) from {table}")));
+    query
+        .fetch_one(&mut rig.database.owner().await)
+        .await
+        .unwrap()
+}
+
+#[tokio::test]
+async fn a_node_gets_each_change_once_and_in_order_wherever_its_stream_ends() {
+    let own =
+        json!({"statements": [{"effect": "allow", "actions": ["publish"], "topics": ["ä\"\\/#"]}]});
+    for policy in [Value::Null, own] {
+        let (rig, mut node) = start().await;
+        assert_eq!(import(&rig, 0..1_000, &policy).await, 1_000);
+        assert_eq!(count(&rig, "config_changes").await, 1 + 4);
+        let mut got = Vec::new();
+        while got.len() < 1_000 {
+            got.extend(next_frame(&mut node).await);
+            node = node.open_again(&rig, 7).await;
+        }
+        assert_eq!(got.len(), 1_000);
+        let (_, stored) = Node::open(&rig, 8, None, 0).await.snapshot().await;
+        for (at, change) in (0..).zip(&got) {
+            let ChangeBody::Credential { record, .. } = &change.body else {
+                panic!("{change:?}");
+            };
+            assert_eq!(change.revision, Revision(at + 2));
+            assert_eq!(record.username.as_str(), format!("u{at}"));
+            assert!(stored.iter().any(|entry| entry.body == change.body));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_node_of_a_lost_history_is_told_so_if_its_revision_is_inside_a_batch() {
+    let (rig, mut node) = start().await;
+    import(&rig, 0..10, &Value::Null).await;
+    node.told = HistoryPoint {
+        revision: Revision(5),
+        change: Some(ChangeId::from_bytes([9; 16])),
+    };
+    let mut node = node.open_again(&rig, 7).await;
+    assert!(matches!(node.frame().await, Frame::Hello { .. }));
+    let begin = Frame::SnapshotBegin {
+        revision: Revision(11),
+        other_history: true,
+        empty_allowed: false,
+    };
+    assert_eq!(node.frame().await, begin);
+}
+
+#[tokio::test]
+async fn a_step_of_pruning_is_bounded_by_changes_and_not_by_rows() {
+    let (rig, _node) = start().await;
+    for first in [0, 1_000, 2_000] {
+        import(&rig, first..first + 1_000, &Value::Null).await;
+    }
+    let store = store(&rig).await;
+    let oldest = async |store: &Store| store.config_head().await.unwrap().oldest_change.unwrap().0;
+    // The job of the control plane must not prune in between.
+    let age = format!(
+        "update jobs set due_at = now() + interval '1 day' where name = 'prune'; update config_head set revision = {}",
+        CHANGES_KEPT + 2_100
+    );
+    let mut owner = rig.database.owner().await;
+    sqlx::raw_sql(sqlx::AssertSqlSafe(age))
+        .execute(&mut owner)
+        .await
+        .unwrap();
+    for expected in [(true, 1_001), (true, 2_001), (false, 2_257), (false, 2_257)] {
+        let has_more = committed(&store, Tx::prune_changes).await;
+        assert_eq!((has_more, oldest(&store).await), expected);
+    }
+}
+
+#[tokio::test]
+async fn an_import_skips_taken_names_inside_and_at_the_ends_of_its_range() {
+    let (rig, _node) = start().await;
+    for (numbers, created) in [(4..5, 1), (4..6, 1), (3..5, 1), (1..9, 5), (9..10, 1)] {
+        assert_eq!(import(&rig, numbers, &Value::Null).await, created);
+    }
+}
+
+#[tokio::test]
+async fn passwords_are_deleted_with_their_credential_and_with_their_tenant() {
+    let (rig, _node) = start().await;
+    import(&rig, 0..3, &Value::Null).await;
+    rig.delete(&format!("{PATH}/u1")).expect(204).await;
+    assert_eq!(count(&rig, "credential_passwords").await, 2);
+    rig.delete("/v1/tenants/acme").expect(204).await;
+    let is_purged = "select count(*) = 0 from credential_passwords";
+    crate::postgres::wait_until(&mut rig.database.owner().await, is_purged).await;
+}
