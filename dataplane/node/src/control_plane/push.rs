@@ -27,8 +27,10 @@ const RETRY_MAX: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longest wait for the response to an acknowledgement.
 const ACKNOWLEDGE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Lines that are read while others are applied. They share one write to the disk.
-const LINES_PER_WRITE: usize = 8;
+/// Lines that are read while others are applied.
+const LINES_AHEAD: usize = 4;
+/// Lines that have waited share one write to the disk, until they have this many bytes. Applying needs many times that in memory.
+const BYTES_PER_WRITE: usize = 256 * 1024;
 
 /// A stream runs until it fails.
 type StreamEnd = Result<Infallible, PushStreamError>;
@@ -173,11 +175,10 @@ impl PushClient {
         let (mut received, mut reader) = read_ahead(response);
         self.acknowledge(version).await;
         loop {
-            let mut lines = Vec::new();
-            if received.recv_many(&mut lines, LINES_PER_WRITE).await == 0 {
+            let Some(lines) = next_lines(&mut received).await else {
                 let end = reader.join_next().await.ok_or(PushStreamError::Ended)?;
                 return end.map_err(PushStreamError::Apply)?;
-            }
+            };
             let (back, outcome) = apply_lines(stream, lines).await?;
             stream = back;
             let progress = outcome?;
@@ -291,7 +292,7 @@ impl PushProblem {
 
 /// Reads lines in a task, which ends when its set is dropped.
 fn read_ahead(response: reqwest::Response) -> (mpsc::Receiver<String>, JoinSet<StreamEnd>) {
-    let ((lines, received), mut reader) = (mpsc::channel(LINES_PER_WRITE), JoinSet::new());
+    let ((lines, received), mut reader) = (mpsc::channel(LINES_AHEAD), JoinSet::new());
     reader.spawn(read_lines(response, lines));
     (received, reader)
 }
@@ -315,6 +316,18 @@ async fn read_lines(mut response: reqwest::Response, lines: mpsc::Sender<String>
                 .map_err(|_closed| PushStreamError::Ended)?;
         }
     }
+}
+
+/// The lines for one write: the next one, and some that have arrived already. `None`: the reader has ended.
+async fn next_lines(received: &mut mpsc::Receiver<String>) -> Option<Vec<String>> {
+    let mut lines = vec![received.recv().await?];
+    while lines.iter().map(String::len).sum::<usize>() < BYTES_PER_WRITE
+        && lines.len() <= LINES_AHEAD
+        && let Ok(line) = received.try_recv()
+    {
+        lines.push(line);
+    }
+    Some(lines)
 }
 
 /// Applying writes to the disk and waits for it, so it runs on a thread for blocking work.
@@ -349,6 +362,21 @@ fn take_line(pending: &mut Vec<u8>) -> Result<Option<String>, PushStreamError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn lines_that_have_waited_share_a_write_until_it_is_full() {
+        let half = BYTES_PER_WRITE / 2;
+        let (lines, mut received) = mpsc::channel(16);
+        for len in [BYTES_PER_WRITE, half, half, 1, 1, 1, 1, 1, 1] {
+            lines.try_send("x".repeat(len)).unwrap();
+        }
+        drop(lines);
+        let mut counts = Vec::new();
+        while let Some(lines) = next_lines(&mut received).await {
+            counts.push(lines.len());
+        }
+        assert_eq!(counts, [1, 2, LINES_AHEAD + 1, 1]);
+    }
 
     #[test]
     fn lines_come_out_one_by_one() {
