@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use tessera_api_types::ErrorCode;
 use tessera_push::NodeView;
-use tessera_tenancy::ClusterLevel;
+use tessera_store::Tx;
+use tessera_tenancy::{ClusterLevel, NodeId};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -19,9 +20,7 @@ impl App {
     /// Refuses with `upgrade_needed` while a node knows less than this version. `what` names what the request would
     /// store: "a user name with a space".
     pub(crate) fn require_upgraded_nodes(&self, what: &str) -> Result<(), ApiError> {
-        let (nodes, now) = (self.hub.nodes(), Instant::now());
-        let mut outdated = nodes.iter().filter(|view| is_outdated(view, now));
-        let Some(NodeView { node, .. }) = outdated.next() else {
+        let Some(node) = self.outdated_node() else {
             return Ok(());
         };
         // Customers do not learn of nodes, so only the log names it.
@@ -31,6 +30,20 @@ impl App {
             ClusterLevel::LATEST.0
         );
         Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
+    }
+
+    /// Makes a transaction with many changes cheaper, unless a former control plane may still have to read them. Control planes
+    /// are upgraded first, so none is left when all nodes are upgraded.
+    pub(crate) fn batch_changes_if_upgraded(&self, tx: &mut Tx) {
+        if self.outdated_node().is_none() {
+            tx.allow_change_batches();
+        }
+    }
+
+    fn outdated_node(&self) -> Option<NodeId> {
+        let (nodes, now) = (self.hub.nodes(), Instant::now());
+        let outdated = nodes.iter().find(|view| is_outdated(view, now));
+        outdated.map(|view| view.node)
     }
 }
 

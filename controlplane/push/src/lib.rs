@@ -24,7 +24,7 @@
 //! # Decisions
 //! - A node is live for [`nodes::LIVE_FOR`] after its last sign of life. If a node was killed, `?wait=applied`
 //!   waits that long: the node may only have lost its connection, and serve devices with its old configuration.
-//! - A change has a random id rather than a digest of all before it: it is copied with the change, so it
+//! - A batch of changes has a random id rather than a digest of all before it: it is copied with the batch, so it
 //!   proves the same, and committing one computes and locks nothing more.
 //! - `plan`, `nodes` and `sealing` are pure; the time is an argument.
 

@@ -12,7 +12,7 @@ pub struct Head {
     pub timeline: TimelineId,
     /// The newest committed change.
     pub newest: HistoryPoint,
-    /// The oldest change that is kept; `None` if there is none.
+    /// The last change of the oldest batch that is kept; `None` if there is none.
     pub oldest_change: Option<Revision>,
     /// An operator said that the database is right although it has no tenant.
     pub empty_allowed: bool,

@@ -1,6 +1,6 @@
 //! The revision counter, and the changes that are sent to nodes.
 //!
-//! A row holds a batch: as many changes of one statement as fit into a frame. Its revision is that of the last one.
+//! A row holds a batch: one change, or as many changes of one statement as fit into a frame. Its revision is that of the last one.
 
 use tessera_tenancy::{
     Change, ChangeBatch, ChangeBody, EncodedBody, FrameUse, HistoryPoint, Revision, TenantId,
@@ -45,6 +45,11 @@ struct BatchRow {
 }
 
 impl Tx {
+    /// Lets the changes of one statement share rows. A control plane of release 3d58365 cannot read such rows, so none may be running.
+    pub const fn allow_change_batches(&mut self) {
+        self.may_batch_changes = true;
+    }
+
     /// Stores a change for the nodes under the next revision: see [`Tx::record_all`].
     pub(crate) async fn record(
         &mut self,
@@ -61,7 +66,11 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let batches = NewBatches::of(bodies);
+        let mut batches = NewBatches::default();
+        match self.may_batch_changes {
+            true => batches.add(bodies),
+            false => bodies.chunks(1).for_each(|one| batches.add(one)),
+        }
         let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
@@ -216,17 +225,17 @@ impl Store {
 }
 
 impl NewBatches {
-    fn of(bodies: &[ChangeBody]) -> Self {
+    /// Adds as few batches as these changes need.
+    fn add(&mut self, bodies: &[ChangeBody]) {
         let bodies = Vec::from_iter(bodies.iter().map(ChangeBody::encode));
-        let (mut batches, mut end) = (Self::default(), 0);
+        let mut end = self.ends.last().copied().unwrap_or_default();
         for batch in divide_into_frames(bodies, |body| FrameUse::of([body])) {
             end += i64::try_from(batch.len()).unwrap_or_default();
             let mut lines = Vec::from_iter(batch.iter().map(EncodedBody::as_json));
-            batches.ends.push(end);
-            batches.last_bodies.extend(lines.pop().map(str::to_owned));
-            batches.earlier_bodies.push(lines.join("\n"));
+            self.ends.push(end);
+            self.last_bodies.extend(lines.pop().map(str::to_owned));
+            self.earlier_bodies.push(lines.join("\n"));
         }
-        batches
     }
 }
 

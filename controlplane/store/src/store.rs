@@ -72,6 +72,8 @@ pub struct Tx {
     pub(crate) sql: Box<Statements>,
     /// The last change that it recorded for the nodes.
     pub(crate) recorded: Option<HistoryPoint>,
+    /// See [`Tx::allow_change_batches`].
+    pub(crate) may_batch_changes: bool,
 }
 
 impl Store {
@@ -159,6 +161,7 @@ impl Store {
         Ok(Tx {
             sql: Box::new(sql),
             recorded: None,
+            may_batch_changes: false,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Which change of the configuration is the last that somebody has.
 //!
 //! A revision alone does not say it. After a database was restored, it continues with an older revision, and the same
-//! number belongs to another change. So each change also has a random id.
+//! number belongs to another change. So each batch of changes also has a random id.
 
 use std::fmt;
 

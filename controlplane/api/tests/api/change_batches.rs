@@ -3,8 +3,9 @@
 use serde_json::{Value, json};
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::{Store, Tx};
-use tessera_tenancy::{Change, ChangeBody, ChangeId, Frame, HistoryPoint, Revision};
+use tessera_tenancy::{Change, ChangeBody, ChangeId, ClusterLevel, Frame, HistoryPoint, Revision};
 
+use crate::clients::be_live;
 use crate::pruning::{committed, store};
 use crate::push::Node;
 use crate::rig::Rig;
@@ -74,6 +75,27 @@ async fn a_node_gets_each_change_once_and_in_order_wherever_its_stream_ends() {
             assert!(stored.iter().any(|entry| entry.body == change.body));
         }
     }
+}
+
+/// A control plane of 3d58365 may serve such a node, and reads only the column `body`.
+#[tokio::test]
+async fn each_change_has_its_own_row_while_a_node_is_not_upgraded() {
+    let (rig, mut node) = start().await;
+    be_live(&rig, 8, Some(ClusterLevel(3))).await;
+    import(&rig, 0..300, &Value::Null).await;
+    assert_eq!(count(&rig, "config_changes").await, 1 + 300);
+    assert_eq!(
+        count(&rig, "config_changes where earlier_bodies <> ''").await,
+        0
+    );
+    be_live(&rig, 8, Some(ClusterLevel::LATEST)).await;
+    import(&rig, 300..400, &Value::Null).await;
+    assert_eq!(count(&rig, "config_changes").await, 1 + 300 + 1);
+    let mut revisions = Vec::new();
+    while revisions.len() < 400 {
+        revisions.extend(next_frame(&mut node).await.iter().map(|one| one.revision.0));
+    }
+    assert_eq!(revisions, Vec::from_iter(2..402));
 }
 
 #[tokio::test]

@@ -33,7 +33,7 @@ const LINES_AHEAD: usize = 4;
 const BYTES_PER_WRITE: usize = 256 * 1024;
 
 /// A stream runs until it fails.
-type StreamEnd = Result<Infallible, PushStreamError>;
+type StreamFailure = Result<Infallible, PushStreamError>;
 
 /// Why a stream ended.
 #[derive(Debug, thiserror::Error)]
@@ -168,11 +168,11 @@ impl PushClient {
     }
 
     /// One stream, from its request to its end.
-    async fn follow(&mut self) -> StreamEnd {
+    async fn follow(&mut self) -> StreamFailure {
         let nonce = nonce().map_err(PushStreamError::Random)?;
         let (response, version) = self.open(&nonce).await?;
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
-        let (mut received, mut reader) = read_ahead(response);
+        let (mut received, mut reader) = spawn_reader(response);
         self.acknowledge(version).await;
         loop {
             let Some(lines) = next_lines(&mut received).await else {
@@ -291,13 +291,13 @@ impl PushProblem {
 }
 
 /// Reads lines in a task, which ends when its set is dropped.
-fn read_ahead(response: reqwest::Response) -> (mpsc::Receiver<String>, JoinSet<StreamEnd>) {
+fn spawn_reader(response: reqwest::Response) -> (mpsc::Receiver<String>, JoinSet<StreamFailure>) {
     let ((lines, received), mut reader) = (mpsc::channel(LINES_AHEAD), JoinSet::new());
     reader.spawn(read_lines(response, lines));
     (received, reader)
 }
 
-async fn read_lines(mut response: reqwest::Response, lines: mpsc::Sender<String>) -> StreamEnd {
+async fn read_lines(mut response: reqwest::Response, lines: mpsc::Sender<String>) -> StreamFailure {
     let mut pending = Vec::new();
     loop {
         let chunk = tokio::time::timeout(SILENCE_MAX, response.chunk())

@@ -318,6 +318,7 @@ fn audit_of(tenant: &TenantRow, restore: &RestoreRow) -> Audit {
 /// Begins a step: locks the tenant, and refuses if another attempt has begun since.
 async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow), ApiError> {
     let mut tx = app.store.begin(View::Tenant(attempt.tenant)).await?;
+    app.batch_changes_if_upgraded(&mut tx);
     let deleted = || ApiError::no_such("tenant", &attempt.tenant.to_string());
     let tenant = tx.lock_tenant(attempt.tenant).await?.ok_or_else(deleted)?;
     let row = tx.restore(attempt.tenant).await?;
