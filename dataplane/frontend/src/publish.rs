@@ -4,6 +4,7 @@
 //! publish the messages that the server itself sends.
 
 pub(crate) mod event_topics;
+pub(crate) mod interleaving;
 pub(crate) mod route;
 pub(crate) mod system_topics;
 pub(crate) mod targets;

@@ -1,8 +1,10 @@
 //! Tests that make one race between nodes happen, by slowing some of their calls. The time is simulated, so each run is
 //! the same. Each test is repeated with the nodes in all orders, because it does not choose which of them lead.
 
+mod broadcasts;
 mod connections;
 mod exactly_once;
+mod qos2_bursts;
 mod retained;
 mod wills;
 

@@ -33,6 +33,8 @@ impl ClusterLevel {
     pub const DROP_QUEUED: Self = Self(4);
     /// One command stores the acknowledgements of many sessions.
     pub const ACKNOWLEDGE_ALL: Self = Self(4);
+    /// One command has several steps of a session's QoS 2 handshakes.
+    pub const QOS2_STEPS: Self = Self(4);
     /// A node writes new entries of its log to a journal.
     pub const JOURNAL: Self = Self(4);
     /// The replicas of a range are placed in different zones.

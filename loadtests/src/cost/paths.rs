@@ -52,7 +52,7 @@ pub(super) struct Path {
     pub(super) has_bounds: bool,
 }
 
-pub(super) const PATHS: [Path; 8] = [
+pub(super) const PATHS: [Path; 9] = [
     QOS_0,
     QOS_1,
     Path {
@@ -67,6 +67,12 @@ pub(super) const PATHS: [Path; 8] = [
     },
     Path::of_messages("fan-out", Qos::AtMostOnce, (100, Session::Clean), 10),
     Path::of_messages("offline", Qos::AtLeastOnce, (1, Session::Stored), 30),
+    Path::of_messages(
+        "offline-fan-out",
+        Qos::AtLeastOnce,
+        (100, Session::Stored),
+        1,
+    ),
     Path {
         name: "connect",
         work: Work::Connections,

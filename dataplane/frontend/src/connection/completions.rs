@@ -31,14 +31,14 @@ pub(crate) enum Completion {
     Stored(PendingPublish, StoreOutcome),
     /// A PUBLISH was handed to all receivers: it can be acknowledged, or must be refused.
     Publish(PendingPublish, Result<PublishOutcome, PublishError>),
-    /// After PUBREL: the packet identifier can be used again.
+    /// After PUBREL: the packet identifiers can be used again.
     Released {
-        packet_id: PacketId,
+        packet_ids: Box<[PacketId]>,
         outcome: Result<(), SessionError>,
     },
-    /// The client's PUBREC is stored: PUBREL can be written.
+    /// The client's PUBRECs are stored: PUBREL can be written.
     Received {
-        sequence: u64,
+        sequences: Box<[u64]>,
         outcome: Result<(), SessionError>,
     },
     /// A QoS 0 message is stored, or has failed. `needs_flush`: it may be stored later.

@@ -4,15 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_inbox::{Fetched, Inbox, Queued, SessionError};
-use tessera_mqtt::{PacketId, Qos, ReasonCode};
-use tessera_session::{AckOutcome, Delivery, Grant, Sequence};
+use tessera_mqtt::Qos;
+use tessera_session::{Delivery, Grant, Sequence};
 use tessera_shard::ReadError;
 
-use super::completions::{Completion, PublishOutcome, RemoteFetch};
+use super::Connection;
+use super::completions::{Completion, RemoteFetch};
 use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
-use super::steps::{ReceivedPublish, Step};
-use super::{Connection, End};
 use crate::metrics::DropReason;
 use crate::outbox::bounds::{MEMORY_STEP_BYTES, is_far_from_full};
 use crate::outbox::{EndReason, WillPath};
@@ -335,24 +334,6 @@ impl Session {
         Ok(denied)
     }
 
-    /// Follows up an acknowledgement of the client.
-    pub(crate) fn note_ack(&mut self, state: &Arc<FrontendState>, outcome: AckOutcome) {
-        match outcome {
-            AckOutcome::Nothing | AckOutcome::Progress { .. } => {}
-            AckOutcome::Received(sequence) if self.inbox.is_persistent() => {
-                let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
-                self.completions.push(async move {
-                    let outcome = inbox.received(&session, sequence.0).await;
-                    Completion::Received {
-                        sequence: sequence.0,
-                        outcome,
-                    }
-                });
-            }
-            AckOutcome::Received(sequence) => self.write_pubrel(sequence.0),
-        }
-    }
-
     pub(crate) fn write_pubrel(&self, sequence: u64) {
         self.outbox
             .with(|outbound, out| outbound.release(Sequence(sequence), out));
@@ -399,66 +380,6 @@ impl Connection {
     pub(super) fn store_acknowledged(&mut self) {
         if let Some(session) = &mut self.session {
             session.store_acknowledged(&self.state);
-        }
-    }
-
-    /// The client sent PUBREL: its packet identifier is freed, then PUBCOMP is written.
-    pub(super) fn release(&mut self, packet_id: PacketId) {
-        let Some(session) = &mut self.session else {
-            return;
-        };
-        if !session.inbox.is_persistent() {
-            self.inbound
-                .complete_release(packet_id, &mut self.unwritten);
-            return;
-        }
-        let released = session.inbox.released(&self.state, packet_id);
-        session.completions.push(async move {
-            let outcome = released.await;
-            Completion::Released { packet_id, outcome }
-        });
-    }
-
-    /// Gives a QoS 2 publish of a persistent session its stored number, then hands it to its receivers.
-    pub(super) async fn publish_qos2(
-        &mut self,
-        received: ReceivedPublish,
-    ) -> Result<Option<Box<Step>>, End> {
-        let publish = &received.publish;
-        let (Some(session), Some(id)) = (&self.session, publish.packet_id) else {
-            return Ok(None);
-        };
-        let is_repeated = session.inbox.repeated_qos2(&self.state, publish).is_some();
-        let (inbox, session) = (self.state.inbox.clone(), session.inbox.session.clone());
-        let numbered = async {
-            match is_repeated {
-                true => {
-                    inbox
-                        .qos2_publishing_again(&session, id, &publish.message)
-                        .await
-                }
-                false => inbox.qos2_publishing(&session, id).await,
-            }
-        };
-        let numbered = self.write_during(numbered).await;
-        self.now = self.state.clock.now();
-        self.complete_ready()?;
-        match numbered {
-            Ok(origin) => self.fan_out_qos2(received, origin, is_repeated),
-            // After a refusal the client might send it again behind later messages. So the connection ends, and the
-            // client sends all of them again in order. MQTT 3 cannot be told of a refusal, and a repeated message would keep
-            // its number, which the next message with this packet identifier would get.
-            Err(error) if is_repeated || !(error.is_refusal() && self.is_v5()) => {
-                Err(End::unknown_outcome(&error))
-            }
-            Err(error) => {
-                if let Some(ticket) = publish.ticket {
-                    let outcome =
-                        PublishOutcome::refused(ReasonCode::QuotaExceeded, error.to_string());
-                    self.complete_publish(ticket, outcome)?;
-                }
-                Ok(None)
-            }
         }
     }
 }

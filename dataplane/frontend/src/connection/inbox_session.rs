@@ -134,16 +134,6 @@ impl InboxSession {
         async move { inbox.qos2_refused(&session, id, &message).await }
     }
 
-    /// Frees the packet identifier of a QoS 2 message of the client for another message.
-    pub(crate) fn released(
-        &self,
-        state: &Arc<FrontendState>,
-        id: PacketId,
-    ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
-        let (inbox, session) = (state.inbox.clone(), self.session.clone());
-        async move { inbox.qos2_released(&session, id).await }
-    }
-
     /// The packet identifier of a QoS 2 message that an earlier connection of this persistent session has begun to publish.
     #[inline]
     pub(crate) fn repeated_qos2(

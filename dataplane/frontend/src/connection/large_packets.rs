@@ -61,7 +61,7 @@ impl Connection {
             message.payload = permit.attach_to(std::mem::take(&mut message.payload));
             *message = message.detached();
         }
-        self.handle_event(event)
+        self.handle_single_event(event)
     }
 
     /// Waits until the stores may get a large payload. Its receivers must be searched afterwards.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{Message, Qos, ReasonCode};
-use tessera_session::Ticket;
+use tessera_session::{InboundPublish, Ticket};
 use tokio::io::Interest;
 
 use super::completions::{PendingPublish, PublishOutcome};
@@ -16,6 +16,7 @@ use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::storing::OnRefusal;
 use super::{Connection, End};
 use crate::diagnostics::{Affected, Loss};
+use crate::publish::interleaving::can_interleave;
 use crate::publish::route::{FanOut, Publication, Routed, Transient};
 use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::tenant::Tenant;
@@ -28,16 +29,43 @@ const BURST_RECEIVERS_MIN: usize = 8;
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
 const BLOCKED_PAUSE_MAX: Duration = Duration::from_millis(50);
 
+/// What the tenant's rates and the client's policy say to a publish.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Admission {
+    Accepted,
+    /// It needs nothing more: its answer is prepared.
+    Refused,
+    /// It is tried again after this time.
+    Paused(Duration),
+}
+
 impl Connection {
     /// Hands a message of the client to its receivers. Returns a step if that has to wait for something.
     pub(super) fn handle_publish(
         &mut self,
-        received: ReceivedPublish,
+        publish: ReceivedPublish,
     ) -> Result<Option<Box<Step>>, End> {
-        let publish = &received.publish;
+        match self.admit_publish(&publish.publish)? {
+            Admission::Accepted => {}
+            Admission::Refused => return Ok(None),
+            Admission::Paused(wait) => return Ok(Some(Box::new(Step::Pause { publish, wait }))),
+        }
+        let is_persistent = |session: &Session| session.inbox.is_persistent();
+        if publish.publish.message.qos == Qos::ExactlyOnce
+            && self.session.as_deref().is_some_and(is_persistent)
+        {
+            return Ok(Some(Box::new(Step::PublishQos2(publish))));
+        }
+        let large = self.fan_out(publish, None)?;
+        Ok(large.map(|large| Box::new(Step::FanOut(large))))
+    }
+
+    /// Charges a publish to the tenant's rates, and checks the client's policy.
+    #[inline]
+    pub(super) fn admit_publish(&mut self, publish: &InboundPublish) -> Result<Admission, End> {
         let can_refuse = publish.ticket.is_none() || self.is_v5();
         let Some(session) = &mut self.session else {
-            return Ok(None);
+            return Ok(Admission::Refused);
         };
         // Some receivers may have such a message. A refusal would end what keeps them from getting it twice.
         let repeated = session.inbox.repeated_qos2(&self.state, publish);
@@ -51,10 +79,7 @@ impl Connection {
             RateDecision::Accept => {}
             RateDecision::PauseLong(_) if self.is_closed_by_client() => return Err(End::Lost),
             RateDecision::Pause(wait) | RateDecision::PauseLong(wait) => {
-                return Ok(Some(Box::new(Step::Pause {
-                    publish: received,
-                    wait,
-                })));
+                return Ok(Admission::Paused(wait));
             }
             RateDecision::Refuse(refusal) => {
                 self.turn.note_useless();
@@ -62,7 +87,7 @@ impl Connection {
                 if let Some(ticket) = publish.ticket {
                     self.complete_publish(ticket, PublishOutcome::at_limit(&refusal))?;
                 }
-                return Ok(None);
+                return Ok(Admission::Refused);
             }
         }
         session.charges.add_publish(bytes);
@@ -81,12 +106,9 @@ impl Connection {
             }
             self.turn.note_useless();
             self.note_refused(reason, Some(&publish.message.topic));
-            return Ok(None);
+            return Ok(Admission::Refused);
         }
-        if publish.message.qos == Qos::ExactlyOnce && session.inbox.is_persistent() {
-            return Ok(Some(Box::new(Step::PublishQos2(received))));
-        }
-        self.fan_out(received, None)
+        Ok(Admission::Accepted)
     }
 
     /// Hands over a message that has a number. Receivers that have this number already skip it.
@@ -95,7 +117,7 @@ impl Connection {
         received: ReceivedPublish,
         origin: PublishOrigin,
         is_repeated: bool,
-    ) -> Result<Option<Box<Step>>, End> {
+    ) -> Result<Option<Box<LargeFanOut>>, End> {
         let (id, dup) = (received.publish.packet_id, received.publish.dup);
         self.fan_out(
             received,
@@ -108,12 +130,12 @@ impl Connection {
         )
     }
 
-    /// Hands the message to its receivers and prepares its acknowledgement.
+    /// Hands the message to its receivers and prepares its acknowledgement. Returns what is left if that needs several turns.
     fn fan_out(
         &mut self,
         received: ReceivedPublish,
         qos2: Option<Qos2Publish>,
-    ) -> Result<Option<Box<Step>>, End> {
+    ) -> Result<Option<Box<LargeFanOut>>, End> {
         let ReceivedPublish {
             publish,
             expires_at,
@@ -148,47 +170,66 @@ impl Connection {
             origin: qos2.as_ref().map(|qos2| qos2.origin.clone()),
             refusable: true,
         };
+        let mut may_interleave = false;
         // A large payload needs a permit to be stored.
         if let Some(targets) = targets.as_ref().filter(|_| !publication.message.is_large()) {
             let receivers = targets.len();
             self.turn.note_work(receivers);
-            if targets.local.len() >= BURST_RECEIVERS_MIN && !self.unread.is_empty() {
+            let has_more = !self.unread.is_empty();
+            if targets.local.len() >= BURST_RECEIVERS_MIN && has_more {
                 fan_out.is_in_burst = true;
                 self.turn.note_burst();
             }
-            if fan_out.turn(&self.state, tenant, &publication, targets, self.now) {
+            may_interleave = has_more && can_interleave(&publication.message, targets);
+            if !may_interleave && fan_out.turn(&self.state, tenant, &publication, targets, self.now)
+            {
                 let (ticket, routed) = (publish.ticket, fan_out.routed);
                 self.acknowledge_when_stored(ticket, qos2, &publication, routed, receivers)?;
                 return Ok(None);
             }
         }
-        let large = Box::new(LargeFanOut {
+        Ok(Some(Box::new(LargeFanOut {
             ticket: publish.ticket,
             qos2,
             publication,
             targets,
             fan_out,
-        });
-        Ok(Some(Box::new(Step::FanOut(large))))
+            may_interleave,
+        })))
+    }
+
+    /// How many receivers a message has, if they are found without a long search.
+    pub(super) fn known_receiver_count(&mut self, message: &Message) -> Option<usize> {
+        let session = self.session.as_deref_mut()?;
+        let publisher = Origin {
+            client: session.outbox.client(),
+            principal: session.device.identity.principal,
+        };
+        let targets = known_targets(
+            &mut session.target_cache,
+            &session.tenant,
+            message,
+            publisher,
+        );
+        Some(targets?.len())
     }
 
     /// Hands a message to many receivers, and lets other tasks run in between. It also waits while the message is blocked.
     /// The client's next packet waits, so that its messages stay in order.
-    pub(super) async fn fan_out_in_turns(
-        &mut self,
-        large: LargeFanOut,
-    ) -> Result<Option<Box<Step>>, End> {
+    pub(super) async fn fan_out_in_turns(&mut self, large: LargeFanOut) -> Result<(), End> {
         let LargeFanOut {
             ticket,
             qos2,
             publication,
             targets,
             mut fan_out,
+            ..
         } = large;
         let Some(session) = &self.session else {
-            return Ok(None);
+            return Ok(());
         };
         let tenant = Arc::clone(&session.tenant);
+        fan_out.has_pending_predecessor = session.waiting_bytes > 0;
         let mut targets = match targets {
             Some(targets) => targets,
             None => self.find_targets(&publication.message).await?,
@@ -219,8 +260,7 @@ impl Connection {
                 .routed
                 .keep_until_stored(&self.state, &tenant, permit);
         }
-        self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())?;
-        Ok(None)
+        self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())
     }
 
     /// The receivers of a message, also if that needs a long search.

@@ -7,6 +7,7 @@ use tessera_limits::{ClientRates, Delay, Refusal, TenantLimits, TenantRate};
 use tessera_tenancy::OverRate;
 
 use crate::clock::Clock;
+use crate::outbox::bounds::STORED_BYTES_MIN;
 
 /// How long reading may pause for the tenant's rate before publishes are refused (PROTOCOLS.md, Fairness).
 const PAUSE_MAX: Duration = Duration::from_secs(1);
@@ -15,8 +16,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 const DEBT_PAUSE_MIN: Duration = Duration::from_millis(20);
 /// The longest pause before a waiting packet is tried again: a higher limit has to help within a second.
 const TRY_AGAIN_MAX: Duration = Duration::from_millis(500);
-/// What a stored copy of a message counts at least: a small one costs the store about as much.
-const STORED_BYTES_MIN: u64 = 1_024;
 
 /// The rate-limiting state of one connection. It allocates nothing while the tenant is within its rates and the
 /// connection has no rates of its own.

@@ -7,6 +7,7 @@ use tessera_mqtt::{Packet, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, TopicName};
 use tessera_session::{ClientAck, Event, Ticket};
 
 use super::completions::{Completion, PendingPublish, PublishError, PublishOutcome};
+use super::qos2::Qos2Steps;
 use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
@@ -17,6 +18,21 @@ use crate::publish::route::{submit_batches, submit_batches_soon};
 impl Connection {
     /// Handles complete packets. Returns a step if one has to wait, and `None` when all are handled.
     pub(super) fn handle_packets(&mut self) -> Result<Option<Box<Step>>, End> {
+        let mut qos2 = Qos2Steps::default();
+        let step = self.handle_until_step(&mut qos2);
+        self.store_qos2_steps(&qos2);
+        step
+    }
+
+    /// The same for one packet that was taken from the read bytes elsewhere.
+    pub(super) fn handle_single_event(&mut self, event: Event) -> Result<Option<Box<Step>>, End> {
+        let mut qos2 = Qos2Steps::default();
+        let step = self.handle_event(event, &mut qos2);
+        self.store_qos2_steps(&qos2);
+        step
+    }
+
+    fn handle_until_step(&mut self, qos2: &mut Qos2Steps) -> Result<Option<Box<Step>>, End> {
         self.now = self.state.clock.now();
         let traces = self.traces();
         while self.wants_packets() {
@@ -34,7 +50,7 @@ impl Connection {
                 self.turn.note_useless();
             }
             let event = self.handle_packet(packet, &traces)?;
-            if let Some(step) = self.handle_event(event)? {
+            if let Some(step) = self.handle_event(event, qos2)? {
                 return Ok(Some(step));
             }
         }
@@ -77,7 +93,7 @@ impl Connection {
 
     /// Whether the next packet may be handled. Acknowledgements that are ready are written first: they may make room
     /// for it.
-    fn wants_packets(&mut self) -> bool {
+    pub(super) fn wants_packets(&mut self) -> bool {
         let session = self.session.as_deref();
         if session.is_some_and(Session::has_too_much_waiting) {
             return false;
@@ -88,7 +104,11 @@ impl Connection {
         }
     }
 
-    pub(super) fn handle_event(&mut self, event: Event) -> Result<Option<Box<Step>>, End> {
+    fn handle_event(
+        &mut self,
+        event: Event,
+        qos2: &mut Qos2Steps,
+    ) -> Result<Option<Box<Step>>, End> {
         match event {
             Event::Publish(publish) => {
                 let expires_at = expiry_of(&publish.message, self.now);
@@ -97,9 +117,9 @@ impl Connection {
                     expires_at,
                 })
             }
-            Event::Acknowledged(ack) => self.handle_ack(ack).map(|()| None),
+            Event::Acknowledged(ack) => self.handle_ack(ack, qos2).map(|()| None),
             Event::Release(packet_id) => {
-                self.release(packet_id);
+                self.release(packet_id, qos2);
                 Ok(None)
             }
             Event::Subscribe(request) => Ok(Some(Box::new(Step::Subscribe(request)))),
@@ -149,12 +169,12 @@ impl Connection {
     }
 
     /// An acknowledgement of the client makes room for another message.
-    fn handle_ack(&mut self, ack: ClientAck) -> Result<(), End> {
-        let Some(session) = &mut self.session else {
+    fn handle_ack(&mut self, ack: ClientAck, qos2: &mut Qos2Steps) -> Result<(), End> {
+        let Some(session) = &self.session else {
             return Ok(());
         };
         let outcome = session.outbox.handle_ack(ack, self.now)?;
-        session.note_ack(&self.state, outcome);
+        self.note_ack(outcome, qos2);
         Ok(())
     }
 
@@ -187,16 +207,21 @@ impl Connection {
         match completion {
             Completion::Stored(publish, stored) => self.complete_stored(publish, stored),
             Completion::Publish(publish, outcome) => self.complete_pending(publish, outcome),
-            Completion::Released { packet_id, outcome } => {
+            Completion::Released {
+                packet_ids,
+                outcome,
+            } => {
                 outcome.map_err(|error| End::unknown_outcome(&error))?;
-                self.inbound
-                    .complete_release(packet_id, &mut self.unwritten);
+                for packet_id in packet_ids {
+                    self.inbound
+                        .complete_release(packet_id, &mut self.unwritten);
+                }
                 Ok(())
             }
-            Completion::Received { sequence, outcome } => {
+            Completion::Received { sequences, outcome } => {
                 outcome.map_err(|error| End::unknown_outcome(&error))?;
                 if let Some(session) = &self.session {
-                    session.write_pubrel(sequence);
+                    sequences.iter().for_each(|one| session.write_pubrel(*one));
                 }
                 Ok(())
             }

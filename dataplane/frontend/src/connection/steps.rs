@@ -67,6 +67,8 @@ pub(crate) struct LargeFanOut {
     /// `None`: the receivers are still to be found.
     pub(super) targets: Option<Arc<Targets>>,
     pub(super) fan_out: FanOut,
+    /// It has many stored receivers, and the publishes behind it may have the same ones.
+    pub(super) may_interleave: bool,
 }
 
 impl fmt::Debug for LargeFanOut {
@@ -102,8 +104,11 @@ impl Connection {
                 self.now = self.state.clock.now();
                 return self.handle_publish(publish);
             }
-            Step::PublishQos2(publish) => return self.publish_qos2(publish).await,
-            Step::FanOut(large) => return self.fan_out_in_turns(*large).await,
+            Step::PublishQos2(publish) => return Box::pin(self.publish_qos2(publish)).await,
+            Step::FanOut(first) if first.may_interleave => {
+                return Box::pin(self.fan_out_interleaved(*first)).await;
+            }
+            Step::FanOut(large) => self.fan_out_in_turns(*large).await?,
             Step::ReadLargePacket => return Box::pin(self.read_large_packet()).await,
             Step::Subscribe(request) => self.subscribe(request).await?,
             Step::Unsubscribe(request) => self.unsubscribe(request).await?,

@@ -11,7 +11,7 @@ pub(super) const REST: Duration = Duration::from_millis(10);
 /// No rate counts such packets. Without the rest, a client could keep a core busy with them.
 const USELESS_MAX: u8 = u8::MAX;
 /// Work after which other tasks may run.
-const WORK_MAX: u16 = 256;
+pub(super) const WORK_MAX: u16 = 256;
 /// A connection that did this much work in one turn is busy: it needs a permit for its next one.
 const BUSY_WORK: u16 = 64;
 /// What adding or removing a subscription counts.

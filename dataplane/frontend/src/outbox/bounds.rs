@@ -31,6 +31,9 @@ pub(crate) const RECEIVED_PAYLOAD_BYTES_MAX: u32 = 256 * 1024 * 1024;
 /// How many of those bytes are on their way to the stores. The tenant's other commands wait behind them.
 pub(crate) const STORING_PAYLOAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
 
+/// What a stored copy of a message counts at least: a small one costs the store about as much.
+pub(crate) const STORED_BYTES_MIN: u64 = 1_024;
+
 /// The bounds of one client together.
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     window_max: WINDOW_MAX,

@@ -145,6 +145,8 @@ pub(crate) struct FanOut {
     pub(crate) has_pending_predecessor: bool,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
+    /// Other messages of the publisher may have had turns since this one's last, so the stores are checked again.
+    is_interleaved: bool,
 }
 
 impl FanOut {
@@ -182,6 +184,42 @@ impl FanOut {
         targets: &Targets,
         now: Duration,
     ) -> bool {
+        let span = TurnSpan {
+            end: targets.len().min(self.done + RECEIVERS_PER_TURN),
+            is_interleaved: false,
+        };
+        self.serve(state, tenant, publication, (targets, span), now)
+    }
+
+    /// Hands the message to the receivers before `end`. Its copies for stored queues join the tenant's open batch, where the
+    /// publisher's next message can add its own for the same queues. `false`: the publisher has to wait.
+    pub(crate) fn interleaved_turn(
+        &mut self,
+        state: &Arc<FrontendState>,
+        tenant: &Arc<Tenant>,
+        publication: &Publication,
+        (targets, end): (&Targets, usize),
+        now: Duration,
+    ) -> bool {
+        let span = TurnSpan {
+            end,
+            is_interleaved: true,
+        };
+        let is_over = self.serve(state, tenant, publication, (targets, span), now);
+        self.is_interleaved = !is_over;
+        !self.is_blocked
+    }
+
+    /// Does one turn. `true`: all receivers have had theirs.
+    #[inline]
+    fn serve(
+        &mut self,
+        state: &Arc<FrontendState>,
+        tenant: &Arc<Tenant>,
+        publication: &Publication,
+        (targets, span): (&Targets, TurnSpan),
+        now: Duration,
+    ) -> bool {
         if self.done == 0 && !state.dist.holds_lease(tenant.id) {
             self.is_blocked = self.can_wait;
             if !self.can_wait {
@@ -193,16 +231,17 @@ impl FanOut {
         if self.is_blocked {
             return false;
         }
+        self.is_interleaved = false;
         let mut walk = Walk {
             state,
             tenant,
             publication,
             now,
-            is_large: targets.len() > RECEIVERS_PER_TURN,
+            may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
             deferred_wakeups: Vec::new(),
             fan_out: self,
         };
-        let is_over = walk.turn(targets);
+        let is_over = walk.turn(targets, span);
         if !walk.deferred_wakeups.is_empty() {
             tenant
                 .deferred_wakeups
@@ -221,7 +260,7 @@ impl FanOut {
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        if !self.can_wait || self.has_begun() {
+        if !self.can_wait || (self.has_begun() && !self.is_interleaved) {
             return false;
         }
         let (checks_room, checks_order) = (!self.is_room_checked, self.has_pending_predecessor);
@@ -252,19 +291,28 @@ fn without_lease(qos: Qos) -> Routed {
     routed
 }
 
+/// How far one turn goes.
+#[derive(Debug, Clone, Copy)]
+struct TurnSpan {
+    /// The position of the first receiver that it leaves out.
+    end: usize,
+    /// See [`FanOut::interleaved_turn`].
+    is_interleaved: bool,
+}
+
 struct Walk<'a> {
     state: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     now: Duration,
-    /// There are more receivers than one turn reaches.
-    is_large: bool,
+    /// Whether the copies for stored queues may go into the tenant's open batch.
+    may_share_command: bool,
     deferred_wakeups: Vec<Arc<Outbox>>,
     fan_out: &'a mut FanOut,
 }
 
 impl Walk<'_> {
-    fn turn(&mut self, targets: &Targets) -> bool {
+    fn turn(&mut self, targets: &Targets, span: TurnSpan) -> bool {
         if let Some(retained) = self.fan_out.retained.take() {
             self.retain(retained);
         }
@@ -274,8 +322,7 @@ impl Walk<'_> {
         {
             self.fan_out.done = targets.local.len();
         }
-        let end = targets.len().min(self.fan_out.done + RECEIVERS_PER_TURN);
-        while self.fan_out.done < end {
+        while self.fan_out.done < span.end {
             self.give_to(targets, self.fan_out.done);
             if self.fan_out.is_blocked {
                 return false;
@@ -287,8 +334,8 @@ impl Walk<'_> {
                 self.insert();
             }
         }
-        let is_over = end == targets.len();
-        if is_over {
+        let is_over = self.fan_out.done == targets.len();
+        if is_over || span.is_interleaved {
             self.insert();
         }
         is_over

@@ -322,6 +322,10 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
         Command::PublishReceived { fence, id } => publish::received(change, *fence, *id),
         Command::PublishRefused(packet) => publish::refused(change, packet),
         Command::PublishReleased { fence, id } => publish::released(change, *fence, *id),
+        Command::Qos2Steps(steps) => {
+            let replies = steps.iter().map(|step| dispatch(change, step));
+            replies.collect::<Result<_, _>>().map(Reply::Each)
+        }
         Command::EndWill {
             client,
             number,

@@ -34,6 +34,9 @@ pub(crate) const REMOVED_ROWS_MAX: usize = 400;
 /// Sessions whose acknowledgements share a command.
 pub(crate) const ACKNOWLEDGED_SESSIONS_MAX: usize = 64;
 
+/// Steps of one session's QoS 2 handshakes that share a command.
+pub(crate) const QOS2_STEPS_MAX: usize = 32;
+
 /// Messages that one command moves from one queue to another. Each touches up to two batches and a
 /// mark. The command ends after the batch that reaches this number.
 pub(crate) const MOVED_MAX: usize = 200;

@@ -120,6 +120,9 @@ pub(crate) enum Command<'a> {
     PublishReceived { fence: Fence<'a>, id: u16 },
     /// PUBREL arrived: the packet identifier is free again.
     PublishReleased { fence: Fence<'a>, id: u16 },
+    /// Several of [`Self::Publishing`], or of [`Self::PublishReleased`], or of [`Self::Mark`], which are applied in order. Needs
+    /// [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
+    Qos2Steps(Vec<Self>),
     /// The connection of a transient session has ended: decides about its will.
     EndWill {
         client: &'a [u8],
@@ -290,6 +293,10 @@ impl Command<'_> {
             | Self::InsertAll(_)
             | Self::PutPart(_)
             | Self::Load { .. } => DiskUse::Stores,
+            Self::Qos2Steps(steps) => match steps.as_slice() {
+                [first, ..] => first.disk_use(),
+                [] => DiskUse::Frees,
+            },
             Self::Log(command) => command.disk_use(),
             Self::Bounded(bounded) => bounded.1.disk_use(),
         }

@@ -124,6 +124,7 @@ mod queue;
 mod queue_walk;
 mod registration;
 mod reply;
+mod reservation;
 mod routes_walk;
 mod rows;
 mod scan;
@@ -151,6 +152,7 @@ pub use queue::{
 };
 pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
+pub use reservation::Reservation;
 pub use routes_walk::{RoutesCursor, SessionRoutes};
 pub use service::{Dropped, Inbox, LiveOutcome, PendingDisconnect, ShareMembers, WatchedTenant};
 pub use session::{

@@ -1,13 +1,13 @@
 //! What memory keeps for the owner of a persistent session: how far it has sent, how many messages
 //! are on their way to it, and acknowledgements that wait while another one is being committed.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use crate::handoff::{Appended, Handoff};
+use crate::reservation::Reservations;
 use crate::rows::ReceivedRow;
 
 /// The progress of one owner.
@@ -18,8 +18,7 @@ pub(crate) struct OwnerProgress {
     sent_below: AtomicU64,
     /// The owner has put all messages with smaller sequence numbers into its outbox.
     taken_below: AtomicU64,
-    /// Messages of shared subscriptions for this owner that are being committed.
-    committing: AtomicUsize,
+    pub(crate) reservations: Reservations,
     handoff: Mutex<Handoff>,
     /// The last commit that has changed the queue.
     commit: AtomicU64,
@@ -56,23 +55,6 @@ pub(crate) enum AckTask<'a> {
     Commit(AckCommit<'a>),
     /// Wait: another caller commits.
     Wait,
-}
-
-/// A message for an owner that had room for it. Keep this until the message is committed.
-#[derive(Debug)]
-pub(crate) struct Reservation(Arc<OwnerProgress>);
-
-impl Reservation {
-    pub(crate) fn new(progress: &Arc<OwnerProgress>) -> Self {
-        progress.committing.fetch_add(1, Ordering::AcqRel);
-        Self(Arc::clone(progress))
-    }
-}
-
-impl Drop for Reservation {
-    fn drop(&mut self) {
-        self.0.committing.fetch_sub(1, Ordering::AcqRel);
-    }
 }
 
 /// The right to commit. If it is dropped, another caller commits.
@@ -135,11 +117,6 @@ impl OwnerProgress {
     pub(crate) fn note_change(&self, commit: u64, appended: Option<Appended>) -> bool {
         self.handoff().offer(appended);
         self.commit.swap(commit, Ordering::Relaxed) != commit
-    }
-
-    /// Messages of shared subscriptions for this owner that are being committed.
-    pub(crate) fn committing(&self) -> usize {
-        self.committing.load(Ordering::Acquire)
     }
 
     /// Asks that all messages with smaller sequence numbers are acknowledged.

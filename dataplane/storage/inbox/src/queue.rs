@@ -11,6 +11,7 @@ use tessera_tenancy::PrincipalId;
 
 use crate::batch::Delivery;
 use crate::body::Body;
+use crate::reservation::Reservation;
 use crate::will::WillNumber;
 
 /// Subscription Identifiers that one delivery may have. With more, the message is refused as
@@ -51,9 +52,7 @@ impl InsertRequest {
     /// [`Inbox::submit_inserts`](crate::Inbox::submit_inserts) does it.
     pub fn can_share_a_command(&self) -> bool {
         let is_simple = |target: &Target| {
-            target.share.is_none()
-                && target.qos > Qos::AtMostOnce
-                && target.subscription_ids.len() <= SUBSCRIPTION_IDS_MAX
+            target.qos > Qos::AtMostOnce && target.subscription_ids.len() <= SUBSCRIPTION_IDS_MAX
         };
         self.origin.is_none()
             && !self.message.is_large()
@@ -63,7 +62,7 @@ impl InsertRequest {
 }
 
 /// One queue that gets the message.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct Target {
     /// The client.
     pub client: ClientId,
@@ -83,13 +82,15 @@ pub struct Target {
 /// The member of a shared subscription whose turn it is. If it is offline or its session has ended,
 /// or if other messages already wait, the message goes to the shared queue: see
 /// [`Inbox::take_shared`](crate::Inbox::take_shared).
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct SharedTarget {
     /// The filter, with its share name.
     pub filter: FilterSpec,
     /// This member can be sent the message now. If not, no member can: the message goes to the
     /// shared queue.
     pub has_room: bool,
+    /// That room, if the member is connected here. Keep the request until it is answered.
+    pub reservation: Option<Reservation>,
 }
 
 /// The limits of one queue. They are part of the command, so that every replica decides alike.

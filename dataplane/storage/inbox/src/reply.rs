@@ -48,6 +48,8 @@ pub(crate) enum Reply {
     Offline { done: bool },
     /// The number of a publish.
     Number { number: u64, floor: u64 },
+    /// The reply to each step of a command.
+    Each(Vec<Self>),
     /// The outcome for each target.
     Inserted(Vec<InsertOutcome>),
     /// So many messages were dropped, and the queue now holds `cursor..next`.
@@ -115,7 +117,11 @@ impl Attachment {
 impl Reply {
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = Writer::with_capacity(16);
-        out.u8(FORM);
+        self.write(out.u8(FORM));
+        out.finish().into()
+    }
+
+    fn write(&self, out: &mut Writer) {
         match self {
             Self::Malformed => {
                 out.u8(0);
@@ -167,7 +173,7 @@ impl Reply {
                 out.u8(10).count(outcomes.len());
                 outcomes
                     .iter()
-                    .for_each(|outcome| write_outcome(*outcome, &mut out));
+                    .for_each(|outcome| write_outcome(*outcome, out));
             }
             Self::Dropped {
                 count,
@@ -186,8 +192,11 @@ impl Reply {
             Self::Erased(erased) => {
                 out.u8(32).varint(erased.rows).flag(erased.more);
             }
+            Self::Each(replies) => {
+                out.u8(44).count(replies.len());
+                replies.iter().for_each(|reply| reply.write(out));
+            }
         }
-        out.finish().into()
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
@@ -196,6 +205,19 @@ impl Reply {
             return None;
         }
         let reply = match reader.u8()? {
+            44 => {
+                let count = reader.count()?;
+                let replies = (0..count).map(|_| Self::read(reader.u8()?, &mut reader));
+                Self::Each(replies.collect::<Option<_>>()?)
+            }
+            kind => Self::read(kind, &mut reader)?,
+        };
+        reader.end(reply)
+    }
+
+    /// Any reply but a list of others.
+    fn read(kind: u8, reader: &mut Reader<'_>) -> Option<Self> {
+        Some(match kind {
             0 => Self::Malformed,
             1 => Self::Done,
             2 => Self::More,
@@ -208,7 +230,7 @@ impl Reply {
                 Self::Intended(intents.collect::<Option<_>>()?)
             }
             7 => Self::Attach {
-                outcome: AttachOutcome::read(&mut reader)?,
+                outcome: AttachOutcome::read(reader)?,
                 ended: match reader.u8()? {
                     0 => None,
                     byte => Some(SessionEnd::of_byte(byte)?),
@@ -221,7 +243,7 @@ impl Reply {
                 reply: Box::new(Self::decode(reader.blob()?)?),
             },
             8 => Self::Ended,
-            42 => Self::Transfer(Transfer::read(&mut reader)?),
+            42 => Self::Transfer(Transfer::read(reader)?),
             43 => Self::Busy,
             11 => Self::Offline {
                 done: reader.flag()?,
@@ -232,7 +254,7 @@ impl Reply {
             },
             10 => {
                 let count = reader.count()?;
-                let outcomes = (0..count).map(|_| read_outcome(&mut reader));
+                let outcomes = (0..count).map(|_| read_outcome(reader));
                 Self::Inserted(outcomes.collect::<Option<_>>()?)
             }
             40 => Self::Dropped {
@@ -245,8 +267,7 @@ impl Reply {
                 more: reader.flag()?,
             }),
             _ => return None,
-        };
-        reader.end(reply)
+        })
     }
 }
 
@@ -422,6 +443,13 @@ mod tests {
                 floor: 2,
             },
             Reply::Inserted(outcomes),
+            Reply::Each(vec![
+                Reply::Number {
+                    number: 7,
+                    floor: 7,
+                },
+                Reply::Full,
+            ]),
         ];
         for outcome in [
             AttachOutcome::Changed(Attachment {

@@ -9,7 +9,7 @@
 //! | a member leaves | the front end gives another one what it did not acknowledge | the inbox does |
 //! | survives the process | no | yes |
 //!
-//! `stored` could do it alone, but a message takes about 15 times the CPU there: compare `tessera-load pairs
+//! `stored` could do it alone, but a message takes about five times the CPU there: compare `tessera-load pairs
 //! --qos 1 --shared-members 5` with and without `--stored`.
 //!
 //! When the first stored session subscribes, the members in memory are asked to join it

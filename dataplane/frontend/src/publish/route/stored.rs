@@ -61,7 +61,7 @@ impl Walk<'_> {
         let request = self.insert_request();
         let fallbacks = std::mem::take(&mut self.fan_out.fallbacks);
         let send = |requests| send_inserts(state, tenant, requests);
-        if fallbacks.is_empty() && !self.is_large && request.can_share_a_command() {
+        if fallbacks.is_empty() && self.may_share_command && request.can_share_a_command() {
             let size = Size {
                 parts: request.targets.len(),
                 parts_max: SHARED_TARGETS_MAX,
@@ -317,6 +317,7 @@ mod tests {
         let turn = |has_room| SharedTarget {
             filter: FilterSpec::try_from("$share/g/a").unwrap(),
             has_room,
+            reservation: None,
         };
         for (share, is_known) in [
             (None, true),

@@ -46,15 +46,7 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Rep
     {
         return Ok(Reply::Unknown);
     }
-    if change.tenant().is_partition() {
-        for share in insert
-            .targets
-            .iter()
-            .filter_map(|target| target.delivery.share.as_ref())
-        {
-            ensure_queue(change, &share.filter)?;
-        }
-    }
+    ensure_shared_queues(change, insert)?;
     match &insert.origin {
         None => store_alone(change, insert, &|_| false).map(Reply::Inserted),
         Some(origin) => insert_once(change, insert, origin),
@@ -84,10 +76,21 @@ pub(super) fn insert_all(
         if expired {
             outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Expired));
         } else {
+            ensure_shared_queues(change, insert)?;
             store_all(change, insert, &|_| false, &mut rows_left, &mut outcomes)?;
         }
     }
     Ok(Reply::Inserted(outcomes))
+}
+
+/// A partition may lack the queue of a shared subscription, because the members may be in other partitions.
+fn ensure_shared_queues(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<(), RowError> {
+    if !change.tenant().is_partition() {
+        return Ok(());
+    }
+    let targets = insert.targets.iter();
+    let mut shares = targets.filter_map(|target| target.delivery.share.as_ref());
+    shares.try_for_each(|share| ensure_queue(change, &share.filter).map(drop))
 }
 
 /// Stores a QoS 2 publish that may be sent again. It skips targets that an earlier attempt has

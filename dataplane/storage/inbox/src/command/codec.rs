@@ -20,6 +20,7 @@ use super::{
     Attach, Command, DropQueued, Fence, Insert, LogCommand, NewSubscription, PartitionCommand,
     Qos2Packet, StoreSession, TakeShared, kind,
 };
+use crate::bounds::QOS2_STEPS_MAX;
 use crate::rows::Mark;
 use crate::tenant_bounds::TenantBounds;
 
@@ -87,9 +88,7 @@ impl<'a> Command<'a> {
             } => {
                 out.u8(kind::UNREGISTER).name(client).varint(*registration);
             }
-            Self::Expire { client } => {
-                out.u8(kind::EXPIRE).name(client);
-            }
+            Self::Expire { client } => write_expire(out, client),
             Self::RemoveEnded {
                 incarnation,
                 through,
@@ -128,6 +127,7 @@ impl<'a> Command<'a> {
             Self::PublishReleased { fence, id } => {
                 write_id(out, kind::PUBLISH_RELEASED, *fence, *id);
             }
+            Self::Qos2Steps(steps) => write_steps(out, steps),
             Self::EndWill {
                 client,
                 number,
@@ -154,6 +154,10 @@ fn write_without_fields(out: &mut Writer, kind: u8) {
     out.u8(kind);
 }
 
+fn write_expire(out: &mut Writer, client: &[u8]) {
+    out.u8(kind::EXPIRE).name(client);
+}
+
 fn write_load(out: &mut Writer, page: &[u8]) {
     out.u8(kind::LOAD).blob(page);
 }
@@ -165,6 +169,22 @@ fn write_id(out: &mut Writer, kind: u8, fence: Fence<'_>, id: u16) {
 fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
     let out = fence.write(out.u8(kind::MARK));
     out.varint(sequence).raw(&mark.encode());
+}
+
+fn write_steps(out: &mut Writer, steps: &[Command<'_>]) {
+    out.u8(kind::QOS2_STEPS).count(steps.len());
+    steps.iter().for_each(|step| step.write(out));
+}
+
+fn read_steps<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    let count = reader.count().filter(|count| *count <= QOS2_STEPS_MAX)?;
+    let steps = (0..count).map(|_| match reader.u8()? {
+        step @ (kind::PUBLISHING | kind::PUBLISH_RELEASED | kind::MARK) => {
+            read_fields(step, reader)
+        }
+        _ => None,
+    });
+    steps.collect::<Option<_>>().map(Command::Qos2Steps)
 }
 
 /// Outer `None`: the bytes cannot be read.
@@ -252,6 +272,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             fence: Fence::read(reader)?,
             id: reader.u16()?,
         },
+        kind::QOS2_STEPS => read_steps(reader)?,
         kind::END_WILL | kind::HOLD_WILL | kind::FORGET_WILL => read_will(kind, reader)?,
         kind::PUT_PART => Command::PutPart(Part::read(reader)?),
         kind::REMOVE_PARTS => Command::RemoveParts,

@@ -383,6 +383,10 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
             Command::AcknowledgeAll(vec![Acknowledged { fence, below: 5 }; 2]),
             "0148 02 000263310304 05 000263310304 05",
         ),
+        (
+            Command::Qos2Steps(vec![Command::Publishing { fence, id: 258 }; 2]),
+            "0155 02 0b000263310304 0102 0b000263310304 0102",
+        ),
         (mark, "010a000263310304 05 0100"),
         (
             Command::Publishing { fence, id: 258 },

@@ -20,7 +20,6 @@ use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::shared_queue_name;
-use crate::progress::Reservation;
 use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, SharedTarget, Target};
 use crate::reply::Reply;
 use crate::will::WillNumber;
@@ -54,7 +53,7 @@ impl Inbox {
     > {
         check(&request.targets)?;
         let (message, payloads) = (&request.message, &self.inner.payloads);
-        let (mut submitted, mut uploads, mut reservations) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut submitted, mut uploads) = (Vec::new(), Vec::new());
         let partition_at = |at: usize| partition_of(tenant, request, &request.targets[at]);
         for (partition, positions) in by_partition(tenant, request.targets.len(), partition_at) {
             let upload = message
@@ -63,7 +62,7 @@ impl Inbox {
             let body = body_of(request, upload.as_ref());
 
             for part in parts(request, positions) {
-                let command = self.encode_part(partition, request, &body, &part, &mut reservations);
+                let command = self.encode_part(partition, request, &body, &part);
                 let proposal = self.inner.fences.submit(partition, command);
                 let uploaded = upload.as_ref().map(Upload::stored);
                 submitted.push(async move {
@@ -78,7 +77,7 @@ impl Inbox {
         let outcomes = outcomes(submitted, request.targets.len());
         Ok(async move {
             let outcomes = outcomes.await;
-            drop((uploads, reservations));
+            drop(uploads);
             outcomes
         })
     }
@@ -102,9 +101,7 @@ impl Inbox {
         let submit = |(partition, positions): (TenantId, Vec<usize>)| {
             let insert = |of_one_request: &[usize]| {
                 let (of, _) = targets[of_one_request[0]];
-                let target = |at: &usize| {
-                    self.target(partition, &requests[of], targets[*at].1, &mut Vec::new())
-                };
+                let target = |at: &usize| self.target(partition, &requests[of], targets[*at].1);
                 Insert {
                     body: bodies.get(of),
                     bounds: requests[of].bounds,
@@ -132,7 +129,6 @@ impl Inbox {
         request: &InsertRequest,
         body: &[u8],
         part: &Part,
-        reservations: &mut Vec<Reservation>,
     ) -> Submission {
         let after = part.after.map(|at| progress_key(&request.targets[at]));
         let origin = request.origin.as_ref().map(|origin| Origin {
@@ -145,7 +141,7 @@ impl Inbox {
         });
         let targets = part.positions.iter().map(|at| {
             let target = &request.targets[*at];
-            self.target(tenant, request, target, reservations)
+            self.target(tenant, request, target)
         });
         let targets = targets.collect();
         let insert = Insert {
@@ -162,7 +158,6 @@ impl Inbox {
         tenant: TenantId,
         request: &InsertRequest,
         target: &'a Target,
-        reservations: &mut Vec<Reservation>,
     ) -> InsertTarget<'a> {
         let unowned = match &self.inner.nodes {
             None => 0,
@@ -178,9 +173,6 @@ impl Inbox {
             .with(tenant.whole(), client, |registered| {
                 let ours = registered.ownership.incarnation == target.incarnation;
                 let progress = registered.progress.as_ref().filter(|_| ours)?;
-                if has_room {
-                    reservations.push(Reservation::new(progress));
-                }
                 Some(progress.sent_below())
             });
         // Without a replica, a fetch may be under way, whose messages are sent later.

@@ -3,10 +3,11 @@
 use bytes::Bytes;
 use tessera_shard::{ReadError, RowError, Rows};
 use tessera_store_base::payloads::PayloadRef;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
 use crate::attached::SessionRef;
+use crate::bounds::QOS2_STEPS_MAX;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
 use crate::lookup::Lookup;
@@ -132,30 +133,59 @@ impl Inbox {
         self.inner.payloads.load(session.partition(), payload).await
     }
 
-    /// PUBREC arrived for a QoS 2 message. When this returns, PUBREL may be sent.
-    pub async fn received(&self, session: &SessionRef, sequence: u64) -> Result<(), SessionError> {
-        self.mark(session, sequence, Mark::Released).await
+    /// PUBREC arrived for QoS 2 messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, PUBREL may be sent.
+    pub async fn received(
+        &self,
+        session: &SessionRef,
+        sequences: &[u64],
+    ) -> Result<(), SessionError> {
+        let (fence, mark) = (self.fence(session)?, Mark::Released);
+        let step = |&sequence| Command::Mark {
+            fence,
+            sequence,
+            mark,
+        };
+        let replies = self.qos2_steps(session, sequences.iter().map(step).collect());
+        replies.await?.iter().try_for_each(done)
     }
 
     /// PUBCOMP arrived for a QoS 2 message while an earlier message is not acknowledged, or the
     /// message expired before it was sent. It is not sent again. If there is no earlier message,
     /// [`acknowledge`](Self::acknowledge) is enough.
     pub async fn completed(&self, session: &SessionRef, sequence: u64) -> Result<(), SessionError> {
-        self.mark(session, sequence, Mark::Completed).await
-    }
-
-    async fn mark(
-        &self,
-        session: &SessionRef,
-        sequence: u64,
-        mark: Mark,
-    ) -> Result<(), SessionError> {
         let command = Command::Mark {
             fence: self.fence(session)?,
             sequence,
-            mark,
+            mark: Mark::Completed,
         };
         done(&self.command(session, command).await?)
+    }
+
+    /// How many steps of a session's QoS 2 handshakes one call may have.
+    pub fn qos2_steps_max(&self) -> usize {
+        match self.inner.store.level().allows(ClusterLevel::QOS2_STEPS) {
+            true => QOS2_STEPS_MAX,
+            false => 1,
+        }
+    }
+
+    /// Applies the steps with one command, so either all of them or none. Returns the reply to each.
+    pub(super) async fn qos2_steps(
+        &self,
+        session: &SessionRef,
+        steps: Vec<Command<'_>>,
+    ) -> Result<Vec<Reply>, SessionError> {
+        let count = steps.len();
+        let steps = match <[_; 1]>::try_from(steps) {
+            Ok([only]) => return Ok(vec![self.command(session, only).await?]),
+            Err(steps) => steps,
+        };
+        let Reply::Each(replies) = self.command(session, Command::Qos2Steps(steps)).await? else {
+            return Err(SessionError::UnexpectedReply);
+        };
+        (replies.len() == count)
+            .then_some(replies)
+            .ok_or(SessionError::UnexpectedReply)
     }
 
     pub(super) async fn command(
@@ -217,6 +247,7 @@ pub(super) fn refusal(reply: &Reply) -> SessionError {
         | Reply::Ended
         | Reply::Offline { .. }
         | Reply::Number { .. }
+        | Reply::Each(_)
         | Reply::Inserted(_)
         | Reply::Dropped { .. }
         | Reply::Logged { .. }

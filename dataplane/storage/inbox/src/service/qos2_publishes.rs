@@ -31,6 +31,28 @@ impl Inbox {
         origin_in(&self.command(session, command).await?, session)
     }
 
+    /// The same for consecutive messages, at most [`qos2_steps_max`](Self::qos2_steps_max). They get their numbers in order, with one
+    /// command. So no message has a smaller number than one that the client sent before it.
+    pub async fn qos2_publishing_all(
+        &self,
+        session: &SessionRef,
+        ids: &[PacketId],
+    ) -> Vec<Result<PublishOrigin, SessionError>> {
+        let numbered = async {
+            let fence = self.fence(session)?;
+            let step = |id: &PacketId| Command::Publishing {
+                fence,
+                id: id.get(),
+            };
+            self.qos2_steps(session, ids.iter().map(step).collect())
+                .await
+        };
+        match numbered.await {
+            Ok(replies) => Vec::from_iter(replies.iter().map(|reply| origin_in(reply, session))),
+            Err(error) => vec![Err(error); ids.len()],
+        }
+    }
+
     /// The same for a message that [has begun](Self::qos2_has_begun). It keeps its number also if it was refused.
     pub async fn qos2_publishing_again(
         &self,
@@ -93,27 +115,31 @@ impl Inbox {
         message: &Message,
     ) -> Result<(), SessionError> {
         if !self.keeps_refused_publishes() {
-            return self.qos2_released(session, id).await;
+            return self.qos2_released(session, &[id]).await;
         }
         let command = Command::PublishRefused(self.qos2_packet(session, id, message)?);
         done(&self.command(session, command).await?)
     }
 
-    /// PUBREL arrived. When this returns, the packet identifier is free and PUBCOMP may be sent.
-    /// Idempotent.
+    /// PUBREL arrived for these messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, their packet
+    /// identifiers are free and PUBCOMP may be sent. Idempotent.
     pub async fn qos2_released(
         &self,
         session: &SessionRef,
-        id: PacketId,
+        ids: &[PacketId],
     ) -> Result<(), SessionError> {
         if let Some(mut earlier) = session.progress()?.earlier_publishes() {
-            earlier.0.retain(|known| known.id != id.get());
+            earlier
+                .0
+                .retain(|known| ids.iter().all(|id| id.get() != known.id));
         }
-        let command = Command::PublishReleased {
-            fence: self.fence(session)?,
+        let fence = self.fence(session)?;
+        let step = |id: &PacketId| Command::PublishReleased {
+            fence,
             id: id.get(),
         };
-        done(&self.command(session, command).await?)
+        let replies = self.qos2_steps(session, ids.iter().map(step).collect());
+        replies.await?.iter().try_for_each(done)
     }
 
     fn keeps_refused_publishes(&self) -> bool {

@@ -15,10 +15,11 @@ use crate::attached::SessionRef;
 use crate::command::{Command, StoreSession, TakeShared};
 use crate::error::SessionError;
 use crate::keys::shared_queue_name;
-use crate::owners::SessionKey;
+use crate::owners::{Registered, SessionKey};
 use crate::progress::OwnerProgress;
 use crate::query;
 use crate::reply::{AttachOutcome, Reply};
+use crate::reservation::Reservation;
 use crate::rows::{Presence, SessionRow};
 use crate::session::{Owner, Ownership, SessionKind, WillEnd};
 use crate::shared_members::SharedMembership;
@@ -61,7 +62,7 @@ impl Inbox {
         };
         // A message is being committed, then in the queue, then in the outbox. Read in this order, it may count twice
         // for a moment, but it is never missed.
-        let committing = progress.committing();
+        let committing = progress.reservations.count();
         if self.is_remote(tenant) {
             // The messages in the queue are not known. But an owner with room fetches them, and then has less.
             return Some(owner.room() > committing);
@@ -74,6 +75,13 @@ impl Inbox {
         let in_queue = next.saturating_sub(progress.taken_below());
         let in_queue = usize::try_from(in_queue).unwrap_or(usize::MAX);
         Some(owner.room() > committing.saturating_add(in_queue))
+    }
+
+    /// Takes the room of one message from a member that is connected here, so that [`has_room`](Self::has_room) does not offer it
+    /// again.
+    pub fn reserve_room(&self, tenant: TenantId, client: &ClientId) -> Option<Reservation> {
+        let reserve = |found: &Registered| Some(found.progress.as_ref()?.reservations.add());
+        self.inner.owners.with(tenant, client.as_bytes(), reserve)?
     }
 
     /// Messages in a client's queue, sent or not, as far as this node knows. Without a replica, the number is

@@ -28,7 +28,7 @@ async fn a_takeover_tells_the_former_owner_which_can_change_nothing_more() {
     let stale = Some(SessionError::Stale);
     assert_eq!(inbox.fetch(session, 0, 1, 1, 0).err(), stale);
     assert_eq!(inbox.acknowledge(session, 1).await.err(), stale);
-    assert_eq!(inbox.received(session, 0).await.err(), stale);
+    assert_eq!(inbox.received(session, &[0]).await.err(), stale);
     assert_eq!(inbox.completed(session, 0).await.err(), stale);
     let new = [subscription("x", options)];
     assert_eq!(inbox.subscribe(session, &new).await.err(), stale);
@@ -37,7 +37,7 @@ async fn a_takeover_tells_the_former_owner_which_can_change_nothing_more() {
     assert_eq!(inbox.confirm(session, &filters).await.err(), stale);
     assert_eq!(inbox.qos2_publishing(session, id(1)).await.err(), stale);
     assert_eq!(inbox.qos2_received(session, id(1)).await.err(), stale);
-    assert_eq!(inbox.qos2_released(session, id(1)).await.err(), stale);
+    assert_eq!(inbox.qos2_released(session, &[id(1)]).await.err(), stale);
     assert_eq!(
         inbox.detach(session, Some(0), WillEnd::Dropped).await.err(),
         stale
@@ -364,6 +364,7 @@ async fn messages_that_are_being_committed_take_room_although_the_queue_was_read
         share: Some(SharedTarget {
             filter: filter("$share/group/t"),
             has_room: true,
+            reservation: inbox.reserve_room(tenant(1), &session.client),
         }),
         ..target(session, Qos::AtLeastOnce)
     };
@@ -371,11 +372,11 @@ async fn messages_that_are_being_committed_take_room_although_the_queue_was_read
     let mut inserts = Vec::new();
     for _ in 0..2 {
         let request = insert_request("m", vec![to_member()]);
-        inserts.push(inbox.submit_insert(tenant(1), &request).unwrap());
+        inserts.push((inbox.submit_insert(tenant(1), &request).unwrap(), request));
         inbox.fetch(session, 0, 1, 1, 0).unwrap();
     }
     assert_eq!(room(), Some(false), "the owner takes two messages");
-    for insert in inserts {
+    for (insert, _request) in inserts {
         insert.await.unwrap();
     }
 }

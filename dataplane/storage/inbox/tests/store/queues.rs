@@ -49,7 +49,7 @@ async fn a_qos_2_publish_has_begun_from_its_number_until_its_pubrel() {
     assert!(has_begun(session, 5));
     assert!(!has_begun(session, 6), "another publish");
     assert!(!has_begun(stranger.session(), 5), "another tenant");
-    inbox.qos2_released(session, id(5)).await.unwrap();
+    inbox.qos2_released(session, &[id(5)]).await.unwrap();
     assert!(!has_begun(session, 5));
 }
 

@@ -100,8 +100,8 @@ async fn qos_2_handshakes_survive_in_both_directions() {
             .await
             .unwrap();
     }
-    node.inbox().received(session, 0).await.unwrap();
-    node.inbox().received(session, 1).await.unwrap();
+    node.inbox().received(session, &[0]).await.unwrap();
+    node.inbox().received(session, &[1]).await.unwrap();
     node.inbox().completed(session, 1).await.unwrap();
     let origin = node.inbox().qos2_publishing(session, id(7)).await.unwrap();
     node.inbox().qos2_publishing(session, id(8)).await.unwrap();
@@ -121,7 +121,7 @@ async fn qos_2_handshakes_survive_in_both_directions() {
         "the number of a publish outlives its process"
     );
     node.inbox()
-        .qos2_released(after.session(), id(8))
+        .qos2_released(after.session(), &[id(8)])
         .await
         .unwrap();
     let unknown = node.inbox().qos2_received(after.session(), id(8)).await;

@@ -18,6 +18,7 @@ async fn let_wait(node: &Node, at: &Connection, payload: &str) {
     let share = Some(SharedTarget {
         filter: filter(SHARED),
         has_room: false,
+        reservation: None,
     });
     let target = Target {
         share,

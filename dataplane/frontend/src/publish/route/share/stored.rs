@@ -33,10 +33,16 @@ impl Members for Stored<'_> {
 
     /// Without room the message waits in the subscription's own queue.
     fn give(&self, walk: &mut Walk<'_>, at: usize, readiness: Readiness) -> bool {
-        let group = self.0;
+        let (group, has_room) = (self.0, readiness == Readiness::Ready);
+        let reserve = || {
+            walk.state
+                .inbox
+                .reserve_room(walk.tenant.id, &group.stored[at].client)
+        };
         let turn = SharedTarget {
             filter: group.filter.clone(),
-            has_room: readiness == Readiness::Ready,
+            has_room,
+            reservation: has_room.then(reserve).flatten(),
         };
         let index = walk.fan_out.inboxes.len();
         let is_given = walk.inbox(&group.stored[at], Some(turn));

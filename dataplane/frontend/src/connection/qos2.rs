@@ -1,0 +1,155 @@
+//! The steps of QoS 2 handshakes that a persistent session has to store (PROTOCOLS.md, Exactly once).
+//!
+//! Each step waits for a commit. So the steps of one kind that arrive with one read share a command.
+
+use tessera_inbox::{PublishOrigin, SessionError};
+use tessera_mqtt::{PacketId, Qos, ReasonCode};
+use tessera_session::{AckOutcome, InboundPublish};
+
+use super::completions::{Completion, PublishOutcome};
+use super::look_ahead::LookAhead;
+use super::steps::{ReceivedPublish, Step};
+use super::turn::WORK_MAX;
+use super::{Connection, End};
+
+/// The steps that were read, and are not submitted yet.
+#[derive(Debug, Default)]
+pub(super) struct Qos2Steps {
+    /// The sequence numbers of messages for the client whose PUBREC has arrived.
+    received: Vec<u64>,
+    /// The messages of the client whose PUBREL has arrived.
+    released: Vec<PacketId>,
+}
+
+impl Connection {
+    /// Follows up an acknowledgement of the client.
+    pub(super) fn note_ack(&self, outcome: AckOutcome, steps: &mut Qos2Steps) {
+        if let (AckOutcome::Received(sequence), Some(session)) = (outcome, &self.session) {
+            match session.inbox.is_persistent() {
+                true => steps.received.push(sequence.0),
+                false => session.write_pubrel(sequence.0),
+            }
+        }
+    }
+
+    /// The client sent PUBREL: its packet identifier is freed, then PUBCOMP is written.
+    pub(super) fn release(&mut self, packet_id: PacketId, steps: &mut Qos2Steps) {
+        let Some(session) = &self.session else { return };
+        match session.inbox.is_persistent() {
+            true => steps.released.push(packet_id),
+            false => self
+                .inbound
+                .complete_release(packet_id, &mut self.unwritten),
+        }
+    }
+
+    /// Has the inbox store the steps. Their answers are written afterwards.
+    #[inline]
+    pub(super) fn store_qos2_steps(&mut self, steps: &Qos2Steps) {
+        let has_any = !(steps.received.is_empty() && steps.released.is_empty());
+        let Some(session) = self.session.as_mut().filter(|_| has_any) else {
+            return;
+        };
+        let per_command = self.state.inbox.qos2_steps_max();
+        let handles = || (self.state.inbox.clone(), session.inbox.session.clone());
+        for sequences in steps.received.chunks(per_command).map(Box::from) {
+            let (inbox, stored) = handles();
+            session.completions.push(async move {
+                let outcome = inbox.received(&stored, &sequences).await;
+                Completion::Received { sequences, outcome }
+            });
+        }
+        for packet_ids in steps.released.chunks(per_command).map(Box::from) {
+            let (inbox, stored) = handles();
+            session.completions.push(async move {
+                let outcome = inbox.qos2_released(&stored, &packet_ids).await;
+                Completion::Released {
+                    packet_ids,
+                    outcome,
+                }
+            });
+        }
+    }
+
+    /// Gives a QoS 2 publish of a persistent session its stored number, and so those right behind it. Then hands them to their
+    /// receivers. Returns the step of the next packet.
+    pub(super) async fn publish_qos2(
+        &mut self,
+        first: ReceivedPublish,
+    ) -> Result<Option<Box<Step>>, End> {
+        let Some(session) = &self.session else {
+            return Ok(None);
+        };
+        let (inbox, stored) = (self.state.inbox.clone(), session.inbox.session.clone());
+        let repeated = session.inbox.repeated_qos2(&self.state, &first.publish);
+        let LookAhead {
+            mut publishes,
+            next,
+        } = match repeated {
+            Some(_) => LookAhead::nothing(),
+            None => self.new_qos2_behind(&first.publish),
+        };
+        publishes.insert(0, first);
+        let numbering = async {
+            if let Some(id) = repeated {
+                let message = &publishes[0].publish.message;
+                return vec![inbox.qos2_publishing_again(&stored, id, message).await];
+            }
+            let ids = publishes.iter().filter_map(|one| one.publish.packet_id);
+            inbox
+                .qos2_publishing_all(&stored, &Vec::from_iter(ids))
+                .await
+        };
+        let numbers = self.write_during(numbering).await;
+        self.now = self.state.clock.now();
+        for (received, number) in publishes.into_iter().zip(numbers) {
+            self.complete_ready()?;
+            self.publish_numbered(received, number, repeated.is_some())
+                .await?;
+        }
+        self.handle_next(next)
+    }
+
+    /// Takes the new messages of QoS 2 that follow one. Their receivers are charged later, so they have no more than fit into a turn.
+    fn new_qos2_behind(&mut self, first: &InboundPublish) -> LookAhead {
+        if self.unread.is_empty() {
+            return LookAhead::nothing();
+        }
+        let mut room = self.state.inbox.qos2_steps_max();
+        let mut receivers = self.known_receiver_count(&first.message);
+        self.look_ahead(|connection, next| {
+            room -= 1;
+            let before = receivers.filter(|count| *count < WORK_MAX.into());
+            let is_new = next.message.qos == Qos::ExactlyOnce && !next.dup;
+            receivers = before
+                .filter(|_| is_new && room > 0)
+                .and_then(|before| Some(before + connection.known_receiver_count(&next.message)?));
+            receivers.is_some()
+        })
+    }
+
+    async fn publish_numbered(
+        &mut self,
+        received: ReceivedPublish,
+        number: Result<PublishOrigin, SessionError>,
+        is_repeated: bool,
+    ) -> Result<(), End> {
+        match (number, received.publish.ticket) {
+            (Ok(origin), _) => match self.fan_out_qos2(received, origin, is_repeated)? {
+                Some(large) => self.fan_out_in_turns(*large).await,
+                None => Ok(()),
+            },
+            // After a refusal the client might send it again behind later messages. So the connection ends, and the
+            // client sends all of them again in order. MQTT 3 cannot be told of a refusal, and a repeated message would keep
+            // its number, which the next message with this packet identifier would get.
+            (Err(error), _) if is_repeated || !(error.is_refusal() && self.is_v5()) => {
+                Err(End::unknown_outcome(&error))
+            }
+            (Err(error), Some(ticket)) => {
+                let outcome = PublishOutcome::refused(ReasonCode::QuotaExceeded, error.to_string());
+                self.complete_publish(ticket, outcome)
+            }
+            (Err(_), None) => Ok(()),
+        }
+    }
+}
