@@ -173,9 +173,10 @@ impl Messages {
     ) -> anyhow::Result<()> {
         arrivals::connect(connections, broker, Session::Clean, "publisher", 1)?;
         let count = self.subscribers;
-        // A client that stays connected must not get what another path has left in its session.
+        // A client must not get what another path has left in its session.
         let role = match (self.session, self.is_online) {
             (Session::Stored, true) => "device",
+            (Session::Stored, false) if count > 1 => "sleeper",
             (Session::Stored, false) | (Session::Clean, _) => "subscriber",
         };
         let subscribers = arrivals::connect(connections, broker, self.session, role, count)?;
