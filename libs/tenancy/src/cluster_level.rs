@@ -23,6 +23,8 @@ impl ClusterLevel {
     pub const ORDERED_DELIVERY: Self = Self(4);
     /// The loss of a connection is stored with its will, before the will is due.
     pub const HELD_WILLS: Self = Self(4);
+    /// A will that its client could still cancel is claimed before it is published.
+    pub const CLAIMED_WILLS: Self = Self(4);
     /// A third node relays the calls between two nodes that cannot reach each other.
     pub const RELAY: Self = Self(4);
     /// A refused QoS 2 publish keeps its number, for the case that its client does not get the refusal.

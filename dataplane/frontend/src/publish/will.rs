@@ -37,6 +37,8 @@ const WAIT_MAX: Duration = Duration::from_secs(1);
 pub(crate) enum WillError {
     #[error("wills not read: {0}")]
     Read(#[from] ReadError),
+    #[error("a will was not claimed: {0}")]
+    Claim(SessionError),
     #[error("a will was not published: {0}")]
     Rights(#[from] RightsUnreadable),
     #[error("a will has not reached all receivers: {0}")]
@@ -129,8 +131,16 @@ pub(crate) async fn publish_earlier(
     Ok(())
 }
 
-/// Publishes one will, then has the inbox forget it.
+/// Publishes one will, then has the inbox forget it. It does nothing if the client has cancelled the will since it was read.
 async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
+    if !state
+        .inbox
+        .claim_will(&will)
+        .await
+        .map_err(WillError::Claim)?
+    {
+        return Ok(());
+    }
     if is_allowed(state, &will)? {
         deliver(state, &will).await?;
     }

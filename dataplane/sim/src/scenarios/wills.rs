@@ -1,9 +1,10 @@
 //! Wills and QoS 2 messages that are published more than once.
 
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce, ExactlyOnce};
-use tessera_mqtt::{PacketId, Will};
+use tessera_mqtt::{Connect, PacketId, Will};
 
 use super::*;
+use crate::limits::nodes::store_for;
 
 const TOPIC: &str = "state";
 /// All attempts to publish a will are over after this time.
@@ -103,6 +104,35 @@ fn a_will_comes_before_the_next_message_also_through_a_node_that_is_behind() {
             Ok(())
         });
     }
+}
+
+#[test]
+fn a_will_that_becomes_due_during_a_slow_connect_is_cancelled_or_comes_first() {
+    const DELAY: Duration = Duration::from_secs(1);
+    in_all_orders(async |tenant, [first, behind, far]| {
+        let mut watcher = tenant.subscriber(far, "watcher", TOPIC).await?;
+        let will = Will {
+            message: message(TOPIC, "offline", AtLeastOnce),
+            delay_seconds: 1,
+        };
+        let with_will = |connect: &mut Connect| {
+            store_for(connect, 60);
+            connect.will = Some(will);
+        };
+        drop(tenant.connect_with(behind, "client", with_will).await?);
+        sleep(DELAY - MOMENT).await;
+        slow_messages(tenant, &[(first, far)]);
+        slow_log(tenant, &[(behind, first), (behind, far)], 2 * MOMENT);
+        let mut client = tenant.stored(behind, "client").await?;
+        let online = Publish::new(message(TOPIC, "online", AtLeastOnce), Some(PacketId::MIN));
+        client.send([Packet::Publish(online)]).await?;
+        let received = payloads(&mut watcher, LONG).await?;
+        assert!(
+            received == ["online"] || received == ["offline", "online"],
+            "{received:?}"
+        );
+        Ok(())
+    });
 }
 
 #[test]

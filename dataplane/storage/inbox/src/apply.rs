@@ -332,6 +332,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             end,
         } => will::end_will(change, client, *number, *end),
         Command::HoldWill { client, number } => will::hold(change, client, *number),
+        Command::ClaimWill { client, number } => will::claim(change, client, *number),
         Command::ForgetWill { client, number } => will::forget(change, client, *number),
         Command::Log(command) => presence::apply(change, command),
         Command::Partition(command) => dispatch_in_partition(change, *command),

@@ -131,6 +131,8 @@ pub(crate) enum Command<'a> {
     },
     /// Records that a connection has ended without dropping its will. The will is not due before the detach.
     HoldWill { client: &'a [u8], number: u64 },
+    /// Records that a due will is about to be published. From then on, the client's return does not cancel it.
+    ClaimWill { client: &'a [u8], number: u64 },
     /// Removes a will: every receiver has it, or the policy does not allow it.
     ForgetWill { client: &'a [u8], number: u64 },
     /// Removes some rows of a deleted tenant. From the first such command on, other commands of the
@@ -279,6 +281,7 @@ impl Command<'_> {
             | Self::PublishReleased { .. }
             | Self::EndWill { .. }
             | Self::HoldWill { .. }
+            | Self::ClaimWill { .. }
             | Self::ForgetWill { .. }
             | Self::RemoveParts
             | Self::FinishLoad

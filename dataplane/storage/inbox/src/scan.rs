@@ -238,6 +238,7 @@ fn due_will(
     let row = value
         .and_then(|value| WillRow::decode(&value))
         .ok_or(DAMAGED)?;
+    let is_cancellable = row.is_cancellable();
     let body = decode_body(&row.body.into()).ok_or(DAMAGED)?;
     Ok(DueWill {
         tenant: tenant.whole(),
@@ -245,6 +246,7 @@ fn due_will(
         number: WillNumber(number),
         message: body.message,
         writer: body.writer,
+        is_cancellable,
     })
 }
 

@@ -9,6 +9,8 @@
 //!              │                           └── the client comes back ──> (removed)
 //!              └── DISCONNECT 0x00 ──> (removed)
 //! ```
+//!
+//! A due will with a delay or a grace is claimed before it is published. It then waits without a delay, and nothing cancels it.
 
 use tessera_mqtt::{ClientId, Message};
 use tessera_store_base::{PublishOrigin, Reader, SessionIncarnation, Writer};
@@ -31,7 +33,7 @@ impl WillNumber {
     }
 }
 
-/// A will that is due. Publish it, then [remove it](crate::Inbox::forget_will).
+/// A will that is due. [Claim it](crate::Inbox::claim_will), publish it, then [remove it](crate::Inbox::forget_will).
 #[derive(Debug, Clone)]
 pub struct DueWill {
     /// The tenant.
@@ -44,6 +46,7 @@ pub struct DueWill {
     pub message: Message,
     /// Who wrote it. The policy is checked again when the will is published.
     pub writer: PrincipalId,
+    pub(crate) is_cancellable: bool,
 }
 
 impl DueWill {
@@ -93,6 +96,11 @@ pub(crate) struct WillRow {
 }
 
 impl WillRow {
+    /// Whether a CONNECT that arrived before the will was due, and that the shard applies only now, can cancel it.
+    pub(crate) const fn is_cancellable(&self) -> bool {
+        self.delay_seconds > 0 || !matches!(self.state, WillState::Waiting { .. })
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut row = Writer::with_capacity(self.body.len() + 16);
         row.u8(FORM);

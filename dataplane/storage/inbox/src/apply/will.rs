@@ -120,6 +120,23 @@ pub(super) fn hold(change: &mut Change<'_>, client: &[u8], number: u64) -> Resul
     Ok(Reply::Done)
 }
 
+/// A node is about to publish a due will. Without its delay and its grace, the client's return cannot cancel it.
+pub(super) fn claim(
+    change: &mut Change<'_>,
+    client: &[u8],
+    number: u64,
+) -> Result<Reply, RowError> {
+    let Some(mut row) = will(change, client, number)? else {
+        return Ok(Reply::Unknown);
+    };
+    let Some(due_ms) = row.state.due_ms() else {
+        return Ok(Reply::Unknown);
+    };
+    (row.state, row.delay_seconds) = (WillState::Waiting { due_ms }, 0);
+    change.put(Row::Will { client, number }, &row.encode())?;
+    Ok(Reply::Done)
+}
+
 /// Whether the will was removed, or never existed. Then whoever still publishes it has old
 /// information.
 pub(super) fn is_forgotten(

@@ -134,6 +134,9 @@ impl<'a> Command<'a> {
                 end,
             } => write_end_will(out, client, *number, *end),
             Self::HoldWill { client, number } => write_will(out, kind::HOLD_WILL, client, *number),
+            Self::ClaimWill { client, number } => {
+                write_will(out, kind::CLAIM_WILL, client, *number)
+            }
             Self::ForgetWill { client, number } => {
                 write_will(out, kind::FORGET_WILL, client, *number);
             }
@@ -273,7 +276,9 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
             id: reader.u16()?,
         },
         kind::QOS2_STEPS => read_steps(reader)?,
-        kind::END_WILL | kind::HOLD_WILL | kind::FORGET_WILL => read_will(kind, reader)?,
+        kind::END_WILL | kind::HOLD_WILL | kind::CLAIM_WILL | kind::FORGET_WILL => {
+            read_will(kind, reader)?
+        }
         kind::PUT_PART => Command::PutPart(Part::read(reader)?),
         kind::REMOVE_PARTS => Command::RemoveParts,
         kind::ERASE => Command::Erase,
@@ -293,6 +298,7 @@ fn read_will<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     let (client, number) = (reader.name()?, reader.varint()?);
     Some(match kind {
         kind::HOLD_WILL => Command::HoldWill { client, number },
+        kind::CLAIM_WILL => Command::ClaimWill { client, number },
         kind::FORGET_WILL => Command::ForgetWill { client, number },
         _ => Command::EndWill {
             client,

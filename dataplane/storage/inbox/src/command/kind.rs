@@ -49,3 +49,4 @@ pub(super) const PAUSE_TRANSFERS: u8 = 82;
 pub(super) const REVIEW: u8 = 83;
 pub(super) const HOLD_WILL: u8 = 84;
 pub(super) const QOS2_STEPS: u8 = 85;
+pub(super) const CLAIM_WILL: u8 = 86;

@@ -308,6 +308,13 @@ fn golden_of_wills() -> Vec<(Command<'static>, &'static str)> {
             "015400026331 ac02",
         ),
         (
+            Command::ClaimWill {
+                client,
+                number: 300,
+            },
+            "015600026331 ac02",
+        ),
+        (
             Command::ForgetWill {
                 client,
                 number: 300,

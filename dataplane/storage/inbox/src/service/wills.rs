@@ -2,7 +2,7 @@
 
 use tessera_shard::{ReadError, Rows};
 use tessera_store_base::NOT_LEADER_PAUSE_MS;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
 use super::owner::done;
@@ -10,6 +10,7 @@ use crate::attached::SessionRef;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::lookup::Lookup;
+use crate::reply::Reply;
 use crate::scan::{due_wills, earlier_wills, first_will_due};
 use crate::will::DueWill;
 
@@ -72,6 +73,25 @@ impl Inbox {
             self.inner.wills_due.note(tenant, due_ms.max(earliest_ms));
         }
         Ok(())
+    }
+
+    /// Returns whether the will is to be published. After `true`, the client's return does not cancel it.
+    ///
+    /// A CONNECT that came in time may still be on its way to the shard. If it cancelled a will that some receivers have
+    /// already, the new connection would not wait for the others.
+    pub async fn claim_will(&self, will: &DueWill) -> Result<bool, SessionError> {
+        if !will.is_cancellable || !self.inner.store.level().allows(ClusterLevel::CLAIMED_WILLS) {
+            return Ok(true);
+        }
+        let (client, number) = (will.client.as_bytes(), will.number.0);
+        let partition = will.tenant.partition_of(client);
+        match self
+            .propose(partition, Command::ClaimWill { client, number })
+            .await?
+        {
+            Reply::Unknown => Ok(false),
+            reply => done(&reply).map(|()| true),
+        }
     }
 
     /// Removes a will: every receiver has it, or the policy does not allow it.

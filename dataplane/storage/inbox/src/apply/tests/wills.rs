@@ -498,3 +498,41 @@ fn a_held_will_is_not_due_and_no_failure_of_its_node_cancels_it() {
         }
     }
 }
+
+#[test]
+fn a_late_attach_cancels_a_due_will_only_until_it_is_claimed() {
+    let ends = [(WillEnd::Published, 2), (WillEnd::PublishedUnlessBack, 0)];
+    for (end, delay_seconds) in ends {
+        for is_claim_first in [false, true] {
+            let mut world = World::new();
+            let (outcome, number) =
+                world.attach_with_will("c", Kept::Stored, false, delay_seconds, "bye");
+            world.leave("c", outcome, number, end);
+            let (client, arrived_ms) = (b"c", world.time_ms);
+            world.time_ms += world.due_in().unwrap();
+            assert!(world.due()[0].is_cancellable);
+            let claim = Command::ClaimWill { client, number };
+            if is_claim_first {
+                assert_eq!(world.apply(tenant(ACME), &claim), Reply::Done);
+                invariants::check(&world.rows);
+                assert!(!world.due()[0].is_cancellable);
+            }
+            world.attach_by(Attach {
+                client,
+                principal: OWN,
+                clean_start: false,
+                create: true,
+                expiry_seconds: 60,
+                arrived_ms,
+                will: None,
+                owner: None,
+                closed: None,
+                latest: None,
+                takes_over: false,
+            });
+            let is_published = world.apply(tenant(ACME), &claim) == Reply::Done;
+            assert_eq!(is_published, is_claim_first, "{end:?}");
+            assert_eq!(world.due().len(), usize::from(is_claim_first), "{end:?}");
+        }
+    }
+}
