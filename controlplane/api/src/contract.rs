@@ -116,6 +116,7 @@ impl Contract {
 
     fn check_named(&self, name: &str, value: &Value, at: Pointer<'_>, found: &mut Vec<Violation>) {
         if let (Some(rule), Value::String(text)) = (self.texts.get(name), value) {
+            // Only a text that fails pays for formatting its pointer.
             if (rule.check)("", text).is_err() {
                 found.extend((rule.check)(&at.to_string(), text).err());
             }

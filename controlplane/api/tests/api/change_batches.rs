@@ -1,9 +1,13 @@
-//! The changes of an import are stored in batches, and reach the nodes one by one.
+//! The changes of an import or a restore are stored in batches, and reach the nodes one by one.
 
-use serde_json::{Value, json};
+use serde_json::{Value, from_value, json};
+use tessera_domain::backup::{CredentialPage, CredentialsAfter};
+use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::{Store, Tx};
-use tessera_tenancy::{Change, ChangeBody, ChangeId, ClusterLevel, Frame, HistoryPoint, Revision};
+use tessera_tenancy::{
+    BackupId, Change, ChangeBody, ChangeId, ClusterLevel, Frame, HistoryPoint, NodeId, Revision,
+};
 
 use crate::clients::be_live;
 use crate::pruning::{committed, store};
@@ -96,6 +100,34 @@ async fn each_change_has_its_own_row_while_a_node_is_not_upgraded() {
         revisions.extend(next_frame(&mut node).await.iter().map(|one| one.revision.0));
     }
     assert_eq!(revisions, Vec::from_iter(2..402));
+}
+
+#[tokio::test]
+async fn a_restore_makes_batches_only_when_all_nodes_are_upgraded() {
+    let (rig, _node) = start().await;
+    import(&rig, 0..100, &Value::Null).await;
+    let call = async |call: BackupCall| {
+        let request = rig.post("/internal/v1/backups", &json!(call));
+        request.expect(200).await.json()
+    };
+    let tenant = rig.get("/v1/tenants/acme").expect(200).await;
+    let tenant = tenant.field("/id").parse().unwrap();
+    let page = BackupCall::ReadCredentials(tenant, CredentialsAfter::Live(None));
+    let page: CredentialPage = from_value(call(page).await).unwrap();
+    let restore = Box::new(Restore {
+        backup: BackupId::from_bytes([7; 16]),
+        scope: RestoreScope::Tenant,
+        tenant: from_value(call(BackupCall::ReadTenant(tenant)).await).unwrap(),
+    });
+    let attempt = from_value(call(BackupCall::Begin(restore, NodeId(7))).await).unwrap();
+    for (level, rows) in [(ClusterLevel(3), 100), (ClusterLevel::LATEST, 1)] {
+        be_live(&rig, 8, Some(level)).await;
+        while call(BackupCall::Clear(attempt)).await == true {}
+        let before = count(&rig, "config_changes").await;
+        call(BackupCall::AddCredentials(attempt, page.clone())).await;
+        assert_eq!(count(&rig, "credentials").await, 100);
+        assert_eq!(count(&rig, "config_changes").await - before, rows);
+    }
 }
 
 #[tokio::test]
