@@ -1,7 +1,7 @@
 //! The changes of an import or a restore are stored in batches, and reach the nodes one by one.
 
 use serde_json::{Value, from_value, json};
-use tessera_domain::backup::{CredentialPage, CredentialsAfter};
+use tessera_domain::backup::{CredentialPage, CredentialsAfter, SavedTenant};
 use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::{Store, Tx};
@@ -114,15 +114,17 @@ async fn a_restore_makes_batches_only_when_all_nodes_are_upgraded() {
     let tenant = tenant.field("/id").parse().unwrap();
     let page = BackupCall::ReadCredentials(tenant, CredentialsAfter::Live(None));
     let page: CredentialPage = from_value(call(page).await).unwrap();
-    let restore = Box::new(Restore {
-        backup: BackupId::from_bytes([7; 16]),
-        scope: RestoreScope::Tenant,
-        tenant: from_value(call(BackupCall::ReadTenant(tenant)).await).unwrap(),
-    });
-    let attempt = from_value(call(BackupCall::Begin(restore, NodeId(7))).await).unwrap();
-    for (level, rows) in [(ClusterLevel(3), 100), (ClusterLevel::LATEST, 1)] {
+    let saved: SavedTenant = from_value(call(BackupCall::ReadTenant(tenant)).await).unwrap();
+    for (backup, level, rows) in [(1, ClusterLevel(3), 100), (2, ClusterLevel::LATEST, 1)] {
         be_live(&rig, 8, Some(level)).await;
+        let restore = Box::new(Restore {
+            backup: BackupId::from_bytes([backup; 16]),
+            scope: RestoreScope::Tenant,
+            tenant: saved.clone(),
+        });
+        let attempt = from_value(call(BackupCall::Begin(restore, NodeId(7))).await).unwrap();
         while call(BackupCall::Clear(attempt)).await == true {}
+        call(BackupCall::SetTenant(attempt, Box::new(saved.clone()))).await;
         let before = count(&rig, "config_changes").await;
         call(BackupCall::AddCredentials(attempt, page.clone())).await;
         assert_eq!(count(&rig, "credentials").await, 100);

@@ -1,5 +1,7 @@
 //! The clients of a tenant, as nodes tell them.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use reqwest::{Client, Method};
 use tessera_tenancy::{
     ClientPage, ClientRequest, ClientState, ClusterLevel, ConfigReport, Incarnation, NodeId,
@@ -73,10 +75,12 @@ pub(crate) async fn be_live(rig: &Rig, node: u64, level_max: Option<ClusterLevel
 }
 
 async fn report_level(client: &Client, url: &str, node: u64, level_max: Option<ClusterLevel>) {
+    // With the same number, the former report would return whenever the control plane reads it from the database.
+    static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
     let report = ConfigReport {
         node: NodeId(node),
         incarnation: Incarnation(1),
-        number: Some(1),
+        number: Some(NEXT_NUMBER.fetch_add(1, Ordering::Relaxed)),
         timeline: None,
         revision: Revision(0),
         change: None,
