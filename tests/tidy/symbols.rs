@@ -7,11 +7,12 @@
 use crate::markdown::Prose;
 use crate::repository::{assert_none, exists, files, folder_of, packages, read};
 
-const PAGES: [&str; 4] = [
+const PAGES: [&str; 5] = [
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
     "dataplane/CONTRACT.md",
     "dataplane/PROTOCOLS.md",
+    "dataplane/RELAYED_CALLS.md",
 ];
 
 const ITEM_KEYWORDS: [&str; 7] = ["struct", "enum", "trait", "type", "fn", "const", "static"];
