@@ -85,9 +85,7 @@ impl<'a> Command<'a> {
             Self::Unregister {
                 client,
                 registration,
-            } => {
-                out.u8(kind::UNREGISTER).name(client).varint(*registration);
-            }
+            } => write_unregister(out, client, *registration),
             Self::Expire { client } => write_expire(out, client),
             Self::RemoveEnded {
                 incarnation,
@@ -135,7 +133,7 @@ impl<'a> Command<'a> {
             } => write_end_will(out, client, *number, *end),
             Self::HoldWill { client, number } => write_will(out, kind::HOLD_WILL, client, *number),
             Self::ClaimWill { client, number } => {
-                write_will(out, kind::CLAIM_WILL, client, *number)
+                write_will(out, kind::CLAIM_WILL, client, *number);
             }
             Self::ForgetWill { client, number } => {
                 write_will(out, kind::FORGET_WILL, client, *number);
@@ -155,6 +153,10 @@ impl<'a> Command<'a> {
 
 fn write_without_fields(out: &mut Writer, kind: u8) {
     out.u8(kind);
+}
+
+fn write_unregister(out: &mut Writer, client: &[u8], registration: u64) {
+    out.u8(kind::UNREGISTER).name(client).varint(registration);
 }
 
 fn write_expire(out: &mut Writer, client: &[u8]) {

@@ -84,14 +84,14 @@ impl Inbox {
             return Ok(true);
         }
         let (client, number) = (will.client.as_bytes(), will.number.0);
-        let partition = will.tenant.partition_of(client);
-        match self
-            .propose(partition, Command::ClaimWill { client, number })
-            .await?
-        {
-            Reply::Unknown => Ok(false),
-            reply => done(&reply).map(|()| true),
+        let claim = Command::ClaimWill { client, number };
+        let reply = self
+            .propose(will.tenant.partition_of(client), claim)
+            .await?;
+        if reply == Reply::Unknown {
+            return Ok(false);
         }
+        done(&reply).map(|()| true)
     }
 
     /// Removes a will: every receiver has it, or the policy does not allow it.
