@@ -69,18 +69,20 @@ struct NewFile {
 impl NewFile {
     /// Creates the marker, unless the file is complete; then returns `None`. Deletes an incomplete
     /// file.
+    ///
+    /// An earlier attempt may have failed or ended before its sync. So the presence or absence of the marker is made durable
+    /// before anything relies on it.
     fn begin(storage: &Storage, path: &Path) -> io::Result<Option<Self>> {
         let mut marker = OsString::from(path);
         marker.push(".making");
         let marker = PathBuf::from(marker);
         if storage.exists(&marker)? {
             storage.remove(path)?;
-        } else if storage.len(path)? == 0 {
-            storage.open_file(&marker)?.sync()?;
-            sync_name(storage, &marker)?;
-        } else {
-            return Ok(None);
+        } else if storage.len(path)? > 0 {
+            return sync_name(storage, &marker).map(|()| None);
         }
+        storage.open_file(&marker)?.sync()?;
+        sync_name(storage, &marker)?;
         let path = path.to_owned();
         Ok(Some(Self { path, marker }))
     }

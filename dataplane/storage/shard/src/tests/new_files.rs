@@ -39,3 +39,15 @@ async fn only_a_file_with_a_marker_is_created_again() {
     assert!(refused.to_string().contains("magic number"), "{refused}");
     assert_eq!(std::fs::read(&path).unwrap(), zeroes, "it is left alone");
 }
+
+/// Otherwise a power failure could leave half a file without its marker, which no later start could open.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_second_attempt_writes_no_file_before_its_marker_is_durable() {
+    let (temp, disk) = (tempfile::tempdir().unwrap(), TestDisk::new());
+    disk.fail("log.redb.making");
+    for attempt in 1..=2 {
+        let refused = open_on(options(temp.path(), attempt), &disk).unwrap_err();
+        assert!(refused.to_string().contains("the disk failed"), "{refused}");
+        assert_eq!(disk.used(), 0);
+    }
+}
