@@ -21,7 +21,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use tessera_inbox::{InsertTargets, PublishOrigin, SharedTarget, Target, WillNumber};
+use tessera_inbox::{
+    InsertTargets, PublishOrigin, SUBSCRIPTION_IDS_MAX, SharedTarget, Target, WillNumber,
+};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
@@ -40,7 +42,7 @@ use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Receivers that get the message before other tasks run.
 const RECEIVERS_PER_TURN: usize = 128;
-/// Stored queues that get the message with one command.
+/// Stored queues that get the message with one request to the inbox.
 const QUEUES_PER_INSERT: usize = 240;
 
 /// The result of handing a message over.
@@ -145,8 +147,8 @@ pub(crate) struct FanOut {
     pub(crate) has_pending_predecessor: bool,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
-    /// Other messages of the publisher may have had turns since this one's last, so the stores are checked again.
-    is_interleaved: bool,
+    /// When a copy of QoS 0 first found the stream to another node full.
+    stream_full_since: Option<Duration>,
 }
 
 impl FanOut {
@@ -205,8 +207,7 @@ impl FanOut {
             end,
             is_interleaved: true,
         };
-        let is_over = self.serve(state, tenant, publication, (targets, span), now);
-        self.is_interleaved = !is_over;
+        self.serve(state, tenant, publication, (targets, span), now);
         !self.is_blocked
     }
 
@@ -231,13 +232,13 @@ impl FanOut {
         if self.is_blocked {
             return false;
         }
-        self.is_interleaved = false;
         let mut walk = Walk {
             state,
             tenant,
             publication,
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
+            has_several_queues: targets.inboxes.len() > 1,
             deferred_wakeups: Vec::new(),
             fan_out: self,
         };
@@ -250,7 +251,7 @@ impl FanOut {
         is_over
     }
 
-    /// Whether the message has to wait before it begins. It does if the queue of a store that it needs is almost full, or
+    /// Whether the message has to wait before this turn. It does if the queue of a store that it needs is almost full, or
     /// if that store may fail its predecessor, which it would then overtake.
     #[inline]
     fn must_wait_for_store(
@@ -260,7 +261,7 @@ impl FanOut {
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        if !self.can_wait || (self.has_begun() && !self.is_interleaved) {
+        if !self.can_wait {
             return false;
         }
         let (checks_room, checks_order) = (!self.is_room_checked, self.has_pending_predecessor);
@@ -307,6 +308,8 @@ struct Walk<'a> {
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
+    /// Whether the message is for more than one persistent session.
+    has_several_queues: bool,
     deferred_wakeups: Vec<Arc<Outbox>>,
     fan_out: &'a mut FanOut,
 }
@@ -434,11 +437,11 @@ impl Walk<'_> {
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
         let qos = delivered_qos(message.qos, terms.qos);
         if qos == Qos::AtMostOnce {
-            let is_sent = self.direct(target, retain, share.as_ref());
-            if !is_sent && share.is_none() {
-                self.trace_not_sent(target);
+            let sent = self.direct(target, retain, share.as_ref());
+            if let (Err(why), None) = (sent, &share) {
+                self.note_unsent_copy(target, why);
             }
-            return is_sent;
+            return sent.is_ok();
         }
         if share.is_none() && self.is_filtered_out(target) {
             let affected = Affected::new(&target.client, &message.topic);
@@ -448,12 +451,14 @@ impl Walk<'_> {
                 .trace_loss(Loss::Filtered, 1, affected);
             return true;
         }
+        // One client with more of them must not keep the message from the other queues of its command.
+        let ids = terms.subscription_ids.iter().take(SUBSCRIPTION_IDS_MAX);
         self.fan_out.inboxes.push(Target {
             client: target.client.clone(),
             incarnation: target.incarnation,
             qos,
             retain,
-            subscription_ids: target.terms.subscription_ids.iter().copied().collect(),
+            subscription_ids: ids.copied().collect(),
             share,
         });
         true

@@ -1,6 +1,6 @@
 //! Sessions with many subscriptions.
 
-use tessera_mqtt::{Qos, ReasonCode};
+use tessera_mqtt::{Qos, ReasonCode, SubscriptionOptions};
 use tessera_shard::ShardStatus;
 
 use crate::client::{Device, Hello};
@@ -154,4 +154,27 @@ async fn a_session_is_resumed_with_all_its_subscriptions() {
         assert_eq!(harness.routes(ACME).await, 0);
         device.hang_up().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn many_identifiers_of_one_client_keep_no_message_from_another() {
+    let harness = Harness::start().await.unhurried();
+    let topic = ["a"; 8].join("/");
+    let mut many = harness.connected(&Hello::persistent(ACME, "many")).await;
+    for bits in 0..256_u32 {
+        let levels = (0..8).map(|at| if (bits >> at) & 1 == 1 { "+" } else { "a" });
+        let (filter, options) = (
+            Vec::from_iter(levels).join("/"),
+            SubscriptionOptions::new(QOS),
+        );
+        let codes = many.subscribe_with(&filter, options, Some(bits + 1)).await;
+        assert_eq!(codes, [GRANTED]);
+    }
+    let mut other = harness.connected(&Hello::persistent(ACME, "other")).await;
+    other.subscribe(&topic, QOS).await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    let ack = publisher.publish_acknowledged(&topic, "m").await;
+    assert_eq!(ack.reason, ReasonCode::Success);
+    assert_eq!(other.receive_payload().await, "m");
+    assert_eq!(many.receive().await.subscription_ids.len(), 255);
 }

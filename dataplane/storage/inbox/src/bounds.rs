@@ -24,9 +24,14 @@ pub(crate) const PACKET_IDS_MAX: usize = 1_024;
 pub(crate) const TARGETS_MAX: usize = 240;
 
 /// Rows that one insert command changes to make room. If this does not make enough room for a
-/// message, the message is dropped. This happens only to a few messages, after the limit of the
-/// queue was lowered a lot.
+/// message, the message is dropped. This happens if the limit of the queue was lowered a lot, or if
+/// the message has to replace many much smaller ones.
 pub(crate) const OVERFLOW_ROWS_MAX: usize = 256;
+
+/// Queues of one command if full ones drop their oldest messages. They share [`OVERFLOW_ROWS_MAX`] and
+/// [`REMOVED_BLOCKS_MAX`], which must be enough for two batches of each.
+pub(crate) const DROPPING_TARGETS_MAX: usize = 80;
+const _: () = assert!(2 * DROPPING_TARGETS_MAX < REMOVED_BLOCKS_MAX);
 
 /// Rows of an ended session, or of acknowledged messages, that one step removes.
 pub(crate) const REMOVED_ROWS_MAX: usize = 400;

@@ -57,7 +57,8 @@
 //!   adding a small message rewrites little, and a message that stays keeps little else.
 //! - **The payload of a large message is stored in parts** ([`tessera_store_base::payloads`]). Its body is a block of its own.
 //! - **A message for more than 240 queues of a shard is several commands**, each with the message.
-//!   This bounds the rows of one command.
+//!   This bounds the rows of one command. If full queues drop their oldest messages, a command has 80 queues, so that
+//!   each can make room. A payload of 16 `KiB` or more is stored once for all of these commands.
 //! - **Stored QoS 2 publishes are remembered by number**, not by the highest number only. A command
 //!   may be refused as busy while the next one is accepted: the refused one must not count as
 //!   stored.

@@ -9,21 +9,28 @@ use tokio::sync::oneshot::error::RecvError;
 use super::Walk;
 use crate::diagnostics::{Affected, Loss};
 use crate::metrics::DropReason;
+use crate::outbox::STALL_MAX;
 use crate::peers::{Item, PeerStreamError};
 use crate::publish::targets::InboxTarget;
 use crate::tenant::store_future::{StoreFuture, within_deadline};
 
+/// Why a persistent session has not got a message of QoS 0.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum NotSent {
+    Offline,
+    /// Too much waits for the node that its client is connected to.
+    StreamFull,
+}
+
 impl Walk<'_> {
-    /// Sends a QoS 0 message to a persistent session that is connected to another node. `false`: it is not connected.
+    /// Sends a QoS 0 message to a persistent session that is connected to another node.
     pub(super) fn owner_elsewhere(
         &mut self,
         target: &InboxTarget,
         retain: bool,
         origin: Option<&PublishOrigin>,
-    ) -> bool {
-        let Some(session) = self.elsewhere(&target.client) else {
-            return false;
-        };
+    ) -> Result<(), NotSent> {
+        let session = self.elsewhere(&target.client).ok_or(NotSent::Offline)?;
         let item = Item::Owner {
             message: self.publication.encoded(),
             origin: origin.map(Into::into),
@@ -37,13 +44,15 @@ impl Walk<'_> {
                 .map(|id| id.get())
                 .collect(),
         };
-        let Ok(delivered) = self.send_to_node(session, item) else {
-            return false;
+        let delivered = match self.send_to_node(session, item) {
+            Ok(delivered) => delivered,
+            Err(PeerStreamError::Full) => return Err(NotSent::StreamFull),
+            Err(PeerStreamError::Ended) => return Err(NotSent::Offline),
         };
         if self.publication.will().is_some() {
             self.wait_for_node(delivered);
         }
-        true
+        Ok(())
     }
 
     /// The node session of the other node that the client is connected to.
@@ -72,16 +81,19 @@ impl Walk<'_> {
         }
     }
 
-    /// Tells traces why a persistent session has not got a message of QoS 0.
-    pub(super) fn trace_not_sent(&self, target: &InboxTarget) {
-        let diagnostics = &self.tenant.counts.diagnostics;
-        if diagnostics.is_tracing() {
-            let loss = match self.elsewhere(&target.client) {
-                Some(_) => Loss::Dropped(DropReason::OutboxFull),
-                None => Loss::Offline,
-            };
-            let affected = Affected::new(&target.client, &self.publication.message.topic);
-            diagnostics.trace_loss(loss, 1, affected);
+    /// Each persistent session on another node needs a copy of its own, so a single message for many of them can fill the
+    /// stream. Such a message waits for room, for [`STALL_MAX`] in all. Further copies are dropped.
+    pub(super) fn note_unsent_copy(&mut self, target: &InboxTarget, why: NotSent) {
+        let counts = &self.tenant.counts;
+        let affected = Affected::new(&target.client, &self.publication.message.topic);
+        if why == NotSent::Offline {
+            return counts.diagnostics.trace_loss(Loss::Offline, 1, affected);
+        }
+        let since = *self.fan_out.stream_full_since.get_or_insert(self.now);
+        if self.fan_out.can_wait && self.has_several_queues && self.now < since + STALL_MAX {
+            self.fan_out.is_blocked = true;
+        } else {
+            counts.add_dropped(DropReason::OutboxFull, 1, affected);
         }
     }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use futures_util::TryFutureExt as _;
 use smallvec::SmallVec;
-use tessera_mqtt::Qos;
+use tessera_mqtt::{Message, Qos};
 use tessera_shard::{ProposeError, Submission};
 use tessera_store_base::payloads::Upload;
 use tessera_store_base::{Writer, by_partition, try_each_finished};
@@ -15,18 +15,22 @@ use tessera_tenancy::{ClusterLevel, TenantId};
 use super::Inbox;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, FIELDS_LEN, encode_body, encode_large_body, write_body};
-use crate::bounds::{PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
+use crate::bounds::{DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::shared_queue_name;
-use crate::queue::{InsertOutcome, InsertRequest, SUBSCRIPTION_IDS_MAX, SharedTarget, Target};
+use crate::queue::{
+    InsertOutcome, InsertRequest, OverflowPolicy, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+};
 use crate::reply::Reply;
 use crate::will::WillNumber;
 
 /// Bytes of client and subscription identifiers in one command, so that long ones do not make the
 /// command too large.
 const TARGET_BYTES_MAX: usize = 1024 * 1024;
+/// A payload of this size is not repeated in each command of a message. The copies could fill the shard's queue.
+const STORED_ONCE_BYTES_MIN: usize = 16 * 1024;
 
 /// Targets of one command, as positions in the request.
 struct Part {
@@ -41,8 +45,8 @@ impl Inbox {
     /// future resolves when the message is on disk in all queues. It returns an outcome for each
     /// target, in their order.
     ///
-    /// A message for more than 240 queues, or for several partitions, needs several commands. Each of them has the message, and
-    /// stores it once. A large payload is stored once for all of them.
+    /// A message for many queues, or for several partitions, needs several commands. Each of them has the message, and
+    /// stores it once. A payload of some size is stored once for all commands of a partition.
     pub fn submit_insert(
         &self,
         tenant: TenantId,
@@ -56,12 +60,13 @@ impl Inbox {
         let (mut submitted, mut uploads) = (Vec::new(), Vec::new());
         let partition_at = |at: usize| partition_of(tenant, request, &request.targets[at]);
         for (partition, positions) in by_partition(tenant, request.targets.len(), partition_at) {
-            let upload = message
-                .is_large()
+            let parts = parts(request, positions);
+            let upload = self
+                .needs_upload(message, parts.len())
                 .then(|| payloads.upload(partition, &message.payload));
             let body = body_of(request, upload.as_ref());
 
-            for part in parts(request, positions) {
+            for part in parts {
                 let command = self.encode_part(partition, request, &body, &part);
                 let proposal = self.inner.fences.submit(partition, command);
                 let uploaded = upload.as_ref().map(Upload::stored);
@@ -121,6 +126,15 @@ impl Inbox {
         };
         let submitted = by_partition(tenant, targets.len(), partition_at).map(submit);
         outcomes(submitted.collect(), targets.len())
+    }
+
+    /// Whether the payload is stored apart from the commands of its message.
+    fn needs_upload(&self, message: &Message, commands: usize) -> bool {
+        let level = self.inner.store.level();
+        message.is_large()
+            || (commands > 1
+                && message.payload.len() >= STORED_ONCE_BYTES_MIN
+                && level.allows(ClusterLevel::LARGE_MESSAGES))
     }
 
     fn encode_part(
@@ -304,7 +318,11 @@ fn parts(request: &InsertRequest, mut positions: Vec<usize>) -> Vec<Part> {
     if request.origin.is_some() {
         positions.sort_by_cached_key(|at| progress_key(&request.targets[*at]));
     }
-    let cuts = cut(&positions, &request.targets);
+    let targets_max = match request.bounds.overflow {
+        OverflowPolicy::DropOldest => DROPPING_TARGETS_MAX,
+        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher => TARGETS_MAX,
+    };
+    let cuts = cut(&positions, &request.targets, targets_max);
     let last = cuts.len();
     let mut after = None;
     let mut parts = Vec::with_capacity(last);
@@ -321,7 +339,7 @@ fn parts(request: &InsertRequest, mut positions: Vec<usize>) -> Vec<Part> {
 }
 
 /// Splits positions so that each part fits into one command. A part ends before a client whose copies do not all fit.
-fn cut(positions: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
+fn cut(positions: &[usize], targets: &[Target], targets_max: usize) -> Vec<Vec<usize>> {
     let is_same = |a: &usize, b: &usize| progress_key(&targets[*a]) == progress_key(&targets[*b]);
     let clients = positions.chunk_by(is_same);
     let mut cuts: Vec<Vec<usize>> = Vec::new();
@@ -330,7 +348,7 @@ fn cut(positions: &[usize], targets: &[Target]) -> Vec<Vec<usize>> {
         let cost: usize = copies.iter().map(|at| bytes_of(&targets[*at])).sum();
         match cuts.last_mut() {
             Some(cut)
-                if cut.len() + copies.len() <= TARGETS_MAX && bytes + cost <= TARGET_BYTES_MAX =>
+                if cut.len() + copies.len() <= targets_max && bytes + cost <= TARGET_BYTES_MAX =>
             {
                 cut.extend(copies);
                 bytes += cost;

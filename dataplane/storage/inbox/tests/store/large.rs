@@ -1,8 +1,8 @@
 //! Messages whose payload is stored in parts.
 
 use bytes::Bytes;
-use tessera_inbox::{BadSessions, InsertOutcome, SessionsCheck};
-use tessera_mqtt::Qos;
+use tessera_inbox::{BadSessions, InsertOutcome, SessionsCheck, Target};
+use tessera_mqtt::{ClientId, Qos};
 
 use crate::node::{Connection, HOUR, Node, insert_request, target, tenant};
 
@@ -124,4 +124,22 @@ async fn a_large_message_is_restored_and_a_backup_without_all_its_parts_is_refus
     }
     node.inbox().finish_load(tenant(2)).await.unwrap();
     assert!(read_queue(&node, &node.attach(tenant(2), "c", HOUR).await).await == [picture()]);
+}
+
+/// With a copy in each command, they would be three times as much as a tenant may queue.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_payload_below_a_mebibyte_reaches_the_last_of_very_many_queues() {
+    let node = Node::start().await;
+    let last = node.attach(tenant(1), "last", HOUR).await;
+    let own = target(last.session(), Qos::AtLeastOnce);
+    let other = |number: u32| Target {
+        client: ClientId::try_from(number.to_string().as_str()).unwrap(),
+        ..own.clone()
+    };
+    let targets = (0..24_000).map(other).chain([own.clone()]).collect();
+    let payload = "x".repeat(1_000_000);
+    let request = insert_request(&payload, targets);
+    let inserted = node.inbox().submit_insert(tenant(1), &request).unwrap();
+    assert_eq!(inserted.await.unwrap().pop(), Some(InsertOutcome::Stored));
+    assert!(read_queue(&node, &last).await == [payload]);
 }

@@ -243,3 +243,22 @@ async fn an_invalid_message_is_refused_before_it_is_logged() {
         })
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_full_queue_of_a_fan_out_drops_its_oldest_message() {
+    let node = Node::start().await;
+    let mut targets = Vec::new();
+    for number in 0..240 {
+        let owner = node.attach(tenant(1), &format!("c{number}"), HOUR).await;
+        node.insert(owner.session(), "old").await;
+        targets.push(target(owner.session(), Qos::AtLeastOnce));
+    }
+    let mut request = insert_request("new", targets);
+    (request.bounds.messages_max, request.bounds.overflow) = (1, OverflowPolicy::DropOldest);
+    let inserted = node.inbox().submit_insert(tenant(1), &request).unwrap();
+    let replaced = InsertOutcome::Overflowed {
+        dropped: 1,
+        stored: true,
+    };
+    assert_eq!(inserted.await.unwrap(), [replaced; 240]);
+}
