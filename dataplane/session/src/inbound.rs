@@ -35,7 +35,7 @@ use receipt::Receipts;
 
 pub use connect::{assign_client_id, is_dot_segment};
 pub use event::{
-    Accepted, ClientDisconnect, ConnectRequest, Event, InboundPublish, RequestToken,
+    Accepted, ClientDisconnect, ConnectRequest, Event, InboundPublish, RefusedRepeat, RequestToken,
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
 };
 pub use publish::is_reserved;

@@ -76,8 +76,8 @@ mod wire;
 pub use auth::{AuthExchange, AuthMethod, AuthMethods, AuthStep, Identity};
 pub use client_ack::{AckKind, ClientAck};
 pub use inbound::{
-    Accepted, ClientDisconnect, ConnectRequest, Event, Inbound, InboundPublish, RequestToken,
-    SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
+    Accepted, ClientDisconnect, ConnectRequest, Event, Inbound, InboundPublish, RefusedRepeat,
+    RequestToken, SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
     assign_client_id, is_dot_segment, is_reserved,
 };
 pub use limits::ServerLimits;

@@ -84,6 +84,12 @@ impl Outbound {
         }
     }
 
+    /// An earlier connection may have sent the deliveries below this number, so the client may acknowledge them before they
+    /// are sent again.
+    pub const fn note_sent_earlier(&mut self, below: Sequence) {
+        self.window.note_sent_earlier(below);
+    }
+
     /// Resumes a persistent session. Call it before the first delivery. `cursor` is the first
     /// unacknowledged sequence number. `released` are the later ones whose PUBREC was committed:
     /// this writes a PUBREL for each of them (MQTT-4.4.0-1). The caller must deliver the other

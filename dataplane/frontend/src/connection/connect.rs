@@ -108,6 +108,7 @@ impl Connection {
                     Event::Nothing
                     | Event::Publish(_)
                     | Event::Refused(_)
+                    | Event::RefusedRepeat(_)
                     | Event::Release(_)
                     | Event::Acknowledged(_)
                     | Event::Subscribe(_)
@@ -408,6 +409,7 @@ impl Connection {
         let released: Vec<Sequence> = attached.released.iter().copied().map(Sequence).collect();
         session.outbox.with(|outbound, out| {
             outbound.resume(Sequence(attached.cursor), &released, out);
+            outbound.note_sent_earlier(Sequence(attached.sent_below));
         });
         session.outbox.open();
         self.state.wheel.watch(&session.outbox);

@@ -94,21 +94,38 @@ impl Connection {
         if !session.may_publish(&publish.message) {
             session.tenant.counts.add_denied();
             let text = "the credential's policy does not allow publishing to this topic";
-            let reason = ReasonCode::NotAuthorized;
-            let outcome = PublishOutcome::refused(reason, text);
-            match (publish.ticket, repeated) {
-                (Some(ticket), Some(id)) => {
-                    let repeated = (ticket, id, &publish.message);
-                    session.refuse_repeated(&self.state, repeated, outcome, self.now);
-                }
-                (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
-                (None, _) => {}
-            }
-            self.turn.note_useless();
-            self.note_refused(reason, Some(&publish.message.topic));
+            let outcome = PublishOutcome::refused(ReasonCode::NotAuthorized, text);
+            self.refuse_publish(publish, outcome)?;
             return Ok(Admission::Refused);
         }
         Ok(Admission::Accepted)
+    }
+
+    /// Answers and counts a message that no receiver gets.
+    #[cold]
+    pub(super) fn refuse_publish(
+        &mut self,
+        publish: &InboundPublish,
+        outcome: PublishOutcome,
+    ) -> Result<(), End> {
+        let Some(session) = &mut self.session else {
+            return Ok(());
+        };
+        let reason = outcome.code;
+        match (
+            publish.ticket,
+            session.inbox.repeated_qos2(&self.state, publish),
+        ) {
+            (Some(ticket), Some(id)) => {
+                let repeated = (ticket, id, &publish.message);
+                session.refuse_repeated(&self.state, repeated, outcome, self.now);
+            }
+            (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
+            (None, _) => {}
+        }
+        self.turn.note_useless();
+        self.note_refused(reason, Some(&publish.message.topic));
+        Ok(())
     }
 
     /// Hands over a message that has a number. Receivers that have this number already skip it.
@@ -140,6 +157,8 @@ impl Connection {
             publish,
             expires_at,
         } = received;
+        // MQTT 3 is acknowledged for such a repeat in any case. A refusal would keep it from the queues that have room.
+        let refusable = self.is_v5() || !qos2.as_ref().is_some_and(|qos2| qos2.dup);
         let Some(session) = &mut self.session else {
             return Ok(None);
         };
@@ -168,7 +187,7 @@ impl Connection {
             expires_at,
             writer: device.identity.principal,
             origin: qos2.as_ref().map(|qos2| qos2.origin.clone()),
-            refusable: true,
+            refusable,
         };
         let mut may_interleave = false;
         // A large payload needs a permit to be stored.

@@ -130,6 +130,13 @@ impl Connection {
                 self.note_refused(reason, None);
                 Ok(None)
             }
+            Event::RefusedRepeat(repeat) => {
+                let outcome = PublishOutcome {
+                    code: repeat.fault.reason,
+                    detail: Some(Box::new(repeat.fault.detail())),
+                };
+                self.refuse_publish(&repeat.publish, outcome).map(|()| None)
+            }
             Event::Reauthenticated => {
                 if let Some(session) = &mut self.session {
                     session.reauthenticate();

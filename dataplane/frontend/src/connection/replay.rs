@@ -31,8 +31,10 @@ pub(super) struct Replays {
     pub(super) is_reading: bool,
     /// How much may be read without leaving this task. Only directly after a SUBSCRIBE.
     pub(super) at_once: Option<StepBudget>,
-    /// Retained messages that were put into the session's queue since it was last empty.
+    /// Retained messages that were put into the session's queue since it last had none of them.
     pub(super) queued: usize,
+    /// Those that a fetch has shown have lower sequence numbers.
+    fetched_below: u64,
     /// Those that were put into the session's queue and have not been fetched from it yet, in order.
     pub(super) awaiting_fetch: VecDeque<QueuedRetained>,
     /// Those for which the inbox has not answered yet.
@@ -173,7 +175,7 @@ impl Replay {
         }
     }
 
-    /// The session's queue is empty.
+    /// The session's queue has no retained message any more.
     pub(super) fn note_drained(&mut self) {
         if let Some(replays) = &mut self.0 {
             replays.queued = 0;
@@ -284,7 +286,14 @@ impl Replays {
                 && one.sequence.is_none_or(|known| known == sequence)
         })?;
         found.sequence = Some(sequence);
+        self.fetched_below = self.fetched_below.max(sequence + 1);
         Some(found.since)
+    }
+
+    /// Whether all retained messages that were queued are below this sequence number. Live ones may keep the queue from ever
+    /// being empty.
+    pub(super) fn are_acknowledged(&self, below: u64) -> bool {
+        self.queueing == 0 && self.awaiting_fetch.is_empty() && self.fetched_below <= below
     }
 
     /// Messages below this number will not be fetched again. The queue has dropped those that never showed among them.

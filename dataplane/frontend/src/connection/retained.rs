@@ -11,7 +11,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_inbox::{InsertRequest, InsertTargets, OverflowPolicy, QueueBounds, Queued, Target};
+use tessera_inbox::{
+    InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds, Queued,
+    Target,
+};
 use tessera_mqtt::{ClientId, Message, Qos, SubscriptionId, TopicFilter, TopicName};
 use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_session::{Delivery, Grant, delivered_qos};
@@ -75,7 +78,9 @@ impl Session {
         if self.replay.open().is_none() {
             return false;
         }
-        if self.inbox.is_drained() {
+        let below = self.inbox.acknowledged_below;
+        let are_acknowledged = |replays: &Replays| replays.are_acknowledged(below);
+        if self.inbox.is_drained() || self.replay.open().is_some_and(are_acknowledged) {
             self.replay.note_drained();
         }
         self.forget_lost_retained(state.clock.now());
@@ -154,7 +159,7 @@ impl Session {
         moved
     }
 
-    /// Whether the client takes another retained message, and the queue would not drop another message for it.
+    /// Whether the client takes another retained message, and few enough are in its queue.
     fn has_room_for_retained(&self) -> bool {
         let may_send = |replays: &Replays| {
             !replays.is_reading
@@ -337,10 +342,7 @@ impl Session {
             now_ms: state.environment.now_ms(),
             message,
             writer: retained.writer,
-            bounds: QueueBounds {
-                overflow: OverflowPolicy::DropOldest,
-                ..queue_bounds(&self.tenant.limits, false)
-            },
+            bounds: bounds_for_retained(queue_bounds(&self.tenant.limits, true)),
             origin: None,
             targets: InsertTargets::from([Target {
                 client: ClientId::clone(&self.inbox.session.client),
@@ -355,15 +357,38 @@ impl Session {
             return;
         };
         let submitted = state.inbox.submit_insert(self.tenant.id, &request);
+        let (outbox, fits_empty_queue) = (Arc::clone(&self.outbox), request.fits_empty_queue());
         self.completions.push(async move {
-            let Err(error) = async { submitted?.await }.await else {
-                return Completion::RetainedQueued(None);
-            };
-            tracing::debug!(%error, "retained message not queued yet");
+            match async { submitted?.await }.await.as_deref() {
+                // The client makes room in its own queue, but not in those of others.
+                Ok([InsertOutcome::Refused { full }]) => {
+                    if !fits_empty_queue || *full == QueueBound::TenantBytes {
+                        outbox.note_dropped(DropReason::QueueFull, 1);
+                        return Completion::RetainedQueued(None);
+                    }
+                }
+                Ok([InsertOutcome::Overflowed { dropped, .. }]) => {
+                    outbox.note_dropped(DropReason::QueueFull, u64::from(*dropped));
+                    return Completion::RetainedQueued(None);
+                }
+                Ok(_) => return Completion::RetainedQueued(None),
+                Err(error) => tracing::debug!(%error, "retained message not queued yet"),
+            }
             tokio::time::sleep(RETRY_PAUSE).await;
             Completion::RetainedQueued(Some(Box::new(again)))
         });
     }
+}
+
+/// A retained message can be read again later. So it waits for room, unless the tenant lets old messages give way.
+const fn bounds_for_retained(bounds: QueueBounds) -> QueueBounds {
+    let overflow = match bounds.overflow {
+        OverflowPolicy::DropOldest => OverflowPolicy::DropOldest,
+        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher => {
+            OverflowPolicy::RefusePublisher
+        }
+    };
+    QueueBounds { overflow, ..bounds }
 }
 
 /// Reads a page, and tells when. It waits while the store cannot be read: the client has its SUBACK, and could not tell that

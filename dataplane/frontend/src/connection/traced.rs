@@ -57,6 +57,9 @@ impl Connection {
                 let record = records::of_packet(TraceKind::Received, client, &packet, topic);
                 match &event {
                     Ok(Event::Refused(reason)) => records::with_reason(record, *reason),
+                    Ok(Event::RefusedRepeat(repeat)) => {
+                        records::with_reason(record, repeat.fault.reason)
+                    }
                     Err(violation) => records::with_reason(record, violation.reason),
                     Ok(_) => record,
                 }

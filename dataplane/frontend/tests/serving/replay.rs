@@ -285,3 +285,64 @@ async fn a_publisher_with_many_receivers_lets_each_have_its_messages_in_order() 
         assert_eq!(ack.packet_id, id(number));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retained_messages_go_on_while_a_live_one_is_always_unacknowledged() {
+    let harness = Harness::start().await.unhurried();
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    for number in 0..100 {
+        publisher.retain(&format!("r/{number}"), "r").await;
+    }
+    let mut reader = harness.connected(&Hello::persistent(ACME, "reader")).await;
+    reader.subscribe("live", Qos::AtLeastOnce).await;
+    publisher.publish_acknowledged("live", "x").await;
+    let mut owed = vec![next_unacknowledged(&mut reader).await];
+    reader.subscribe("r/+", Qos::AtLeastOnce).await;
+    let (mut retained, mut live) = (0, 0);
+    publisher.publish_acknowledged("live", "x").await;
+    while retained < 100 {
+        let Packet::Publish(publish) = reader.next().await else {
+            panic!("PUBLISH comes next")
+        };
+        if publish.retain {
+            retained += 1;
+        } else {
+            live += 1;
+            assert!(live < 500, "it stalls at {retained} retained messages");
+            for ack in owed.drain(..) {
+                reader.send(&ack).await;
+            }
+            publisher.publish_acknowledged("live", "x").await;
+        }
+        owed.push(Packet::PubAck(Ack::new(publish.packet_id.unwrap())));
+    }
+}
+
+/// PUBREL would free the packet identifier, and the client would take the repeated message for a new one.
+#[tokio::test(flavor = "multi_thread")]
+async fn no_pubrel_comes_for_a_message_that_will_be_sent_again() {
+    let harness = Harness::start().await;
+    let hello = Hello::persistent(ACME, "reader");
+    let mut reader = harness.connected(&hello).await;
+    reader.subscribe("t", Qos::ExactlyOnce).await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    for payload in ["1", "2"] {
+        publisher
+            .publish_message(message("t", payload, Qos::ExactlyOnce))
+            .await;
+        reader.next().await;
+    }
+    reader.hang_up().await;
+    let narrow = Hello {
+        receive_maximum: 1,
+        ..hello
+    };
+    let mut reader = harness.connected(&narrow).await;
+    reader.next().await;
+    reader.send(&Packet::PubRec(Ack::new(id(2)))).await;
+    reader.expect_nothing().await;
+    reader.send(&Packet::PubRec(Ack::new(id(1)))).await;
+    assert!(matches!(reader.next().await, Packet::PubRel(ack) if ack.packet_id == id(1)));
+    reader.send(&Packet::PubComp(Ack::new(id(1)))).await;
+    assert_eq!(reader.receive_all(1).await[0].payload, "2");
+}

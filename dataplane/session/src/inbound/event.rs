@@ -7,7 +7,7 @@ use tessera_mqtt::{
 
 use crate::auth::Identity;
 use crate::client_ack::ClientAck;
-use crate::refusal::Detail;
+use crate::refusal::{Detail, Violation};
 
 /// What the caller has to do because of a packet. Answers that need no decision are written
 /// already.
@@ -21,6 +21,9 @@ pub enum Event {
     /// A message was refused. It is already answered, or dropped if its QoS is 0. The caller should
     /// count it.
     Refused(ReasonCode),
+    /// A QoS 2 message of version 5 is refused that an earlier connection may have begun to route. The refusal frees its
+    /// packet identifier: make that durable, then call [`Inbound::complete_publish`](crate::Inbound::complete_publish).
+    RefusedRepeat(Box<RefusedRepeat>),
     /// PUBREL for a received QoS 2 message: make the removal of the identifier durable, then call
     /// [`Inbound::complete_release`](crate::Inbound::complete_release).
     Release(PacketId),
@@ -85,6 +88,15 @@ pub struct InboundPublish {
     pub packet_id: Option<PacketId>,
     /// Whether the client has marked it as sent again (DUP).
     pub dup: bool,
+}
+
+/// See [`Event::RefusedRepeat`].
+#[derive(Debug)]
+pub struct RefusedRepeat {
+    /// The message, which must not be routed.
+    pub publish: InboundPublish,
+    /// Why it is refused.
+    pub fault: Violation,
 }
 
 /// The position of a PUBLISH in the order of acknowledgements.

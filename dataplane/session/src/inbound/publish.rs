@@ -7,7 +7,7 @@ use tessera_mqtt::{Message, PacketId, Publish, Qos, ReasonCode, RefusedPublish, 
 
 use super::ack_queue::{OwedAck, ReadyAck};
 use super::alias::AliasError;
-use super::event::{Event, InboundPublish, Ticket};
+use super::event::{Event, InboundPublish, RefusedRepeat, Ticket};
 use super::receipt::Stage;
 use super::{Inbound, State};
 use crate::client_ack::AckKind;
@@ -140,9 +140,34 @@ impl Inbound {
         };
         let fault = beyond_grants.or_else(|| self.check_message(&message));
         if let Some(fault) = fault {
-            return self.refuse(sent, &fault);
+            return self.refuse_message(sent, message, fault);
         }
         self.limits.shorten_expiry(&mut message);
+        self.accept_message(sent, message)
+    }
+
+    /// A limit may have been lowered since an earlier connection began to route the message.
+    #[cold]
+    fn refuse_message(
+        &mut self,
+        sent: Sent,
+        message: Message,
+        fault: Violation,
+    ) -> Result<Event, Violation> {
+        if !(sent.dup && sent.qos == Qos::ExactlyOnce && self.client.version.is_v5()) {
+            return self.refuse(sent, &fault);
+        }
+        let event = self.accept_message(sent, message)?;
+        let Event::Publish(publish) = event else {
+            return Ok(event);
+        };
+        let repeat = RefusedRepeat { publish, fault };
+        Ok(Event::RefusedRepeat(Box::new(repeat)))
+    }
+
+    /// Gives a message to the caller, unless its packet identifier is in use.
+    #[inline]
+    fn accept_message(&mut self, sent: Sent, message: Message) -> Result<Event, Violation> {
         Ok(match self.receive(sent)? {
             Received::New(ticket) => Event::Publish(InboundPublish {
                 message,

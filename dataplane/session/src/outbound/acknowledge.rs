@@ -105,7 +105,8 @@ impl Outbound {
                 Ok(None)
             }
             Some((_, DeliveryState::Unsent | DeliveryState::Done)) | None => {
-                if !ack.reason.is_failure() {
+                // After a PUBREL, the client would take the repeated message for a new one. It answers that again.
+                if !ack.reason.is_failure() && !self.window.awaits_resend(ack.packet_id) {
                     let reason = ReasonCode::PacketIdentifierNotFound;
                     self.write_pubrel(ack.packet_id, reason, out);
                 }

@@ -96,6 +96,8 @@ pub(super) enum Admission {
 pub(super) struct Window {
     base: u64,
     next: u64,
+    /// An earlier connection may have sent the deliveries below this one.
+    sent_earlier_below: u64,
     states: VecDeque<DeliveryState>,
     open: u32,
     /// The smaller of the client's limit and the server's.
@@ -108,6 +110,7 @@ impl Window {
         Self {
             base: 0,
             next: 0,
+            sent_earlier_below: 0,
             states: VecDeque::new(),
             open: 0,
             open_max: receive_maximum.min(window_max),
@@ -209,10 +212,26 @@ impl Window {
 
     /// The delivery that has this packet identifier now, if there is one.
     pub(super) fn find(&self, packet_id: PacketId) -> Option<(Sequence, DeliveryState)> {
-        let wanted = u64::from(packet_id.get()) - 1;
-        let offset = (wanted + IDENTIFIERS - self.base % IDENTIFIERS) % IDENTIFIERS;
-        let sequence = Sequence(self.base + offset);
+        let sequence = self.sequence_of(packet_id);
         self.state(sequence).map(|state| (sequence, state))
+    }
+
+    pub(super) const fn note_sent_earlier(&mut self, below: Sequence) {
+        self.sent_earlier_below = below.0;
+    }
+
+    /// Whether an earlier connection may have sent the delivery with this packet identifier, and this one has not yet.
+    pub(super) fn awaits_resend(&self, packet_id: PacketId) -> bool {
+        let sequence = self.sequence_of(packet_id);
+        let is_unsent = self
+            .state(sequence)
+            .is_none_or(|state| state == DeliveryState::Unsent);
+        is_unsent && sequence.0 < self.sent_earlier_below
+    }
+
+    fn sequence_of(&self, packet_id: PacketId) -> Sequence {
+        let wanted = u64::from(packet_id.get()) - 1;
+        Sequence(self.base + (wanted + IDENTIFIERS - self.base % IDENTIFIERS) % IDENTIFIERS)
     }
 
     pub(super) fn set_received(&mut self, sequence: Sequence) {

@@ -159,6 +159,7 @@ impl Chaos {
     fn handle(&mut self, event: Event) {
         match event {
             Event::Publish(publish) => self.tickets.extend(publish.ticket),
+            Event::RefusedRepeat(repeat) => self.tickets.extend(repeat.publish.ticket),
             Event::Acknowledged(ack) => {
                 let outcome = self
                     .pair

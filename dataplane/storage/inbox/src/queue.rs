@@ -10,7 +10,7 @@ use tessera_store_base::{PublishOrigin, SessionIncarnation};
 use tessera_tenancy::PrincipalId;
 
 use crate::batch::Delivery;
-use crate::body::Body;
+use crate::body::{Body, FIELDS_LEN};
 use crate::reservation::Reservation;
 use crate::will::WillNumber;
 
@@ -48,6 +48,13 @@ pub type InsertTargets = SmallVec<[Target; 1]>;
 pub const SHARED_TARGETS_MAX: usize = 64;
 
 impl InsertRequest {
+    /// Whether an empty queue surely has room for the message.
+    pub fn fits_empty_queue(&self) -> bool {
+        // The reference to a large payload is shorter than the other fields.
+        let bytes = self.message.body_bytes() + 2 * FIELDS_LEN;
+        self.bounds.messages_max > 0 && bytes as u64 <= self.bounds.bytes_max
+    }
+
     /// Whether the message can go to its queues with the command of others, as
     /// [`Inbox::submit_inserts`](crate::Inbox::submit_inserts) does it.
     pub fn can_share_a_command(&self) -> bool {

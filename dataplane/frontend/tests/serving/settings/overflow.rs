@@ -2,11 +2,12 @@
 
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Ack, Packet, Publish, Qos, ReasonCode};
+use tessera_tenancy::LimitCode;
 use tessera_tenancy::QueueOverflow::{DropNewest, DropOldest, RefusePublisher};
 
 use super::{overflowing, set};
 use crate::client::{Device, Hello, id, message};
-use crate::harness::{ACME, BETA, Harness, tenant_id};
+use crate::harness::{ACME, BETA, Harness, free_but, set_tenant_with, tenant_id};
 
 /// A message of which a queue of 64 `MiB` holds [`FITTING`].
 const LARGE: usize = 1_000_000;
@@ -268,4 +269,93 @@ async fn another_tenant_and_a_will_are_not_refused() {
     assert_eq!(watcher.receive_payload().await.len(), WILL);
     drain(&harness, &Hello::persistent(ACME, "other"), 1).await;
     assert_eq!(dropped(&harness, ACME), 2);
+}
+
+/// Returns the session of an MQTT 3 publisher. Its connection has ended at its QoS 2 message 5 for `a/b/c`, because the queue
+/// of `reader` is full.
+async fn interrupted_at_a_full_queue(harness: &Harness) -> Hello {
+    let limits = free_but(LimitCode::QueueMessages, 1);
+    harness.change(set_tenant_with(ACME, limits, overflowing(RefusePublisher)));
+    away(harness, ACME, "reader", &["fill", "a/b/c"]).await;
+    let [v311, _] = Hello::of_every_kept_kind(ACME, "publisher");
+    let mut publisher = harness.connected(&v311).await;
+    publisher.publish_acknowledged("fill", "m").await;
+    publisher.publish("a/b/c", "first", QOS2, 5).await;
+    assert!(publisher.next_or_end().await.is_none());
+    v311
+}
+
+/// Sends that message again, and returns its PUBREC.
+async fn repeat_interrupted(publisher: &mut Device) -> Ack {
+    let mut again = Publish::new(message("a/b/c", "first", QOS2), Some(id(5)));
+    again.dup = true;
+    publisher.send(&Packet::Publish(again)).await;
+    let Packet::PubRec(ack) = publisher.next().await else {
+        panic!("PUBREC comes next")
+    };
+    ack
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeat_of_version_3_that_a_full_queue_drops_reaches_the_queues_with_room() {
+    let harness = Harness::start().await.unhurried();
+    away(&harness, ACME, "other", &["a/b/c"]).await;
+    let hello = interrupted_at_a_full_queue(&harness).await;
+    let mut publisher = harness.connected(&hello).await;
+    repeat_interrupted(&mut publisher).await;
+    release(&mut publisher, 5).await;
+    for (client, payload) in [("reader", "m"), ("other", "first")] {
+        let received = drain(&harness, &Hello::persistent(ACME, client), 1).await;
+        assert_eq!(received[0].payload, payload);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_identifier_of_a_repeat_that_a_lowered_limit_refuses_means_a_new_message() {
+    let harness = Harness::start().await.unhurried();
+    let mut live = harness.connected(&Hello::new(ACME, "live")).await;
+    live.subscribe("a/#", Qos::AtLeastOnce).await;
+    interrupted_at_a_full_queue(&harness).await;
+    assert_eq!(live.receive_payload().await, "first");
+    let limits = free_but(LimitCode::TopicLevelsMax, 2);
+    harness.change(set_tenant_with(ACME, limits, overflowing(RefusePublisher)));
+    let hello = Hello::persistent(ACME, "publisher");
+    let mut publisher = harness.connected(&hello).await;
+    let refusal = repeat_interrupted(&mut publisher).await;
+    assert_eq!(refusal.reason, ReasonCode::TopicNameInvalid);
+    publisher.publish("a/b", "second", QOS2, 5).await;
+    assert!(matches!(publisher.next().await, Packet::PubRec(ack) if !ack.reason.is_failure()));
+    assert_eq!(live.receive_payload().await, "second");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retained_message_waits_for_room_unless_the_oldest_messages_may_be_dropped() {
+    for overflow in [RefusePublisher, DropNewest] {
+        let harness = Harness::start().await.unhurried();
+        let limits = free_but(LimitCode::QueueMessages, 2);
+        harness.change(set_tenant_with(ACME, limits, overflowing(overflow)));
+        let hello = Hello::persistent(ACME, "reader");
+        let mut reader = harness.connected(&hello).await;
+        reader.subscribe("t", Qos::AtLeastOnce).await;
+        let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+        publisher.retain("state", "retained").await;
+        for payload in ["1", "2"] {
+            publisher.publish_acknowledged("t", payload).await;
+            reader.next().await;
+        }
+        reader.subscribe("state", Qos::AtLeastOnce).await;
+        reader.hang_up().await;
+        let mut reader = harness.connected(&hello).await;
+        for payload in ["1", "2"] {
+            assert!(
+                matches!(reader.next().await, Packet::Publish(kept) if kept.payload == payload)
+            );
+        }
+        reader.subscribe("state", Qos::AtLeastOnce).await;
+        for number in [1, 2] {
+            reader.send(&Packet::PubAck(Ack::new(id(number)))).await;
+        }
+        assert_eq!(reader.receive_payload().await, "retained");
+        assert_eq!(dropped(&harness, ACME), 0);
+    }
 }
