@@ -336,6 +336,14 @@ impl Shared {
         Arc::clone(outgoing)
     }
 
+    /// Drops the lanes to removed nodes, which have no address, once no call or connection has them. Each start of an
+    /// ephemeral node has a new id.
+    fn drop_unused_lanes(&self) {
+        let mut lanes = self.outgoing.write();
+        lanes
+            .retain(|(node, _), lane| Arc::strong_count(lane) > 1 || self.address(*node).is_some());
+    }
+
     pub(crate) fn source(&self) -> Option<IpAddr> {
         self.source.get().copied()
     }
@@ -431,6 +439,7 @@ async fn check_deadlines(shared: Arc<Shared>) {
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
+        shared.drop_unused_lanes();
         let now = shared.now();
         let outgoing: Vec<_> = shared.outgoing.read().values().cloned().collect();
         outgoing.iter().for_each(|lane| lane.handle_timeout(now));
@@ -452,5 +461,36 @@ async fn renew_certificate(shared: Arc<Shared>) {
             Ok(tls) => drop(shared.tls.compare_and_swap(&former, Arc::new(tls))),
             Err(error) => tracing::error!(%error, "this node's certificate was not renewed"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ClusterKey;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_removed_node_leaves_no_lane_behind() {
+        let link = Link::start(LinkOptions {
+            node: NodeId(1),
+            cluster: ClusterId::from_bytes([9; 16]),
+            life: Life::default(),
+            keys: Arc::new(ClusterKey::generate().unwrap()).into(),
+        })
+        .unwrap();
+        for node in [NodeId(2), NodeId(3)] {
+            link.set_address(node, "127.0.0.1:1");
+            link.0.outgoing(node, Lane::Urgent);
+        }
+        link.remove(NodeId(2));
+        // The time is simulated.
+        tokio::time::sleep(2 * CHECK_EVERY).await;
+        assert!(
+            link.0
+                .outgoing
+                .read()
+                .keys()
+                .eq(&[(NodeId(3), Lane::Urgent)])
+        );
     }
 }

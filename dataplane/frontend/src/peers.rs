@@ -30,7 +30,7 @@ use tessera_tenancy::{NodeId, TenantId};
 
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
-pub(crate) use received::{BatchState, ReceivedStreams};
+pub(crate) use received::{BatchState, ReceivedStreams, forget_ended_senders};
 use shared_rounds::SharedRounds;
 pub(crate) use wire::{
     Batch, Clocks, Copies, Item, Request, Response, TenantDemand, WireMessage, WireOrigin,

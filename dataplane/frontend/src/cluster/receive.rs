@@ -11,7 +11,8 @@ use tokio::sync::oneshot;
 
 use crate::outbox::{HeldOutcome, STALL_MAX};
 use crate::peers::{
-    Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, subscription_ids,
+    Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, forget_ended_senders,
+    subscription_ids,
 };
 use crate::publish::targets::Targets;
 use crate::state::FrontendState;
@@ -48,8 +49,14 @@ async fn deliver_in_order(
     };
     // Its clients may have sent newer messages through other nodes. An older version would repeat the batch for ever.
     let may_have_ended = !tenant.is_live(from) || state.dist.is_unwatched(tenant.id);
-    if may_have_ended && state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
-        return Response::Unavailable;
+    if state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
+        if may_have_ended {
+            return Response::Unavailable;
+        }
+        // Their batches are refused above, so none of them can be delivered twice.
+        if batch.sequence == 1 {
+            forget_ended_senders(&tenant.received, |sender| tenant.is_live(sender));
+        }
     }
     match last.check((number, batch.stream), batch.sequence) {
         BatchState::New => {}

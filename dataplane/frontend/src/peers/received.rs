@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use tessera_dist::NodeSession;
 use tessera_tenancy::NodeId;
 
 use super::parts::Reassembly;
@@ -20,6 +21,20 @@ pub(crate) struct LastBatch {
 /// The last batches for one tenant, by sender. A sender's entry is locked while a batch of it is delivered.
 pub(crate) type ReceivedStreams =
     parking_lot::Mutex<BTreeMap<NodeId, Arc<tokio::sync::Mutex<LastBatch>>>>;
+
+/// Forgets the senders whose node sessions have ended. Each start of an ephemeral node has a new id.
+pub(crate) fn forget_ended_senders(
+    streams: &ReceivedStreams,
+    is_live: impl Fn(NodeSession) -> bool,
+) {
+    streams.lock().retain(|node, last| {
+        // Otherwise a batch of this sender is being delivered.
+        Arc::get_mut(last).is_none_or(|last| {
+            let (node, number) = (*node, last.get_mut().stream.0);
+            is_live(NodeSession { node, number })
+        })
+    });
+}
 
 /// What is to be done with a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,5 +93,16 @@ mod tests {
                 last.note_delivered(sequence);
             }
         }
+    }
+
+    #[test]
+    fn a_sender_is_forgotten_when_its_session_has_ended_and_no_batch_of_it_is_delivered() {
+        let streams = ReceivedStreams::default();
+        streams
+            .lock()
+            .extend([1, 2, 3].map(|node| (NodeId(node), Arc::default())));
+        let _delivering = Arc::clone(&streams.lock()[&NodeId(3)]);
+        forget_ended_senders(&streams, |session| session.node == NodeId(2));
+        assert!(streams.lock().keys().eq(&[NodeId(2), NodeId(3)]));
     }
 }

@@ -6,7 +6,7 @@
 //! registration = nothing if the client has left, or: node · number of its session
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use tessera_shard::{NewNotices, RowError, Rows};
@@ -22,6 +22,9 @@ use crate::session::Ownership;
 
 /// A larger message is not sent with its notice, because the notices of all tenants share their memory.
 const BODY_BYTES_MAX: usize = 4 * 1024;
+/// For the same reason, the notices of one tenant and commit have at most so many bytes of messages. A message for many queues
+/// would be in each of their notices.
+const BODIES_BYTES_MAX: usize = 256 * 1024;
 
 const QUEUE_CHANGE: u8 = 1;
 const REGISTRATION: u8 = 2;
@@ -33,6 +36,25 @@ pub(crate) enum Notice {
     QueueChange(QueueChange),
     /// For all nodes: a client is connected to this node session now, or to none.
     Registration(QueueName, Option<NodeSession>),
+}
+
+/// The bytes of messages that each tenant has in the notices of one commit.
+#[derive(Debug, Default)]
+struct BodyBudgets(BTreeMap<TenantId, usize>);
+
+impl BodyBudgets {
+    /// Whether the tenant's next notice may have this message. Without it, the reader needs a query.
+    fn take(&mut self, tenant: TenantId, message: &Appended) -> bool {
+        let (used, bytes) = (
+            self.0.entry(tenant.whole()).or_default(),
+            message.body.len(),
+        );
+        let fits = bytes <= BODY_BYTES_MAX && *used + bytes <= BODIES_BYTES_MAX;
+        if fits {
+            *used += bytes;
+        }
+        fits
+    }
 }
 
 /// Leaves the notices of one commit. `rows` show it.
@@ -52,7 +74,7 @@ pub(crate) fn leave_notices(
         let notice = encode_registration(*tenant, client, owner(*tenant, client)?);
         notices.add_for_all(notice);
     }
-    let mut shared_queues = BTreeSet::new();
+    let (mut shared_queues, mut budgets) = (BTreeSet::new(), BodyBudgets::default());
     for (tenant, changes) in queue_changes {
         if !notices.is_watched(*tenant) {
             continue;
@@ -66,6 +88,7 @@ pub(crate) fn leave_notices(
                 && notices.is_watcher(node, *tenant)
             {
                 let appended = change.appended.as_ref();
+                let appended = appended.filter(|message| budgets.take(*tenant, message));
                 notices.add_for(node, encode_change(*tenant, &change.name, appended));
             }
         }
@@ -83,7 +106,6 @@ fn encode_registration(tenant: TenantId, client: &[u8], owner: Option<NodeSessio
 }
 
 fn encode_change(tenant: TenantId, name: &[u8], appended: Option<&Appended>) -> Bytes {
-    let appended = appended.filter(|message| message.body.len() <= BODY_BYTES_MAX);
     let body_len = appended.map_or(0, |message| message.body.len());
     let mut out = Writer::with_capacity(56 + name.len() + body_len);
     out.u8(QUEUE_CHANGE).raw(tenant.as_bytes()).blob(name);
@@ -178,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn notices_are_golden_and_a_large_message_is_left_out() {
+    fn notices_are_golden() {
         let name = || QueueName::from_slice(b"c");
         let change = |appended| {
             Notice::QueueChange(QueueChange {
@@ -186,7 +208,7 @@ mod tests {
                 appended,
             })
         };
-        let (small, large) = (appended(vec![9]), appended(vec![9; BODY_BYTES_MAX + 1]));
+        let small = appended(vec![9]);
         let owner = Some(NodeSession {
             node: NodeId(1),
             number: 2,
@@ -198,12 +220,7 @@ mod tests {
                 1,
                 "010203040506070109",
             ),
-            (
-                encode_change(TENANT, b"c", Some(&large)),
-                change(None),
-                1,
-                "",
-            ),
+            (encode_change(TENANT, b"c", None), change(None), 1, ""),
             (
                 encode_registration(TENANT, b"c", owner),
                 Notice::Registration(name(), owner),
@@ -223,5 +240,16 @@ mod tests {
             );
             assert_eq!(Notice::decode(&bytes), Some((TENANT, notice)));
         }
+    }
+
+    #[test]
+    fn a_large_message_is_left_out_and_a_fan_out_uses_only_its_own_tenants_budget() {
+        let (mut budgets, message) = (BodyBudgets::default(), appended(vec![9; BODY_BYTES_MAX]));
+        assert!(!budgets.take(TENANT, &appended(vec![9; BODY_BYTES_MAX + 1])));
+        let copies = (0..5_000)
+            .filter(|_| budgets.take(TENANT, &message))
+            .count();
+        assert_eq!(copies, BODIES_BYTES_MAX / BODY_BYTES_MAX);
+        assert!(budgets.take(TenantId::from_bytes([1; 16]), &message));
     }
 }
