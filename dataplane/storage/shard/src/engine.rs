@@ -464,3 +464,22 @@ impl Loopback for WeakEngine {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_disk_is_measured_even_if_no_space_can_be_reserved() {
+        let temp = tempfile::tempdir().unwrap();
+        let mut options = crate::tests::kit::options(temp.path(), 1);
+        options.has_reserve = true;
+        let engine = Engine::open(options).unwrap();
+        // Then the reserve's file cannot be created.
+        std::fs::create_dir(temp.path().join("reserve")).unwrap();
+        engine.0.setup.gauge.set_full();
+        engine.0.measure().await;
+        assert_ne!(*engine.disk_state().borrow(), DiskState::Full);
+        engine.shutdown().await;
+    }
+}

@@ -156,8 +156,9 @@ impl OpenEngine {
             let reserve = storage.reserve();
             let kept = kept + reserve.held_and_missing().1;
             let room = measure_room(&storage, &folder, capacity, &files, kept)?;
-            if let Some(room) = &room {
-                reserve.take(room.free)?;
+            // Some file systems cannot reserve space. The measurement still counts, or a full disk would stay full.
+            if let Some(Err(error)) = room.as_ref().map(|room| reserve.take(room.free)) {
+                tracing::warn!(%error, "disk space could not be reserved");
             }
             io::Result::Ok(room)
         };

@@ -115,23 +115,24 @@ impl GroupLog {
         Ok(())
     }
 
-    /// Reads entries from the archive. Blocks.
-    fn read_archive(&self, range: Range<u64>) -> Result<Vec<Entry>, RowError> {
+    /// Reads entries from the archive, and stops early after the one that exceeds `bytes_max`. Blocks.
+    fn read_archive(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Entry>, RowError> {
         let txn = self.node_log.database().get_open()?.begin_read();
-        self.read_archive_at(&txn.map_err(RowError::storage)?, range)
+        self.read_archive_at(&txn.map_err(RowError::storage)?, range, bytes_max)
     }
 
     fn read_archive_at(
         &self,
         txn: &ReadTransaction,
         range: Range<u64>,
+        bytes_max: usize,
     ) -> Result<Vec<Entry>, RowError> {
         let table = txn.open_table(ENTRIES).map_err(RowError::storage)?;
         let (from, until) = (
             entry_key(self.shard, range.start),
             entry_key(self.shard, range.end),
         );
-        let mut entries = Vec::new();
+        let (mut entries, mut bytes) = (Vec::new(), 0);
         for row in table
             .range(from.as_slice()..until.as_slice())
             .map_err(RowError::storage)?
@@ -142,7 +143,11 @@ impl GroupLog {
             if entry.log_id.index != expected {
                 return Err(RowError::undecodable("log: an entry is missing"));
             }
+            bytes += payload_bytes(&entry);
             entries.push(entry);
+            if bytes > bytes_max {
+                return Ok(entries);
+            }
         }
         if range.start + u64::try_from(entries.len()).unwrap_or(u64::MAX) != range.end {
             return Err(RowError::undecodable("log: an entry is missing"));
@@ -156,17 +161,25 @@ impl GroupLog {
 pub(crate) struct LogHandle(pub(crate) Arc<GroupLog>);
 
 impl LogHandle {
-    async fn read(&self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
+    /// The result may end early once it has more than `bytes_max`.
+    async fn read(&self, start: u64, end: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
         let (archived, tail) = self.0.memory.lock().plan_read(start, end);
         if archived.is_empty() {
             return Ok(tail);
         }
-        let group = Arc::clone(&self.0);
+        let (group, last_archived) = (Arc::clone(&self.0), archived.end - 1);
         let workers = self.0.node_log.workers();
-        let read = workers.run(move || group.read_archive(archived)).await;
+        let read = workers
+            .run(move || group.read_archive(archived, bytes_max))
+            .await;
         let read = read.ok_or_else(|| io::Error::other("reading the log panicked"))?;
         let mut entries = read.map_err(io::Error::other)?;
-        entries.extend(tail);
+        if entries
+            .last()
+            .is_some_and(|last| last.log_id.index == last_archived)
+        {
+            entries.extend(tail);
+        }
         Ok(entries)
     }
 }
@@ -189,7 +202,7 @@ impl RaftLogReader<Types> for LogHandle {
                     return None;
                 }
                 let until = end.min(start.saturating_add(REPLAY_ENTRIES));
-                Some((log.read(start, until).await, until))
+                Some((log.read(start, until, usize::MAX).await, until))
             }
         })
         .flat_map(|step| match step {
@@ -204,12 +217,16 @@ impl RaftLogReader<Types> for LogHandle {
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
         let (start, end) = bounds(&range);
-        self.read(start, end).await
+        self.read(start, end, usize::MAX).await
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let mut entries = self
-            .read(start, end.min(start.saturating_add(REPLAY_ENTRIES)))
+            .read(
+                start,
+                end.min(start.saturating_add(REPLAY_ENTRIES)),
+                READ_BYTES_MAX,
+            )
             .await?;
         let mut bytes = 0;
         let within = entries.iter().take_while(|entry| {

@@ -128,7 +128,7 @@ pub(crate) fn key_of(tenant: TenantId, rest: &[u8]) -> Vec<u8> {
 }
 
 /// Options for node 1, with a clock that does not move.
-pub(super) fn options(folder: &Path, incarnation: u64) -> EngineOptions {
+pub(crate) fn options(folder: &Path, incarnation: u64) -> EngineOptions {
     let cluster = ClusterId::from_bytes([9; 16]);
     let clock = Arc::new(|| 1_000);
     EngineOptions::new(folder, NodeId(1), cluster, Incarnation(incarnation), clock)

@@ -79,7 +79,7 @@ impl GroupLog {
         let mut from = applied.map_or(0, |id| id.index + 1).max(first);
         while from < end {
             let until = end.min(from + REPLAY_ENTRIES);
-            self.read_archive(from..until)?
+            self.read_archive(from..until, usize::MAX)?
                 .into_iter()
                 .for_each(&mut visit);
             from = until;

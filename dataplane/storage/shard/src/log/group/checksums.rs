@@ -27,7 +27,7 @@ impl GroupLog {
         drop(state);
         let mut checksums = Vec::new();
         for index in from..archived_end {
-            for entry in self.read_archive_at(&txn, index..index + 1)? {
+            for entry in self.read_archive_at(&txn, index..index + 1, usize::MAX)? {
                 checksums.push(checksum(&entry)?);
             }
         }
@@ -55,11 +55,12 @@ mod tests {
     use std::path::Path;
 
     use openraft::EntryPayload;
-    use openraft::storage::{IOFlushed, RaftLogStorage as _};
+    use openraft::storage::{IOFlushed, RaftLogReader as _, RaftLogStorage as _};
     use openraft::type_config::TypeConfigExt as _;
 
     use super::*;
     use crate::Workers;
+    use crate::batch::EncodedBatch;
     use crate::disk::Storage;
     use crate::fence::Fence;
     use crate::log::rows::{ENTRIES, entry_key};
@@ -154,5 +155,33 @@ mod tests {
             change(index, None);
             assert_eq!(indexes(&group, 0, u64::MAX), Err(MISSING.into()), "{index}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_read_for_replication_reads_no_more_entries_than_it_returns() {
+        let temp = tempfile::tempdir().unwrap();
+        let (log, mut group) = open(temp.path());
+        // They are larger than the journal, so they go to the archive.
+        let large = |index| Entry {
+            payload: EntryPayload::Normal(EncodedBatch::from_stored(vec![1; 1 << 20].into())),
+            ..entry(index)
+        };
+        let (entries, (done, flushed)) = (Vec::from_iter((0..8).map(large)), Types::oneshot());
+        group
+            .append(entries, IOFlushed::signal(done))
+            .await
+            .unwrap();
+        flushed.await.unwrap().unwrap();
+        group.0.release(7);
+        // A read that reaches this entry fails.
+        let txn = log.database().get_open().unwrap().begin_write().unwrap();
+        txn.open_table(ENTRIES)
+            .unwrap()
+            .remove(entry_key(SHARD, 7).as_slice())
+            .unwrap();
+        txn.commit().unwrap();
+        assert!(group.try_get_log_entries(0..8).await.is_err());
+        assert_eq!(group.limited_get_log_entries(0, 8).await.unwrap().len(), 3);
+        log.close().await;
     }
 }
