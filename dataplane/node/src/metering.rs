@@ -23,8 +23,8 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use self::backlog::Backlog;
 pub(crate) use self::backlog::BacklogFigures;
+use self::backlog::{Backlog, day_of};
 use crate::control_plane::{MeterReportSender, ReportError};
 
 /// The name of the backlog in the data folder.
@@ -33,7 +33,6 @@ pub(crate) const FOLDER: &str = "usage";
 const READ_EVERY_MS_MAX: u64 = 7_500;
 /// How long a node that stops tries to report its last usage. It may never start again.
 const LAST_REPORTS_MAX: Duration = Duration::from_secs(2);
-const DAY_SECONDS: u64 = 24 * 60 * 60;
 
 /// The meters of a node, with the usage that it has not reported yet.
 pub(crate) struct Metering {
@@ -119,7 +118,7 @@ impl Metering {
         let reader = Arc::clone(&self.reader);
         let has_room = *self.disk.borrow() != DiskState::Full;
         self.with_backlog(move |backlog| {
-            let usage = reader.lock().read(start / DAY_SECONDS);
+            let usage = reader.lock().read(day_of(start));
             backlog.add(start, usage, has_room)
         })
         .await?

@@ -28,6 +28,10 @@ pub struct MeterReader {
     day: u64,
     /// The tenants whose stored bytes a sweep has reported on that day.
     reported: HashSet<TenantId>,
+    /// The tenants whose figures this reading has requested from other nodes.
+    requested: HashSet<TenantId>,
+    /// The same of the reading before.
+    requested_before: HashSet<TenantId>,
 }
 
 impl MeterReader {
@@ -38,6 +42,8 @@ impl MeterReader {
             awaited: Vec::new(),
             day: 0,
             reported: HashSet::new(),
+            requested: HashSet::new(),
+            requested_before: HashSet::new(),
         }
     }
 
@@ -46,7 +52,9 @@ impl MeterReader {
     ///
     /// It reads from the stores, so call it on a thread that serves no connections.
     pub fn read(&mut self, day: u64) -> Vec<MeteredTenant> {
-        let counts = &self.state.counts;
+        self.requested_before = std::mem::take(&mut self.requested);
+        let state = Arc::clone(&self.state);
+        let counts = &state.counts;
         let live = counts.all().into_iter().map(|(_, counts)| counts);
         let mut usage = Vec::new();
         for counts in live.chain(counts.of_deleted()) {
@@ -94,7 +102,7 @@ impl MeterReader {
             return Ok(());
         }
         let meters = Meters {
-            stored_bytes_peak: sum_of(&self.state.totals(limits)?, &STORED_BYTES),
+            stored_bytes_peak: sum_of(&self.totals(limits)?, &STORED_BYTES),
             ..Meters::default()
         };
         if !meters.is_zero() {
@@ -105,9 +113,9 @@ impl MeterReader {
     }
 
     /// What the tenant has now on all nodes. Only its own connections if this node cannot read its stores.
-    fn peaks(&self, limits: &TenantLimits) -> Meters {
+    fn peaks(&mut self, limits: &TenantLimits) -> Meters {
         let totals = self.state.can_use_stores(limits.tenant());
-        let totals = totals.then(|| self.state.totals(limits).ok()).flatten();
+        let totals = totals.then(|| self.totals(limits).ok()).flatten();
         let totals = totals.as_ref().map_or(&[][..], |totals| totals);
         Meters {
             // A node without replicas has no totals at its first reading.
@@ -115,6 +123,20 @@ impl MeterReader {
             stored_bytes_peak: sum_of(totals, &STORED_BYTES),
             ..Meters::default()
         }
+    }
+
+    /// Without a replica, this node has a copy of the figures that may be months old. Reading the copy renews it in the
+    /// background. So it counts only if the reading before has read it too.
+    fn totals(&mut self, limits: &TenantLimits) -> Result<[(LimitCode, u64); 6], ReadError> {
+        let (tenant, inbox, retain) = (limits.tenant(), &self.state.inbox, &self.state.retain);
+        if tenant.is_spread() || inbox.is_remote(tenant) || retain.is_remote(tenant) {
+            self.requested.insert(tenant);
+            if !self.requested_before.contains(&tenant) {
+                drop((inbox.figures(tenant), retain.figures(tenant)));
+                return Err(ReadError::NoReplica);
+            }
+        }
+        self.state.totals(limits)
     }
 }
 

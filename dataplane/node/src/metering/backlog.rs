@@ -85,14 +85,16 @@ impl Backlog {
     /// Adds usage of the window that began at `start`, and writes it to disk. After an error it is kept in memory.
     ///
     /// A new window gets a new batch only if the open one is on disk and the disk `has_room`. Otherwise its usage counts in the
-    /// open batch's window: the sums stay right, and neither memory nor disk use grows with time.
+    /// open batch's window: the sums stay right, and memory and disk use hardly grow with time. A new day always gets
+    /// one, because stored bytes are billed by the peak of each day.
     pub(super) fn add(
         &mut self,
         start: u64,
         usage: Vec<MeteredTenant>,
         has_room: bool,
     ) -> io::Result<()> {
-        if start != self.open.start && self.open_bytes.is_some() && has_room {
+        let is_new_day = day_of(start) != day_of(self.open.start);
+        if is_new_day || (start != self.open.start && self.open_bytes.is_some() && has_room) {
             self.close();
         }
         if self.open.is_empty() {
@@ -216,6 +218,11 @@ fn closed_in(folder: &Path) -> io::Result<Vec<Closed>> {
     }
     closed.sort_by_key(|closed| closed.position);
     Ok(closed)
+}
+
+/// The number of the day, in UTC, that has this Unix time.
+pub(super) const fn day_of(seconds: u64) -> u64 {
+    seconds / (24 * 60 * 60)
 }
 
 #[cfg(test)]

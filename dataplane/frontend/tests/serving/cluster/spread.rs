@@ -240,3 +240,23 @@ async fn limits_count_what_all_partitions_have() {
     );
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_old_copy_of_the_figures_is_not_billed() {
+    let (cluster, wide) = (Cluster::with_spread_tenant().await, tenant_id(WIDE));
+    let mut publisher = cluster.connected(1, &Hello::new(WIDE, "publisher")).await;
+    publisher.retain("state", "on").await;
+    let far = cluster.stores(EPHEMERAL[0]);
+    let has_copy = || {
+        far.inbox.figures(wide).is_ok() && far.retain.figures(wide).is_ok_and(|has| has.bytes > 0)
+    };
+    cluster.until(has_copy).await;
+    publisher.retain("state", "").await;
+    let _device = cluster
+        .connected(EPHEMERAL[0], &Hello::new(WIDE, "late"))
+        .await;
+    let read = cluster.frontend(EPHEMERAL[0]).meter_reader().read(0);
+    let stored = read.iter().map(|of| of.meters.stored_bytes_peak);
+    assert_eq!(stored.max(), Some(0));
+    cluster.stop().await;
+}

@@ -122,3 +122,14 @@ fn the_oldest_batches_give_way_after_30_days_or_at_the_bound_of_bytes() {
         fs::remove_dir_all(&backlog.folder).unwrap();
     }
 }
+
+#[test]
+fn a_full_disk_keeps_days_apart() {
+    let data = TempDir::new().unwrap();
+    let mut backlog = open(&data, SOURCE);
+    backlog.add(86_100, vec![published(1, 1)], false).unwrap();
+    backlog.add(86_400, vec![published(1, 2)], false).unwrap();
+    backlog.close();
+    let days = [(SOURCE, 1, 86_100, 1), (SOURCE, 2, 86_400, 2)];
+    assert_eq!(drain(&mut backlog), days);
+}
