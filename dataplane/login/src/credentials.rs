@@ -9,7 +9,7 @@ use tessera_tenancy::{
     ServerKey, TenantId, TenantObject,
 };
 
-use crate::find_tenant::TenantNotFound;
+use crate::find_tenant::{TenantFinder, TenantNotFound};
 use crate::identity::{Identity, LoggedIn, Mark, Proof};
 use crate::issued::Issued;
 use crate::keys::IssuerKeys;
@@ -70,12 +70,13 @@ impl Credentials {
         &self,
         shown: &Shown<'_>,
         attempt: &Attempt<'_>,
+        finder: &TenantFinder,
     ) -> HintedTenant {
         match shown {
             Shown::Token { text, issuer } => {
                 let token = (*text, issuer.as_str());
                 self.issued
-                    .tenant_of_token(token, attempt.now_seconds)
+                    .tenant_of_token(token, finder.named_tenants(attempt), attempt.now_seconds)
                     .await
             }
             Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => HintedTenant::None,

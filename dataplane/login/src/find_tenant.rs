@@ -10,7 +10,7 @@ use tessera_tenancy::{
 };
 
 use crate::identity::{Identity, Proof, has_key};
-use crate::issued::{CANDIDATES_MAX, authority_of};
+use crate::issued::{CANDIDATES_MAX, NamedTenants, authority_of};
 use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
@@ -136,6 +136,19 @@ impl TenantFinder {
             && sent != identity.username.as_str()
             && self.slugs_in_server_names(attempt).is_empty()
             && named().is_some_and(|(tenant, _)| tenant != identity.tenant)
+    }
+
+    /// The tenants that a device names besides its token.
+    pub(crate) fn named_tenants(&self, attempt: &Attempt<'_>) -> NamedTenants {
+        let id_of = |slug: &str| Some(self.tenant(slug)?.0);
+        let prefix = attempt.username.and_then(|name| name.split_once('.'));
+        NamedTenants {
+            by_server_name: self
+                .slugs_in_server_names(attempt)
+                .into_iter()
+                .find_map(id_of),
+            by_username: prefix.and_then(|(slug, _)| id_of(slug)),
+        }
     }
 
     fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<&'a str> {

@@ -24,6 +24,14 @@ use crate::refused::RefusedCause;
 /// the device must name its tenant.
 pub(crate) const CANDIDATES_MAX: usize = 16;
 
+/// The tenants that a device names besides its token.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct NamedTenants {
+    pub(crate) by_server_name: Option<TenantId>,
+    /// By the part before the first dot, which may also belong to the name of a user.
+    pub(crate) by_username: Option<TenantId>,
+}
+
 /// Logs in devices that have a token or a certificate from an issuer that their tenant trusts.
 #[derive(Debug)]
 pub(crate) struct Issued {
@@ -66,14 +74,23 @@ impl Issued {
     ///
     /// If the keys of one of them are not known, nobody is named: the token may be its own, and another tenant may have
     /// registered its keys, which are public.
+    ///
+    /// Anybody can register any issuer. That must neither refuse nor delay a device that names its own tenant.
     pub(crate) async fn tenant_of_token(
         &self,
         token: (&str, &str),
+        named: NamedTenants,
         now_seconds: u64,
     ) -> HintedTenant {
-        let named = tenant_of(token.0).and_then(|slug| slug.parse().ok());
-        if let Some((tenant, _)) = named.and_then(|slug| self.config.tenant_by_slug(&slug)) {
+        let audience = tenant_of(token.0).and_then(|slug| slug.parse().ok());
+        if let Some((tenant, _)) = audience.and_then(|slug| self.config.tenant_by_slug(&slug)) {
             return HintedTenant::One(tenant);
+        }
+        if let Some(tenant) = named.by_server_name {
+            return match self.knows_issuer(tenant, token.1) {
+                true => HintedTenant::One(tenant),
+                false => HintedTenant::None,
+            };
         }
         let hint = LoginHint::of_token_issuer(token.1);
         let candidates = self.config.tenants_by_hint(hint, CANDIDATES_MAX + 1);
@@ -82,6 +99,11 @@ impl Issued {
             [tenant] => return HintedTenant::One(tenant),
             [..] if candidates.len() > CANDIDATES_MAX => return HintedTenant::Several,
             [..] => {}
+        }
+        if let Some(tenant) = named.by_username
+            && self.has_issued(tenant, token, now_seconds).await == Some(true)
+        {
+            return HintedTenant::One(tenant);
         }
         let asked = candidates
             .iter()
@@ -98,6 +120,12 @@ impl Issued {
             [tenant] => HintedTenant::One(tenant),
             [] | [_, _, ..] => HintedTenant::Several,
         }
+    }
+
+    fn knows_issuer(&self, tenant: TenantId, issuer: &str) -> bool {
+        self.config.objects(tenant).iter().any(
+            |(_, object)| matches!(object, TenantObject::TokenIssuer(own) if own.issuer == issuer),
+        )
     }
 
     /// Whether an issuer of the tenant signed a token. `None`: its keys are not known.

@@ -249,7 +249,10 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
-        let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
+        let by_token = self
+            .credentials
+            .tenant_of_token(&shown, attempt, &self.tenant_finder)
+            .await;
         match self.tenant_finder.find(attempt, &mut shown, by_token) {
             Ok(found) => {
                 let request = found.request(shown, attempt);
@@ -278,7 +281,10 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
-        let by_token = self.credentials.tenant_of_token(&shown, attempt).await;
+        let by_token = self
+            .credentials
+            .tenant_of_token(&shown, attempt, &self.tenant_finder)
+            .await;
         let Ok(found) = self.tenant_finder.find(attempt, &mut shown, by_token) else {
             return Ok(certified);
         };

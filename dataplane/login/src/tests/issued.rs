@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
 use tessera_tenancy::{Action, ChangeBody, ObjectId, Policy, TenantObject, TenantStatus};
 
-use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant};
+use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant, with_password};
 use crate::issued::CANDIDATES_MAX;
 use crate::keys::BETWEEN_READS;
 use crate::{KeySource, KeysFuture, RefusedCause, is_device_of};
@@ -347,4 +347,40 @@ async fn after_a_restart_the_last_keys_hold_if_their_address_does_not_answer() {
     node.restart(answering(vec![new.keys()]));
     assert!(node.log_in(&sent("", &old.token("x"))).await.is_err());
     node.log_in(&sent("", &new.token("x"))).await.unwrap();
+}
+
+/// A login webhook gets such a token in the same way as this stored password.
+#[tokio::test(start_paused = true)]
+async fn the_issuer_of_a_neighbour_does_not_take_a_password_away() {
+    let mut node = Node::new();
+    let token = Signer::new("1").token("x");
+    node.set_credential(ACME, with_password("x", &token));
+    let device = behind("acme.mqtt.example.com", sent("x", &token));
+    node.log_in(&device).await.unwrap();
+    set_issuer(
+        &mut node,
+        BETA,
+        issuer(TokenKeys::Inline(Signer::new("2").keys())),
+    );
+    assert_eq!(
+        node.log_in(&device).await.unwrap().identity.tenant,
+        tenant(ACME)
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_device_that_names_its_tenant_needs_no_keys_of_a_neighbour() {
+    let source = Arc::<ScriptedKeys>::default();
+    let mut node = Node::with_key_source(Arc::new(Arc::clone(&source)));
+    let signer = Signer::new("1");
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(signer.keys())));
+    set_issuer(&mut node, BETA, issuer(TokenKeys::Url(ISSUER.into())));
+    let token = signer.token("x");
+    for device in [
+        sent("acme.x", &token),
+        behind("acme.mqtt.example.com", sent("", &token)),
+    ] {
+        node.log_in(&device).await.unwrap();
+    }
+    assert_eq!(*source.asked.lock(), 0);
 }
