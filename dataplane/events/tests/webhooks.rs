@@ -258,3 +258,47 @@ async fn a_batch_from_the_log_has_the_wanted_events_and_the_same_id_until_it_is_
     assert_eq!(webhooks.test(tenant(2), webhook).await, None);
     assert_eq!(webhooks.attempts(tenant(2), webhook), []);
 }
+
+#[tokio::test]
+async fn events_that_were_given_up_are_counted_in_the_next_request() {
+    let failing = |_: &TestRequest| TestReaction::Response(503, Vec::new());
+    let mut server = TestServer::start("one.example.com", failing).await;
+    let webhooks = Webhooks::new(
+        config(&["one.example.com"]),
+        server.client(),
+        "p".into(),
+        CancellationToken::new(),
+    );
+    let events = Events::new(vec![Arc::new(webhooks.clone())]);
+    tokio::time::pause();
+    for count in [7, 8] {
+        events.report(tenant(1), 0, dropped(count));
+        // Simulated time: all attempts fail, and then the sender is idle.
+        tokio::time::sleep(std::time::Duration::from_hours(1)).await;
+    }
+    tokio::time::resume();
+    assert_eq!(webhooks.dropped(), 2);
+    events.report(tenant(1), 0, dropped(9));
+    let mut told = Vec::new();
+    while told.last() != Some(&9) {
+        told = counts(&server.next_request().await);
+    }
+    assert_eq!(told, [2, 9]);
+}
+
+#[tokio::test]
+async fn a_long_body_does_not_undo_a_success() {
+    let long = |_: &TestRequest| {
+        TestReaction::Response(200, vec![b'a'; tessera_egress::RESPONSE_BYTES_MAX + 1])
+    };
+    let server = TestServer::start("one.example.com", long).await;
+    let webhooks = Webhooks::new(
+        config(&["one.example.com"]),
+        server.client(),
+        "p".into(),
+        CancellationToken::new(),
+    );
+    let batch = vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))];
+    let delivered = webhooks.deliver(tenant(1), ObjectId::from_bytes([1; 16]), batch);
+    assert_eq!(delivered.await, Ok(()));
+}

@@ -89,8 +89,13 @@ pub enum RequestError {
         time: Duration,
     },
     /// The body is longer than [`RESPONSE_BYTES_MAX`].
-    #[error("the answer of {0} is longer than {RESPONSE_BYTES_MAX} bytes")]
-    ResponseTooLong(String),
+    #[error("the answer of {host} is longer than {RESPONSE_BYTES_MAX} bytes")]
+    ResponseTooLong {
+        /// Who has answered.
+        host: String,
+        /// For a caller that does not need the body.
+        status: u16,
+    },
     /// What came was not a response in HTTP, or the connection was lost.
     #[error("the answer of {host} cannot be read: {reason}")]
     Response {
@@ -254,14 +259,14 @@ impl HttpsClient {
         }
         let failed = |error| self.explain(to, &error);
         let mut response = request.send().await.map_err(failed)?;
-        let mut body = BytesMut::new();
+        let (status, mut body) = (response.status().as_u16(), BytesMut::new());
         while let Some(part) = response.chunk().await.map_err(failed)? {
             if body.len() + part.len() > RESPONSE_BYTES_MAX {
-                return Err(RequestError::ResponseTooLong(to.host().into()));
+                let host = to.host().into();
+                return Err(RequestError::ResponseTooLong { host, status });
             }
             body.extend_from_slice(&part);
         }
-        let status = response.status().as_u16();
         Ok(Response {
             status,
             body: body.freeze(),

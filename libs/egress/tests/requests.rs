@@ -66,7 +66,10 @@ async fn a_response_is_bounded_in_length_and_time() {
     );
     assert_eq!(
         get("long", server.client()).await,
-        Err(RequestError::ResponseTooLong(host.clone()))
+        Err(RequestError::ResponseTooLong {
+            host: host.clone(),
+            status: 200
+        })
     );
     let time = Duration::from_millis(200);
     let silent = get("silent", server.client().with_time(time)).await;

@@ -99,14 +99,16 @@ impl Shared {
             CONTENT_TYPE,
             request.body.clone(),
         );
-        let response = sending.await?;
-        if response.is_success() {
-            return Ok(response.status);
+        // The body does not matter.
+        let status = match sending.await {
+            Ok(response) => response.status,
+            Err(RequestError::ResponseTooLong { status, .. }) => status,
+            Err(error) => return Err(error.into()),
+        };
+        match status {
+            200..300 => Ok(status),
+            _ => Err(Failure::new(Some(status), format!("status {status}"))),
         }
-        Err(Failure::new(
-            Some(response.status),
-            format!("status {}", response.status),
-        ))
     }
 }
 
@@ -132,7 +134,7 @@ impl From<RequestError> for Failure {
             RequestError::NoClient(_) => "this server cannot send HTTPS requests".to_owned(),
             RequestError::NoConnection { .. }
             | RequestError::TimedOut { .. }
-            | RequestError::ResponseTooLong(_)
+            | RequestError::ResponseTooLong { .. }
             | RequestError::Response { .. } => short_text(&error.to_string()),
         };
         Self {

@@ -50,6 +50,11 @@ impl Queue {
         self.waiting.lock().dropped += events;
     }
 
+    /// Whether the webhook has to be told of dropped events.
+    pub(super) fn has_dropped(&self) -> bool {
+        self.waiting.lock().dropped > 0
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.waiting.lock().events.is_empty()
     }

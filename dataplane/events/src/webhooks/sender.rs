@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Instant;
 
 use tessera_egress::CircuitBreaker;
+use tokio::time::Instant;
 
 use super::bounds::{ATTEMPTS_MAX, BATCH_EVENTS_MAX, BATCH_WAIT, IDLE_MAX, RETRY_PAUSE};
 use super::post::{Request, date_ms};
@@ -49,29 +49,30 @@ impl Sender {
             let batch = self.queue.take(BATCH_EVENTS_MAX);
             let bytes = batch.events.iter().map(|event| event.len()).sum();
             self.shared.bytes.fetch_sub(bytes, Ordering::Relaxed);
-            let events = batch.events.len() as u64;
+            let (events, dropped_before) = (batch.events.len() as u64, batch.dropped);
             if !self.deliver(batch).await {
-                self.queue.note_dropped(events);
+                self.queue.note_dropped(dropped_before + events);
                 self.shared.dropped.fetch_add(events, Ordering::Relaxed);
             }
         }
     }
 
-    /// `false`: an event came in the last moment.
+    /// `false`: an event came in the last moment, or the next one has to tell the webhook of dropped events.
     fn leave(&self) -> bool {
+        let exists = self.shared.webhook(self.webhook).is_some();
         let mut queues = self.shared.queues.lock();
-        let is_empty = self.queue.is_empty();
-        if is_empty {
+        let is_done = self.queue.is_empty() && !(exists && self.queue.has_dropped());
+        if is_done {
             queues.remove(&self.webhook);
         }
-        is_empty
+        is_done
     }
 
     /// `false`: the batch was given up.
     async fn deliver(&mut self, batch: Batch) -> bool {
         let request = self.request(batch);
         for _ in 0..ATTEMPTS_MAX {
-            while let Err(rest) = self.breaker.ask(Instant::now()) {
+            while let Err(rest) = self.breaker.ask(Instant::now().into_std()) {
                 tokio::time::sleep(rest).await;
             }
             // Read again each time: its owner may have corrected or deleted it.
@@ -83,7 +84,7 @@ impl Sender {
                 self.breaker.succeeded();
                 return true;
             }
-            self.breaker.failed(Instant::now());
+            self.breaker.failed(Instant::now().into_std());
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         false

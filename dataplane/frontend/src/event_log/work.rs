@@ -48,12 +48,13 @@ impl Work {
     /// The next cursor to add or to remove: its reader, its position now, and the one that it gets.
     pub(super) fn cursor_change(&self) -> Option<(ObjectId, EventCursor, EventCursor)> {
         let cursors = &self.log.readers;
-        if let Some(new) = self.readers.iter().find(|id| !cursors.contains_key(id)) {
-            return Some((*new, EventCursor::START, self.log.published));
-        }
+        // Removals come first, because only a bounded number of cursors is read: one more would never be found.
         let mut unknown = cursors.iter().filter(|(id, _)| !self.readers.contains(id));
-        let (id, cursor) = unknown.next().filter(|_| cursors.len() > CURSORS_KEPT)?;
-        Some((*id, cursor.position, EventCursor::START))
+        if let Some((id, cursor)) = unknown.next().filter(|_| cursors.len() > CURSORS_KEPT) {
+            return Some((*id, cursor.position, EventCursor::START));
+        }
+        let new = self.readers.iter().find(|id| !cursors.contains_key(id))?;
+        Some((*new, EventCursor::START, self.log.published))
     }
 
     /// The readers that have events to take.
@@ -142,6 +143,18 @@ mod tests {
         work.log.readers.extend(many);
         assert_eq!(work.cursor_change(), None);
         work.log.readers.insert(reader(200), at(END));
+        assert_eq!(
+            work.cursor_change(),
+            Some((reader(0), END, EventCursor::START))
+        );
+    }
+
+    #[test]
+    fn a_full_log_removes_a_cursor_before_it_adds_one() {
+        let mut work = idle();
+        work.log.readers = (0..=255).map(|number| (reader(number), at(END))).collect();
+        let new = ObjectId::from_bytes(std::array::from_fn(|index| u8::from(index == 0)));
+        work.readers = (1..=255).map(reader).chain([new]).collect();
         assert_eq!(
             work.cursor_change(),
             Some((reader(0), END, EventCursor::START))
