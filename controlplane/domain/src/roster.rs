@@ -13,6 +13,9 @@ pub const CHECK_IN_GAP_MAX: Duration = Duration::from_secs(5);
 /// A removed node that its cluster no longer names is forgotten when it has been silent for this time. Only ephemeral nodes
 /// are dropped from a cluster's list, and each start of one has a new id.
 pub const FORGOTTEN_AFTER: Duration = Duration::from_hours(24);
+/// A member that a check-in does not name is gone when it has been silent for this time. A cluster names a removed ephemeral
+/// node only for so long, and no control plane may have listened meanwhile.
+const UNLISTED_AFTER: Duration = Duration::from_mins(15);
 
 /// The accepted cluster, and what its nodes have said of its members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,17 +66,20 @@ impl Roster {
         self.includes(check_in.node, check_in.profile.cluster)
             && check_in.accepted == Some(self.accepted)
             && check_in.members.iter().all(is_known)
+            && self.members.is_subset(&check_in.members)
             && check_in.removed.is_subset(&self.removed)
     }
 
-    /// The nodes for which nothing waits: they were removed, or belong to another cluster.
+    /// The nodes for which nothing waits: they were removed, are no longer listed, or belong to another cluster.
     pub fn gone_nodes(&self, sightings: &[Sighting]) -> BTreeSet<NodeId> {
         let members = sightings
             .iter()
             .filter(|seen| seen.cluster.is_some_and(|id| self.includes(seen.node, id)));
         let updated_ago = members.map(|member| member.silent_for).min();
         let is_gone = |seen: &&Sighting| match seen.cluster {
-            Some(cluster) => !self.includes(seen.node, cluster),
+            Some(cluster) => {
+                !self.includes(seen.node, cluster) || !self.members.contains(&seen.node)
+            }
             None if self.members.contains(&seen.node) => false,
             // If all members have gone back to a version that does not check in, nobody reports those that join later.
             None => updated_ago.is_some_and(|ago| ago < seen.silent_for + REPLACED_AFTER),
@@ -82,14 +88,25 @@ impl Roster {
         gone.chain(self.removed.iter().copied()).collect()
     }
 
-    /// Drops the removed nodes that are due, after a member's `check_in`, and returns them.
+    /// Drops the nodes that a member's `check_in` no longer names. Returns those whose rows are due to be deleted.
+    ///
+    /// An unlisted member does not count as removed, because the check-in may be out of date. The next one that names it
+    /// brings it back.
     pub fn forget_removed(&mut self, check_in: &CheckIn, sightings: &[Sighting]) -> Vec<NodeId> {
-        let is_named = |node| check_in.members.contains(node) || check_in.removed.contains(node);
+        let is_named =
+            |node: &NodeId| check_in.members.contains(node) || check_in.removed.contains(node);
+        let was_seen_lately = |node: &NodeId| {
+            let mut sightings = sightings.iter();
+            sightings.any(|seen| seen.node == *node && seen.silent_for < UNLISTED_AFTER)
+        };
+        self.members
+            .retain(|node| is_named(node) || was_seen_lately(node));
+        let own = Some(self.accepted.cluster);
         sightings
             .iter()
             .filter(|seen| seen.silent_for >= FORGOTTEN_AFTER && !is_named(&seen.node))
+            .filter(|seen| self.removed.remove(&seen.node) || seen.cluster == own)
             .map(|seen| seen.node)
-            .filter(|node| self.removed.remove(node))
             .collect()
     }
 

@@ -18,7 +18,9 @@ use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::resource::{Resource, text_schema};
-use crate::routes::clients::{begin_order, check_client_id, find_client, find_tenant};
+use crate::routes::clients::{
+    begin_order, check_client_id, find_client, find_tenant, unknown_client,
+};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -118,7 +120,7 @@ async fn subscriptions(
     let collected = app.request_all_nodes(Some(tenant), kind, read).await?;
     let pages = collected.responses.into_iter().filter_map(|(_, page)| page);
     let best = pages.max_by_key(|page| page.is_connected);
-    best.ok_or_else(|| ApiError::no_such("client", client_id))
+    best.ok_or_else(|| unknown_client(client_id, collected.nodes_missing))
 }
 
 /// Has the node with the connection change a subscription. Without `qos`, it ends.

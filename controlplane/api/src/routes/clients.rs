@@ -188,16 +188,18 @@ pub(super) async fn find_client(
         request: ClientRequest::Describe,
     };
     let (known, nodes_missing) = request_clients(app, tenant, kind).await?;
-    match known.clients.into_iter().next() {
-        Some(client) => Ok(client),
-        None if nodes_missing == 0 => Err(ApiError::no_such("client", client_id)),
-        None => {
-            let detail = format!(
-                "{nodes_missing} live nodes have not answered, and no other one knows this client"
-            );
-            Err(ApiError::new(ErrorCode::NodesUnavailable, detail))
-        }
+    let client = known.clients.into_iter().next();
+    client.ok_or_else(|| unknown_client(client_id, nodes_missing))
+}
+
+/// The error if no node that has answered knows a client. It may be connected to one of the others.
+pub(super) fn unknown_client(client_id: &str, nodes_missing: u32) -> ApiError {
+    if nodes_missing == 0 {
+        return ApiError::no_such("client", client_id);
     }
+    let detail =
+        format!("{nodes_missing} live nodes have not answered, and no other one knows this client");
+    ApiError::new(ErrorCode::NodesUnavailable, detail)
 }
 
 /// No client has an identifier that is too long, or that MQTT does not allow.

@@ -209,3 +209,25 @@ async fn a_check_in_needs_the_signature_of_a_node() {
     let unsigned = rig.call(Method::POST, PATH).json(&json!(check_in(1, &[1])));
     unsigned.refused(401, "unauthenticated").await;
 }
+
+#[tokio::test]
+async fn nothing_waits_for_a_node_whose_removal_no_control_plane_has_heard_of() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let accepted = send(&rig, &check_in(1, &[2, 1])).await.accepted;
+    let _stream = Node::open(&rig, 2, None, 0).await.snapshot().await;
+    let deletion = rig.delete("/v1/tenants/acme").expect(204).await;
+    let without_it = CheckIn {
+        accepted,
+        ..check_in(1, &[1])
+    };
+    for (silent_minutes, state) in [(10, "running"), (20, "finished")] {
+        set_ages(&rig, 2, silent_minutes, silent_minutes).await;
+        send(&rig, &without_it).await;
+        let operation = rig.get(deletion.header("location")).expect(200).await;
+        assert_eq!(operation.field("/state"), state);
+    }
+    assert_eq!(listed(&rig, 2).await["gone"], true);
+    send(&rig, &check_in(1, &[1, 2])).await;
+    assert_eq!(listed(&rig, 2).await["gone"], false);
+}

@@ -356,8 +356,10 @@ async fn an_incomplete_answer_says_so_and_none_is_refused() {
         (1, "a".into())
     );
     rig.get(&format!("{path}/a")).expect(200).await;
-    let unknown = rig.get(&format!("{path}/b"));
-    unknown.refused(503, "nodes_unavailable").await;
+    for unknown in ["b", "b/subscriptions"] {
+        let unknown = rig.get(&format!("{path}/{unknown}"));
+        unknown.refused(503, "nodes_unavailable").await;
+    }
     drop(node);
 }
 

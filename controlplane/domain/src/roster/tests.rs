@@ -153,15 +153,16 @@ fn only_a_check_in_without_news_is_confirmed() {
         accepted: Some(roster.accepted),
         ..check_in(FIRST, members)
     };
-    assert!(roster.confirms(&usual(&[2, 1])));
-    assert!(!roster.confirms(&usual(&[2, 4])));
+    assert!(roster.confirms(&usual(&[2, 1, 3])));
+    assert!(!roster.confirms(&usual(&[2, 1])), "3 may be gone");
+    assert!(!roster.confirms(&usual(&[2, 1, 3, 4])));
     assert!(!roster.confirms(&CheckIn {
         removed: ids(&[3]),
-        ..usual(&[2])
+        ..usual(&[2, 1, 3])
     }));
     assert!(!roster.confirms(&CheckIn {
         profile: check_in(SECOND, &[2]).profile,
-        ..usual(&[2])
+        ..usual(&[2, 1, 3])
     }));
 }
 

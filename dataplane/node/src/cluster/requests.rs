@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tessera_cluster::{
     ClusterKey, KeyStep, Link, MemberChange, MemberFolder, MemberStatus, Membership, Service,
 };
-use tessera_shard::{Lane, ShardId};
+use tessera_shard::{Lane, NODES_PER_SLICE, Role, ShardId};
 use tessera_tenancy::{ClusterRequest, NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -189,7 +189,10 @@ impl OperatorRequests {
     }
 
     fn change_member(&self, node: NodeId, change: MemberChange) -> Result<(), Refused> {
-        check_change(&self.members(), node, change)?;
+        let shards = self.serving.engine.shards().into_iter();
+        let replicated = shards.filter(|shard| shard.members.voters.len() >= NODES_PER_SLICE);
+        let replicated = Vec::from_iter(replicated.map(|shard| Role::from(shard.kind)));
+        check_change(&self.members(), &replicated, node, change)?;
         self.membership.change(node, change);
         Ok(())
     }

@@ -50,8 +50,10 @@ pub(super) fn present(members: &[MemberStatus]) -> impl Iterator<Item = &MemberS
         .filter(|member| placement_state(member) != PlacementState::Removed)
 }
 
+/// `replicated`: the roles of which a range is known to have three voters.
 pub(super) fn check_change(
     members: &[MemberStatus],
+    replicated: &[Role],
     node: NodeId,
     change: MemberChange,
 ) -> Result<(), Refused> {
@@ -67,29 +69,40 @@ pub(super) fn check_change(
             let MemberInfo {
                 roles,
                 dedicated_to,
+                is_ephemeral,
                 ..
             } = MemberInfo::of(&member.member);
-            // A dedicated node takes over nothing of other tenants.
+            // A dedicated node takes over nothing of other tenants. An ephemeral one cannot answer the REST API's requests
+            // about stored messages, so it replaces only another ephemeral one.
             let can_take_over = |other: &&MemberStatus| {
-                [None, dedicated_to].contains(&MemberInfo::of(&other.member).dedicated_to)
+                let other = MemberInfo::of(&other.member);
+                [None, dedicated_to].contains(&other.dedicated_to)
+                    && (is_ephemeral || !other.is_ephemeral)
             };
             let peers = Vec::from_iter(members.iter().filter(can_take_over).cloned());
             roles
                 .into_iter()
-                .try_for_each(|role| check_others_take(&peers, node, role))
+                .try_for_each(|role| check_others_take(&peers, node, role, replicated))
         }
     }
 }
 
-/// A role that three nodes have must stay with three, because voters never become fewer.
-fn check_others_take(members: &[MemberStatus], node: NodeId, role: Role) -> Result<(), Refused> {
+/// A role that three nodes have must stay with three, because voters never become fewer. A removed node keeps its vote until
+/// another one takes its place.
+fn check_others_take(
+    members: &[MemberStatus],
+    node: NodeId,
+    role: Role,
+    replicated: &[Role],
+) -> Result<(), Refused> {
     let with_role =
         || present(members).filter(|member| MemberInfo::of(&member.member).roles.contains(&role));
     let takes_over = |other: &&MemberStatus| {
         other.node != node && other.is_reachable && placement_state(other) == PlacementState::Active
     };
     let left = with_role().filter(takes_over).count();
-    let has_three_voters = role != Role::Devices && with_role().count() >= NODES_PER_SLICE;
+    let has_three_voters = replicated.contains(&role)
+        || (role != Role::Devices && with_role().count() >= NODES_PER_SLICE);
     if left == 0 || (has_three_voters && left < NODES_PER_SLICE) {
         return Err(Refused::TooFewNodes { role, left });
     }
@@ -122,7 +135,7 @@ mod tests {
     #[test]
     fn a_node_may_leave_only_if_others_can_take_each_of_its_roles() {
         let leave =
-            |members: &[MemberStatus]| check_change(members, NodeId(1), MemberChange::Leave);
+            |members: &[MemberStatus]| check_change(members, &[], NodeId(1), MemberChange::Leave);
         let may_leave = [1, 2, 3, 4].map(|count| leave(&members(&vec![true; count])).is_ok());
         assert_eq!(may_leave, [false, true, false, true]);
         assert!(leave(&members(&[true, true, false])).is_err());
@@ -145,8 +158,8 @@ mod tests {
         change(&mut members[3], |info| {
             info.dedicated_to = Some(tessera_tenancy::TenantId::from_bytes([7; 16]));
         });
-        let may_leave =
-            [1, 4].map(|node| check_change(&members, NodeId(node), MemberChange::Leave).is_ok());
+        let may_leave = [1, 4]
+            .map(|node| check_change(&members, &[], NodeId(node), MemberChange::Leave).is_ok());
         assert_eq!(may_leave, [false, true]);
     }
 
@@ -159,5 +172,30 @@ mod tests {
             info.level_max = ClusterLevel::FIRST;
         });
         assert!(check_level(&members, ClusterLevel::LATEST).is_err());
+    }
+
+    #[test]
+    fn one_of_two_nodes_may_not_leave_while_a_removed_one_has_the_third_vote() {
+        let mut members = members(&[true, true, false]);
+        members[2].member.standing = tessera_cluster::Standing::Removed;
+        let leave = |replicated| check_change(&members, replicated, NodeId(1), MemberChange::Leave);
+        assert!(leave(&Role::STORES).is_err());
+        assert_eq!(leave(&[]), Ok(()), "a single voter moves on");
+    }
+
+    #[test]
+    fn an_ephemeral_node_does_not_replace_the_last_permanent_one_for_devices() {
+        let mut members = members(&[true; 5]);
+        for (at, member) in members.iter_mut().enumerate() {
+            change(member, |info| {
+                info.is_ephemeral = at == 1;
+                info.roles
+                    .retain(|role| (*role == Role::Devices) == (at < 2));
+            });
+        }
+        let leave = |node| check_change(&members, &Role::STORES, NodeId(node), MemberChange::Leave);
+        let (role, left) = (Role::Devices, 0);
+        assert_eq!(leave(1), Err(Refused::TooFewNodes { role, left }));
+        assert_eq!(leave(2), Ok(()));
     }
 }
