@@ -1,8 +1,9 @@
 //! Issues links that can be used once, and says how to use them.
 
 use tessera_api_types::{ErrorCode, Link, Secret};
+use tessera_domain::EmailAddress;
 use tessera_store::{LinkRequest, LinkRow, Tx};
-use tessera_tenancy::{GeneratedSecret, LinkId, SecretKind, ServerKey};
+use tessera_tenancy::{GeneratedSecret, LinkId, OrganizationId, SecretKind, ServerKey};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -69,4 +70,17 @@ pub(crate) fn instructions(public_url: &PublicUrl, link: &IssuedLink) -> String 
         until.hour(),
         until.minute()
     )
+}
+
+/// Withdraws the invitation of an address to an organization or the platform. It could give back a role that was just taken.
+pub(crate) async fn withdraw_invitation_of(
+    tx: &mut Tx,
+    email: &EmailAddress,
+    organization: Option<OrganizationId>,
+) -> Result<(), ApiError> {
+    let invitations = tx.invitations(organization).await?;
+    if let Some(invitation) = invitations.iter().find(|row| row.email == *email) {
+        tx.delete_link(invitation.id).await?;
+    }
+    Ok(())
 }

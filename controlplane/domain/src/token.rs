@@ -61,19 +61,24 @@ impl Issuers<'_> {
     pub fn sign(&self, claims: &TokenClaims) -> Option<(usize, String)> {
         let issuers = self.all.iter().enumerate();
         issuers
-            .filter(|(_, issuer)| has_own_name(issuer))
+            .filter(|(_, issuer)| own_number(issuer).is_some())
             .find_map(|(index, issuer)| Some((index, self.sign_with(issuer, claims)?)))
     }
 
     /// An issuer that can sign tokens, with the first free name. `None`: every name is taken.
     ///
-    /// It gets the policy of the first issuer that has one of these names. Otherwise a tenant that has narrowed that policy,
+    /// It gets the policy of the last issuer that has one of these names and a policy. Otherwise a tenant that has narrowed that policy,
     /// and by mistake changed something else, would get wider tokens.
     pub fn new_issuer(&self, id: ObjectId, key: &[u8; SHARED_KEY_LEN_MIN]) -> Option<TokenIssuer> {
         let further = (2..=self.all.len() + 1).map(|number| format!("{NAME}-{number}"));
         let mut names = std::iter::once(NAME.to_owned()).chain(further);
         let name = names.find(|name| self.all.iter().all(|one| one.name.as_str() != name))?;
-        let former = self.all.iter().find(|issuer| has_own_name(issuer));
+        let narrowed = self
+            .all
+            .iter()
+            .filter(|issuer| issuer.policy != Policy::AllowAll);
+        let former = narrowed.filter(|issuer| own_number(issuer).is_some());
+        let former = former.max_by_key(|issuer| own_number(issuer));
         Some(TokenIssuer {
             name: name.parse().ok()?,
             issuer: format!("{NAME}:{id}"),
@@ -118,12 +123,12 @@ impl Issuers<'_> {
     }
 }
 
-/// Whether it is named `tessera`, or that with a hyphen and a number.
-fn has_own_name(issuer: &TokenIssuer) -> bool {
+/// The number in a name such as `tessera-2`, and 1 for `tessera`. `None`: it has another name.
+fn own_number(issuer: &TokenIssuer) -> Option<u16> {
     let name = issuer.name.as_str();
     match name.split_once('-') {
-        Some((first, number)) => first == NAME && number.parse::<u16>().is_ok(),
-        None => name == NAME,
+        Some((first, number)) => number.parse().ok().filter(|_| first == NAME),
+        None => (name == NAME).then_some(1),
     }
 }
 

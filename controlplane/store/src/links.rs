@@ -11,8 +11,8 @@ use crate::convert::{digest_bytes, id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Tx};
 
-/// The advisory lock of the platform's invitations, which have no row to lock. It spells `invites`.
-const PLATFORM_INVITATIONS_LOCK: i64 = 0x69_6e_76_69_74_65_73;
+/// The advisory lock of the platform's roles and invitations, which have no common row to lock. It spells `invites`.
+const PLATFORM_ROLES_LOCK: i64 = 0x69_6e_76_69_74_65_73;
 
 /// What using a link does.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -217,12 +217,9 @@ impl Tx {
         rows.into_iter().map(LinkRow::try_from).collect()
     }
 
-    /// Keeps others from creating an invitation of the platform until the transaction ends.
-    pub async fn lock_platform_invitations(&mut self) -> Result<(), StoreError> {
-        let statement = sqlx::query!(
-            "select from pg_advisory_xact_lock($1)",
-            PLATFORM_INVITATIONS_LOCK
-        );
+    /// Keeps others from changing the platform's roles, and from inviting to one, until the transaction ends.
+    pub async fn lock_platform_roles(&mut self) -> Result<(), StoreError> {
+        let statement = sqlx::query!("select from pg_advisory_xact_lock($1)", PLATFORM_ROLES_LOCK);
         self.run(statement).await.map(drop)
     }
 

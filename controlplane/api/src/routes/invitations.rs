@@ -91,7 +91,7 @@ async fn create_platform_invitation(
         .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
             Box::pin(async move {
                 require_authority_over(tx, &inviter.caller, role).await?;
-                tx.lock_platform_invitations().await?;
+                users::lock_and_check_caller(tx, &inviter.caller).await?;
                 inviter.invite(tx, role, "the platform").await
             })
         })

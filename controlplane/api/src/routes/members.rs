@@ -12,6 +12,7 @@ use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
 use crate::handler::routes;
+use crate::links;
 use crate::list::{ListParams, Paging};
 use crate::members::{check_not_last_owner, require_authority_over};
 use crate::outcome::Outcome;
@@ -96,8 +97,7 @@ async fn update_member(
                     precondition.check(before.revision)?;
                     if role < before.role {
                         check_not_last_owner(tx, &organization, &before).await?;
-                        tx.delete_links_created_by(before.user, Some(organization.id))
-                            .await?;
+                        withdraw_invitations(tx, organization.id, &before).await?;
                     }
                     let member =
                         shape::member(&tx.put_member(organization.id, before.user, role).await?);
@@ -142,13 +142,23 @@ async fn delete_member(
                 precondition.check(member.revision)?;
                 check_not_last_owner(tx, &organization, &member).await?;
                 tx.delete_member(organization.id, member.user).await?;
-                tx.delete_links_created_by(member.user, Some(organization.id))
-                    .await?;
+                withdraw_invitations(tx, organization.id, &member).await?;
                 let audit = Audit::of("members", &member.email).before(&shape::member(&member));
                 Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
             })
         })
         .await
+}
+
+/// Withdraws the invitations that a member has made, and the one that the member has got.
+async fn withdraw_invitations(
+    tx: &mut Tx,
+    organization: OrganizationId,
+    member: &MemberRow,
+) -> Result<(), ApiError> {
+    tx.delete_links_created_by(member.user, Some(organization))
+        .await?;
+    links::withdraw_invitation_of(tx, &member.email, Some(organization)).await
 }
 
 fn names_caller(name: &str, caller: &Caller) -> bool {

@@ -4,7 +4,7 @@ use axum::response::{IntoResponse, Json, Response};
 use serde_json::json;
 use tessera_api_types::{ErrorCode, Link, Page, User, UserPatch};
 use tessera_domain::user::{EMAIL_LEN_MAX, SESSIONS_MAX};
-use tessera_domain::{Role, Scope};
+use tessera_domain::{Actor, Role, Scope};
 use tessera_store::{LinkCreator, LinkPurpose, LinkRequest, Tx, UserRow};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
@@ -75,6 +75,7 @@ async fn update_user(
     write
         .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
             Box::pin(async move {
+                lock_and_check_caller(tx, &caller).await?;
                 let before = locked(tx, &name).await?;
                 let mut user = before.clone();
                 user.is_blocked = patch.blocked.unwrap_or(user.is_blocked);
@@ -145,6 +146,7 @@ async fn create_account_link(
             Box::pin(async move {
                 // The account may have any role, now or later.
                 require_authority_over(&caller, Role::PlatformAdmin)?;
+                lock_and_check_caller(tx, &caller).await?;
                 let (user, public_url) =
                     (locked(tx, &name).await?, links::require_public_url(&app)?);
                 tx.delete_account_links(user.id, others_kept).await?;
@@ -176,11 +178,30 @@ pub(super) fn require_authority_over(caller: &Caller, role: Role) -> Result<(), 
     }
 }
 
+/// Keeps others from changing the platform's roles and invitations until the transaction ends. The caller's role was read before
+/// that, and an administrator who was blocked since must not undo it.
+pub(super) async fn lock_and_check_caller(tx: &mut Tx, caller: &Caller) -> Result<(), ApiError> {
+    tx.lock_platform_roles().await?;
+    let Actor::User(id) = caller.actor else {
+        return Ok(());
+    };
+    let own = tx.user(id).await?.filter(|own| !own.is_blocked);
+    let role = own.and_then(|own| own.platform_role);
+    if role.is_none_or(|role| !role.scopes().contains(Scope::UsersWrite)) {
+        let detail = "your role of the platform has just changed";
+        return Err(ApiError::new(ErrorCode::Forbidden, detail));
+    }
+    Ok(())
+}
+
 async fn revoke_what_is_lost(
     tx: &mut Tx,
     before: &UserRow,
     user: &UserRow,
 ) -> Result<(), ApiError> {
+    if before.platform_role.is_some() && user.platform_role != before.platform_role {
+        links::withdraw_invitation_of(tx, &user.email, None).await?;
+    }
     if user.is_blocked {
         tx.delete_user_sessions(user.id, None).await?;
         tx.delete_links_of(user.id).await?;

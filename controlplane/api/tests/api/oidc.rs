@@ -483,3 +483,20 @@ async fn refused(call: Call, cause: &str) {
     );
     assert!(!response.headers.contains_key("set-cookie"));
 }
+
+#[tokio::test]
+async fn a_sign_in_that_is_under_way_does_not_outlive_a_password_reset() {
+    let setup = Setup::start(|_| {}).await;
+    let reset = "update users set revision = default; delete from user_identities; delete from user_sessions";
+    let bob = setup.rig.user("bob@example.com").await;
+    setup
+        .sign_in("sso", "bob", &bob.cookie)
+        .await
+        .expect(200)
+        .await;
+    let known = setup.sign_in("sso", "bob", "").await;
+    assert_eq!(setup.rig.overtaken(known, reset).await.status, 401);
+    let carl = setup.rig.user("carl@example.com").await;
+    let joining = setup.sign_in("sso", "eve", &carl.cookie).await;
+    assert_eq!(setup.rig.overtaken(joining, reset).await.status, 401);
+}

@@ -153,25 +153,11 @@ async fn a_lost_race_is_no_error() {
     rig.post("/v1/organizations", &json!({"slug": "corp"}))
         .expect(201)
         .await;
-    let mut other = rig.database.owner().await;
-    for statement in ["begin", "delete from organizations"] {
-        sqlx::query(statement).execute(&mut other).await.unwrap();
-    }
     let tenant = json!({"slug": "acme", "plan": "free", "organization": "corp"});
     let racing = rig
         .post("/v1/tenants", &tenant)
         .header("x-request-id", "lost-race");
-    let (refused, ()) = tokio::join!(racing.send(), async {
-        let mut watching = rig.database.owner().await;
-        let waits = "select exists (select from pg_locks where not granted
-            and pid in (select pid from pg_stat_activity where datname = current_database()))";
-        while !sqlx::query_scalar::<_, bool>(waits)
-            .fetch_one(&mut watching)
-            .await
-            .unwrap()
-        {}
-        sqlx::query("commit").execute(&mut other).await.unwrap();
-    });
+    let refused = rig.overtaken(racing, "delete from organizations").await;
     assert_eq!(refused.status, 503, "{}", refused.text);
     assert_eq!(refused.header("retry-after"), "1");
     assert!(refused.field("/detail").contains("at the same time"));

@@ -200,6 +200,24 @@ impl Rig {
     pub(crate) fn push_key() -> FrameKey {
         FrameKey::from_bytes(PUSH_KEY)
     }
+
+    /// Sends a call while these statements hold their locks, and commits them once the call waits for one.
+    pub(crate) async fn overtaken(&self, call: Call, statements: &str) -> TestResponse {
+        let (mut other, mut watching) = (self.database.owner().await, self.database.owner().await);
+        let begun = sqlx::AssertSqlSafe(format!("begin; {statements}"));
+        sqlx::raw_sql(begun).execute(&mut other).await.unwrap();
+        let committing = async {
+            let waits = "select exists (select from pg_locks where not granted
+                and pid in (select pid from pg_stat_activity where datname = current_database()))";
+            while !sqlx::query_scalar::<_, bool>(waits)
+                .fetch_one(&mut watching)
+                .await
+                .unwrap()
+            {}
+            sqlx::query("commit").execute(&mut other).await.unwrap();
+        };
+        tokio::join!(call.send(), committing).0
+    }
 }
 
 fn folder_with_server_key() -> tempfile::TempDir {

@@ -200,3 +200,25 @@ async fn a_wrong_request_names_its_member_and_creates_no_issuer() {
     }
     rig.get(ISSUER).refused(404, "not_found").await;
 }
+
+#[tokio::test]
+async fn a_mistake_in_a_further_issuer_does_not_widen_tokens() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let keys =
+        json!({"keys": [{"kty": "oct", "k": "BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc"}]});
+    let own = json!({"issuer": "shop", "keys": keys, "algorithms": ["HS256"]});
+    rig.put(ISSUER, &own).expect(201).await;
+    rig.post(TOKENS, &wanted()).expect(200).await;
+    let second = format!("{ISSUER}-2");
+    let shown = rig.get(&second).expect(200).await.json();
+    // It lacks `policy_claim`.
+    let mut narrowing = json!({"policy": {"statements": statements()}});
+    for member in ["issuer", "audience", "keys", "algorithms"] {
+        narrowing[member] = shown[member].clone();
+    }
+    rig.put(&second, &narrowing).expect(200).await;
+    rig.post(TOKENS, &wanted()).expect(200).await;
+    let [_, narrowed, third] = pushed_issuers(&rig).await.try_into().unwrap();
+    assert_eq!(third.policy, narrowed.policy);
+}

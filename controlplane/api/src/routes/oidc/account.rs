@@ -36,12 +36,12 @@ impl Vouched {
         let known = tx
             .user_of_identity(&self.provider.issuer, &self.identity.subject)
             .await?;
-        let user = match (signed_in.as_ref().map(|signed_in| signed_in.user.id), known) {
+        let user = match (&signed_in, known) {
             (None, None) => self.create_account(tx).await?,
-            (None, Some(known)) => tx.lock_user(known).await?.ok_or_else(session_ended)?,
+            (None, Some(known)) => self.lock_known_user(tx, known).await?,
             (Some(joining), known) => {
-                let user = tx.lock_user(joining).await?.ok_or_else(session_ended)?;
-                if known != Some(joining) {
+                let user = lock_signed_in_user(tx, joining).await?;
+                if known != Some(user.id) {
                     self.add_identity(tx, &user).await?;
                 }
                 user
@@ -60,6 +60,16 @@ impl Vouched {
                     .await
             }
         }
+    }
+
+    /// A password reset may remove the identity while this waits for the lock.
+    async fn lock_known_user(&self, tx: &mut Tx, known: UserId) -> Result<UserRow, ApiError> {
+        let user = tx.lock_user(known).await?;
+        let owner = tx
+            .user_of_identity(&self.provider.issuer, &self.identity.subject)
+            .await?;
+        user.filter(|_| owner == Some(known))
+            .ok_or_else(session_ended)
     }
 
     async fn create_account(&self, tx: &mut Tx) -> Result<UserRow, ApiError> {
@@ -124,4 +134,12 @@ impl Vouched {
         let audit = Audit::of("identities", &provider.name).after(&shown);
         self.visitor.record(tx, user, audit).await
     }
+}
+
+/// A password reset may end the session while this waits for the lock. Its holder must not leave an identity behind.
+async fn lock_signed_in_user(tx: &mut Tx, signed_in: &SignedIn) -> Result<UserRow, ApiError> {
+    let user = tx.lock_user(signed_in.user.id).await?;
+    let sessions = tx.user_sessions(signed_in.user.id).await?;
+    let is_open = sessions.iter().any(|row| row.id == signed_in.session);
+    user.filter(|_| is_open).ok_or_else(session_ended)
 }

@@ -257,3 +257,39 @@ async fn a_narrow_or_expiring_key_makes_nobody_an_administrator() {
     assert_eq!(second.field("/data/0/platform_role"), "platform-viewer");
     assert!(second.json()["next_cursor"].is_null());
 }
+
+#[tokio::test]
+async fn an_invitation_does_not_give_back_a_role_that_was_taken() {
+    let rig = Rig::start().await;
+    let ada = rig.user("ada@example.com").await;
+    let body = json!({"email": ada.email, "role": "platform-admin"});
+    let invited = rig
+        .post("/v1/platform/invitations", &body)
+        .expect(201)
+        .await;
+    let path = format!("/v1/platform/users/{}", ada.id);
+    for role in [json!("platform-admin"), Value::Null] {
+        rig.patch(&path, &json!({"platform_role": role}))
+            .expect(200)
+            .await;
+    }
+    let using = use_link(&rig, &invited.field("/link/token"), Some(PASSWORD));
+    using.refused(410, "link_expired").await;
+}
+
+#[tokio::test]
+async fn a_request_that_is_under_way_does_not_undo_the_block_of_its_caller() {
+    let rig = Rig::start().await;
+    let staff = rig.platform_user("platform-admin").await;
+    let path = format!("/v1/platform/users/{}", staff.id);
+    let unblocking = send(
+        &rig,
+        &staff.cookie,
+        Method::PATCH,
+        &path,
+        &json!({"blocked": false}),
+    );
+    // A request that blocks the user takes the same locks.
+    let block = "select pg_advisory_xact_lock(x'696e7669746573'::bigint); update users set is_blocked = true";
+    assert_eq!(rig.overtaken(unblocking, block).await.status, 403);
+}
