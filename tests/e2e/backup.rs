@@ -391,10 +391,14 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
         .is_refused(RESTORE_FROM_S3, "stays suspended")
         .await;
     assert!(!device.is_accepted().await);
-    operator
-        .is_refused("tenant resume acme", "is not finished")
-        .await;
-    operator.is_refused(BACKUP_TENANT, "is not finished").await;
+    for disturbing in [
+        "tenant resume acme",
+        "credential create acme sensor",
+        "policy delete acme device",
+        BACKUP_TENANT,
+    ] {
+        operator.is_refused(disturbing, "is not finished").await;
+    }
     let (before, reads) = (dev.ready.clone(), s3.count("GET data-000000"));
     kill(dev.pids()[0], Signal::KILL);
     dev.until_ready_again(&before).await;
@@ -407,5 +411,65 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
     take_everything(&device).await;
     assert!(retained(&device, "large").await == large);
     assert_eq!(operator.files_on_nodes(), 0);
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn an_interrupted_restore_begins_again_in_a_new_cluster() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let (s3, mut dev) = (S3::start().await, sandbox.start().await);
+    let mut operator = operator(&sandbox, backups.path());
+    operator.s3 = Some(&s3);
+    operator.run("tenant create small").await;
+    let (small, large) = (
+        operator.login_to("small", "device").await,
+        "x".repeat(70_000),
+    );
+    for (login, payload) in [(&small, "open"), (&Login::of(&dev.ready, 0), &large[..])] {
+        let mut writer = v311::Client::connect(login, "writer", true).await;
+        writer
+            .publish("state/door", QoS::AtLeastOnce, true, payload)
+            .await;
+    }
+    let place = "s3://backups/all --s3-endpoint https://s3.example.com";
+    operator.run(&format!("backup node --to {place}")).await;
+    let restore = format!("restore node --from {place} --yes");
+    // Small tenants come first. The first read of the large one's file checks it, and the second one restores it.
+    s3.refuse("GET data-000000", 1);
+    operator.is_refused(&restore, "restoring tenant demo").await;
+
+    dev.stop().await;
+    fs::remove_dir_all(sandbox.data().join("node")).unwrap();
+    let mut dev = sandbox.start().await;
+    operator.run(&restore).await;
+    assert_eq!(
+        retained(&small, "state").await,
+        BTreeSet::from(["open".to_owned()])
+    );
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn a_replaced_copy_forgets_the_policies_of_the_former_backup() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = sandbox.start().await;
+    let operator = operator(&sandbox, backups.path());
+    operator.run("tenant create acme").await;
+    let mut writer = v311::Client::connect(&operator.login("writer").await, "writer", true).await;
+    writer
+        .publish("state/door", QoS::AtLeastOnce, true, "open")
+        .await;
+    operator.run(BACKUP_NODE).await;
+    operator
+        .run("credential policy acme writer --allow publish=other")
+        .await;
+    operator.run(BACKUP_TENANT).await;
+    operator.run(&RESTORE_COPY.replace("monday", "acme")).await;
+    operator.run(RESTORE_COPY).await;
+    let reader = operator.login_to("acme-staging", "reader").await;
+    assert_eq!(
+        retained(&reader, "state").await,
+        BTreeSet::from(["open".to_owned()])
+    );
     dev.stop().await;
 }

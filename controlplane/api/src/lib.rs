@@ -103,6 +103,7 @@ mod references;
 mod request_log;
 mod request_rates;
 mod resource;
+mod restoring;
 mod routes;
 mod shape;
 mod sharing;

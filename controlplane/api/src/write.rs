@@ -32,6 +32,7 @@ use crate::outcome::{Audited, Outcome};
 use crate::permits::RequestPermits;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
+use crate::restoring::refuse_while_restoring_logins;
 use crate::time_limits::{DATABASE_LIMIT, WAIT_LIMIT, database_deadline};
 use crate::visible::{open_organization, open_tenant};
 
@@ -277,6 +278,9 @@ impl Write {
             let result = match tx.lock_tenant(found.id).await? {
                 Some(locked) if self.caller.require_in_tenant(&locked, scopes).is_ok() => {
                     let logs = AuditLogs::of_tenant(&locked);
+                    if scopes.contains(Scope::CredentialsWrite) {
+                        refuse_while_restoring_logins(&mut tx, &locked).await?;
+                    }
                     let result = effect(&mut tx, locked).await;
                     self.record(&mut tx, &logs, result).await
                 }

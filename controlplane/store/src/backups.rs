@@ -120,16 +120,21 @@ impl Tx {
         ))
         .await?;
         // A stored answer would tell of a write that the restore undoes.
-        if self.delete_some_answers(tenant).await? > 0
-            || self.delete_some_former_credentials(tenant).await? > 0
-        {
+        if self.delete_some_answers(tenant).await? > 0 {
+            return Ok(true);
+        }
+        // Nodes judge stored messages by these records, so they must learn that they are gone.
+        let former = self
+            .delete_some_former_credentials(tenant, CREDENTIALS_PER_PAGE)
+            .await?;
+        if !former.is_empty() {
+            self.record_all(tenant, &removals_of(former)).await?;
             return Ok(true);
         }
         let deleted = self
             .delete_some_credentials(tenant, CREDENTIALS_PER_PAGE)
             .await?;
-        let removal = |id| ChangeBody::CredentialRemoved { id, former: None };
-        let changes: Vec<_> = deleted.into_iter().map(removal).collect();
+        let changes = removals_of(deleted);
         if changes.is_empty() {
             return Ok(false);
         }
@@ -436,4 +441,10 @@ fn removal_of(deleted: &DeletedCredential) -> ChangeBody {
 
 fn count<T>(items: &[T]) -> i64 {
     i64::try_from(items.len()).unwrap_or(i64::MAX)
+}
+
+/// The changes that remove credentials from the nodes, and leave no record of them.
+fn removals_of(ids: Vec<CredentialId>) -> Vec<ChangeBody> {
+    let removal = |id| ChangeBody::CredentialRemoved { id, former: None };
+    ids.into_iter().map(removal).collect()
 }

@@ -53,7 +53,11 @@ impl Tx {
         let step = u64::from(STEP_ROWS_MAX);
         let credentials = self.delete_some_credentials(tenant, STEP_ROWS_MAX).await?;
         if credentials.len() as u64 == step
-            || self.delete_some_former_credentials(tenant).await? == step
+            || self
+                .delete_some_former_credentials(tenant, STEP_ROWS_MAX)
+                .await?
+                .len() as u64
+                == step
             || self.delete_some_answers(tenant).await? == step
         {
             return Ok(false);
@@ -99,25 +103,23 @@ impl Tx {
             tenant.as_bytes(),
             i64::from(limit)
         );
-        let deleted = deleted.fetch_all(&mut *self.sql).await?;
-        deleted
-            .iter()
-            .map(|id| id_bytes(id).map(CredentialId::from_bytes))
-            .collect()
+        credential_ids(&deleted.fetch_all(&mut *self.sql).await?)
     }
 
-    /// Returns how many it has deleted.
+    /// Deletes at most `limit` records of deleted credentials, and returns their ids.
     pub(crate) async fn delete_some_former_credentials(
         &mut self,
         tenant: TenantId,
-    ) -> Result<u64, StoreError> {
-        self.run(sqlx::query!(
+        limit: u32,
+    ) -> Result<Vec<CredentialId>, StoreError> {
+        let deleted = sqlx::query_scalar!(
             r#"delete from former_credentials
-            where ctid = any(array(select ctid from former_credentials where tenant_id = $1 limit $2))"#,
+            where ctid = any(array(select ctid from former_credentials where tenant_id = $1 limit $2))
+            returning credential_id"#,
             tenant.as_bytes(),
-            i64::from(STEP_ROWS_MAX)
-        ))
-        .await
+            i64::from(limit)
+        );
+        credential_ids(&deleted.fetch_all(&mut *self.sql).await?)
     }
 
     /// Returns how many it has deleted.
@@ -133,4 +135,9 @@ impl Tx {
         ))
         .await
     }
+}
+
+fn credential_ids(ids: &[Vec<u8>]) -> Result<Vec<CredentialId>, StoreError> {
+    let read = |id: &Vec<u8>| id_bytes(id).map(CredentialId::from_bytes);
+    ids.iter().map(read).collect()
 }

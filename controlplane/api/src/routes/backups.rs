@@ -26,9 +26,9 @@ use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::read::Read;
+use crate::restoring::refuse_while_restoring;
 
 use forwarding::{forward, nodes};
-pub(crate) use restore::refuse_while_restoring;
 
 /// Longest call, in bytes: a tenant with as many objects and API keys as it may have.
 const CALL_LEN_MAX: usize = 8 << 20;

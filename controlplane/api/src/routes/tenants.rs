@@ -29,6 +29,7 @@ use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::references::{known_organization, known_plan};
 use crate::resource::{Resource, text_schema};
+use crate::restoring::refuse_while_restoring;
 use crate::routes::{collect, operations};
 use crate::shape;
 use crate::write::{Write, WriteParams};
@@ -231,7 +232,7 @@ async fn set_status(
             move |tx, old| {
                 Box::pin(async move {
                     precondition.check(old.revision)?;
-                    super::backups::refuse_while_restoring(tx, old.id).await?;
+                    refuse_while_restoring(tx, old.id).await?;
                     let update = TenantUpdate {
                         status,
                         ..old.as_update()

@@ -14,6 +14,7 @@ use crate::app::App;
 use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::random::random_bytes;
+use crate::restoring::refuse_while_restoring;
 use crate::routes::credentials::check_nodes_read;
 use crate::time_limits::WAIT_LIMIT;
 
@@ -37,22 +38,17 @@ impl Command {
     }
 }
 
-/// Refuses what needs a whole tenant.
-pub(crate) async fn refuse_while_restoring(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
-    let Some(RestoreRow { backup, .. }) = tx.unfinished_restore(tenant).await? else {
-        return Ok(());
-    };
-    let detail = format!("the restore of tenant {tenant} from backup {backup} is not finished");
-    Err(ApiError::new(ErrorCode::RestoreInProgress, detail))
-}
-
 pub(super) async fn plan(app: &App, wanted: &Restore) -> Result<RestoreTarget, ApiError> {
     let mut tx = app.store.begin(View::Platform).await?;
     let Some(tenant) = target_of(&mut tx, wanted).await? else {
         return Ok(RestoreTarget::Missing);
     };
-    let begun = tx.restore(tenant).await?;
+    let (begun, gone) = (tx.restore(tenant).await?, tx.gone_nodes().await?);
     tx.commit().await?;
+    // What a node of a former cluster has loaded is lost with that cluster.
+    let is_lost =
+        |row: &RestoreRow| row.stage == RestoreStage::Finished && gone.contains(&row.node);
+    let begun = begun.filter(|row| !is_lost(row));
     Ok(
         match begun.filter(|row| Command::of(wanted).has_begun(row)) {
             None => RestoreTarget::New(tenant),
