@@ -85,8 +85,8 @@ impl Outbound {
     }
 
     /// An earlier connection may have sent the deliveries below this number, so the client may acknowledge them before they
-    /// are sent again.
-    pub const fn note_sent_earlier(&mut self, below: Sequence) {
+    /// are sent again. Call it after [`Self::resume`].
+    pub fn note_sent_earlier(&mut self, below: Sequence) {
         self.window.note_sent_earlier(below);
     }
 

@@ -96,10 +96,10 @@ pub(super) enum Admission {
 pub(super) struct Window {
     base: u64,
     next: u64,
-    /// An earlier connection may have sent the deliveries below this one.
-    sent_earlier_below: u64,
     states: VecDeque<DeliveryState>,
-    open: u32,
+    /// An earlier connection may have sent this many deliveries from `base` on.
+    sent_earlier: u16,
+    open: u16,
     /// The smaller of the client's limit and the server's.
     open_max: u16,
     receive_maximum: u16,
@@ -110,8 +110,8 @@ impl Window {
         Self {
             base: 0,
             next: 0,
-            sent_earlier_below: 0,
             states: VecDeque::new(),
+            sent_earlier: 0,
             open: 0,
             open_max: receive_maximum.min(window_max),
             receive_maximum,
@@ -144,7 +144,7 @@ impl Window {
     pub(super) fn room(&self) -> usize {
         let span = SPAN_MAX.saturating_sub(self.next - self.base);
         let span = usize::try_from(span).unwrap_or(usize::MAX);
-        let open = u32::from(self.open_max).saturating_sub(self.open) as usize;
+        let open = usize::from(self.open_max.saturating_sub(self.open));
         open.min(span)
     }
 
@@ -161,7 +161,7 @@ impl Window {
         let open_max = wide
             .min(self.receive_maximum.into())
             .max(self.open_max.into());
-        if self.open as usize >= open_max || spans {
+        if usize::from(self.open) >= open_max || spans {
             return Admission::Closed;
         }
         Admission::Open
@@ -216,8 +216,8 @@ impl Window {
         self.state(sequence).map(|state| (sequence, state))
     }
 
-    pub(super) const fn note_sent_earlier(&mut self, below: Sequence) {
-        self.sent_earlier_below = below.0;
+    pub(super) fn note_sent_earlier(&mut self, below: Sequence) {
+        self.sent_earlier = self.distance_to(below.0);
     }
 
     /// Whether an earlier connection may have sent the delivery with this packet identifier, and this one has not yet.
@@ -226,7 +226,7 @@ impl Window {
         let is_unsent = self
             .state(sequence)
             .is_none_or(|state| state == DeliveryState::Unsent);
-        is_unsent && sequence.0 < self.sent_earlier_below
+        is_unsent && self.distance_to(sequence.0) < self.sent_earlier
     }
 
     fn sequence_of(&self, packet_id: PacketId) -> Sequence {
@@ -258,7 +258,7 @@ impl Window {
         }
         self.advance();
         if self.states.is_empty() {
-            self.base = self.base.max(sequence.0);
+            self.move_base_to(self.base.max(sequence.0));
         } else {
             while self.base + self.states.len() as u64 <= sequence.0.saturating_sub(1) {
                 self.states.push_back(DeliveryState::Done);
@@ -282,15 +282,25 @@ impl Window {
         let Some(state) = index.and_then(|index| self.states.get_mut(index)) else {
             return;
         };
-        self.open -= u32::from(state.is_open());
-        self.open += u32::from(to.is_open());
+        self.open -= u16::from(state.is_open());
+        self.open += u16::from(to.is_open());
         *state = to;
+    }
+
+    /// At most the number of packet identifiers.
+    fn distance_to(&self, sequence: u64) -> u16 {
+        u16::try_from(sequence.saturating_sub(self.base)).unwrap_or(u16::MAX)
+    }
+
+    fn move_base_to(&mut self, sequence: u64) {
+        self.sent_earlier = self.sent_earlier.saturating_sub(self.distance_to(sequence));
+        self.base = sequence;
     }
 
     fn advance(&mut self) {
         while self.states.front() == Some(&DeliveryState::Done) {
             self.states.pop_front();
-            self.base += 1;
+            self.move_base_to(self.base + 1);
         }
         self.next = self.next.max(self.base);
     }

@@ -109,7 +109,7 @@ impl Model {
     }
 
     fn check(&self, window: &Window) {
-        assert_eq!(window.open as usize, self.open.len());
+        assert_eq!(usize::from(window.open), self.open.len());
         assert_eq!(window.acknowledged_below(), Sequence(self.below()));
         let open_room = usize::from(MAX) - self.open.len();
         let span_room = SPAN_MAX.saturating_sub(window.next().0 - self.below());
