@@ -27,17 +27,16 @@ mod large;
 mod loan;
 mod queue;
 mod window;
+mod write;
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use tessera_mqtt::{
-    EncodeError, Message, ProtocolVersion, PublishHeader, Qos, ReasonCode, TopicAlias,
-    TopicAliasUse, encode_publish, encode_publish_head, encoded_publish_len,
-};
+use tessera_mqtt::{Message, ProtocolVersion, Qos, ReasonCode, TopicAlias};
 
-use alias::{Aliases, Choice};
+use alias::Aliases;
 use kept::Kept;
 use loan::Loans;
 use queue::{Queue, Queued};
@@ -49,9 +48,6 @@ pub use delivery::{Delivery, Grant, LeftQueue};
 pub use loan::{Loan, LoanTerms};
 pub use queue::{QUEUED_MESSAGE_BYTES, QueuePosition};
 pub use window::{SPAN_MAX, Sequence};
-
-/// The largest possible packet. A client with this limit accepts every packet.
-const PACKET_BYTES_MAX: u32 = 268_435_460;
 
 /// Sends messages to one client.
 #[derive(Debug)]
@@ -84,24 +80,19 @@ impl Outbound {
         }
     }
 
-    /// An earlier connection may have sent the deliveries below this number, so the client may acknowledge them before they
-    /// are sent again. Call it after [`Self::resume`].
-    pub fn note_sent_earlier(&mut self, below: Sequence) {
-        self.window.note_sent_earlier(below);
-    }
-
-    /// Resumes a persistent session. Call it before the first delivery. `cursor` is the first
-    /// unacknowledged sequence number. `released` are the later ones whose PUBREC was committed:
+    /// Resumes a persistent session. Call it before the first delivery. `sent` begins with the first
+    /// unacknowledged sequence number, the cursor. An earlier connection may have sent these deliveries, so
+    /// the client may acknowledge them before they are sent again. `released` are the later ones whose PUBREC was committed:
     /// this writes a PUBREL for each of them (MQTT-4.4.0-1). The caller must deliver the other
     /// unacknowledged messages again, in order. A released number outside of the [`SPAN_MAX`]
     /// numbers after the cursor is impossible, and is ignored.
-    pub fn resume(&mut self, cursor: Sequence, released: &[Sequence], out: &mut BytesMut) {
-        let span = cursor..Sequence(cursor.0.saturating_add(SPAN_MAX));
+    pub fn resume(&mut self, sent: Range<Sequence>, released: &[Sequence], out: &mut BytesMut) {
+        let span = sent.start..Sequence(sent.start.0.saturating_add(SPAN_MAX));
         let mut owed: Vec<Sequence> = released.to_vec();
         owed.retain(|sequence| span.contains(sequence));
         owed.sort_unstable();
         owed.dedup();
-        self.window.resume(cursor, &owed);
+        self.window.resume(sent, &owed);
         for sequence in owed {
             self.write_pubrel(sequence.packet_id(), ReasonCode::Success, out);
         }
@@ -452,83 +443,6 @@ impl Outbound {
         self.loans.written(sequence, grant.qos, loan, &self.window);
     }
 
-    /// Writes a PUBLISH. Uses the alias and the sequence number only if the packet is not too large
-    /// for the client.
-    fn write_publish(
-        &mut self,
-        message: &Message,
-        grant: &Grant<'_>,
-        sequence: Option<Sequence>,
-        now: Duration,
-        out: &mut BytesMut,
-    ) -> Delivery {
-        if grant.has_expired(now) {
-            sequence
-                .into_iter()
-                .for_each(|sequence| self.pass_over(sequence));
-            return Delivery::Expired;
-        }
-        let choice = self.aliases.choose(&message.topic);
-        let header = PublishHeader {
-            qos: grant.qos,
-            retain: grant.retain,
-            dup: grant.dup && sequence.is_some(),
-            packet_id: sequence.map(Sequence::packet_id),
-            topic_alias: alias_use(choice),
-            subscription_ids: grant.subscription_ids,
-            expiry_seconds: grant.expiry_seconds(now),
-        };
-        if !self.fits(message, &header) || self.encode(message, &header, out).is_err() {
-            if let Some(sequence) = sequence {
-                self.pass_over(sequence);
-            }
-            return Delivery::DroppedTooLarge;
-        }
-        if let Choice::Define(alias) = choice {
-            self.aliases.define(alias, &message.topic);
-        }
-        if let Some(sequence) = sequence {
-            self.window.written(sequence, grant.qos);
-        }
-        Delivery::Written
-    }
-
-    #[inline]
-    fn encode(
-        &mut self,
-        message: &Message,
-        header: &PublishHeader<'_>,
-        out: &mut BytesMut,
-    ) -> Result<(), EncodeError> {
-        match message.is_large() {
-            false => encode_publish(out, self.version, message, header).map(drop),
-            true => self.encode_large(message, header),
-        }
-    }
-
-    #[cold]
-    fn encode_large(
-        &mut self,
-        message: &Message,
-        header: &PublishHeader<'_>,
-    ) -> Result<(), EncodeError> {
-        let mut head = BytesMut::new();
-        encode_publish_head(&mut head, self.version, message, header)?;
-        self.queue
-            .large_mut()
-            .push(head.freeze(), message.payload.clone());
-        Ok(())
-    }
-
-    /// Records that the delivery is skipped. If this machine numbers the deliveries, the next one
-    /// gets the same number.
-    fn pass_over(&mut self, sequence: Sequence) {
-        match self.numbering {
-            Numbering::Inbox => self.window.pass_over(sequence),
-            Numbering::Own => {}
-        }
-    }
-
     fn sequence(&self, given: Option<Sequence>) -> Sequence {
         given.unwrap_or_else(|| self.window.next())
     }
@@ -536,15 +450,6 @@ impl Outbound {
     /// Deliveries are in order, so every number up to the last queued one is queued.
     fn is_queued(&self, sequence: Option<Sequence>) -> bool {
         sequence.is_some() && sequence <= self.queue.last_sequence()
-    }
-
-    /// Whether the client accepts a packet of this size (MQTT-3.1.2-24).
-    fn fits(&self, message: &Message, header: &PublishHeader<'_>) -> bool {
-        if self.packet_bytes_max >= PACKET_BYTES_MAX {
-            return true;
-        }
-        let len = encoded_publish_len(self.version, message, header);
-        len.is_ok_and(|len| u32::try_from(len).is_ok_and(|len| len <= self.packet_bytes_max))
     }
 
     fn is_full(&self, out: &BytesMut) -> bool {
@@ -562,19 +467,5 @@ fn queued_of(message: &Message, grant: &Grant<'_>, terms: Option<&Arc<LoanTerms>
         subscription_ids: grant.subscription_ids.into(),
         expires_at: grant.expires_at,
         loan: terms.cloned(),
-    }
-}
-
-const fn alias_use(choice: Choice) -> Option<TopicAliasUse> {
-    match choice {
-        Choice::Plain => None,
-        Choice::Known(alias) => Some(TopicAliasUse {
-            alias,
-            with_topic: false,
-        }),
-        Choice::Define(alias) => Some(TopicAliasUse {
-            alias,
-            with_topic: true,
-        }),
     }
 }

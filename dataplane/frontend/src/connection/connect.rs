@@ -407,10 +407,10 @@ impl Connection {
         self.inbound.accept(accepted, &mut self.unwritten);
         self.write_position = WritePosition::BeforeConnack;
         let released: Vec<Sequence> = attached.released.iter().copied().map(Sequence).collect();
-        session.outbox.with(|outbound, out| {
-            outbound.resume(Sequence(attached.cursor), &released, out);
-            outbound.note_sent_earlier(Sequence(attached.sent_below));
-        });
+        let sent = Sequence(attached.cursor)..Sequence(attached.sent_below);
+        session
+            .outbox
+            .with(|outbound, out| outbound.resume(sent, &released, out));
         session.outbox.open();
         self.state.wheel.watch(&session.outbox);
         self.register(&session);

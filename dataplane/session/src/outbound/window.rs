@@ -1,6 +1,7 @@
 //! The deliveries of QoS 1 and 2 that the client has not acknowledged.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use tessera_mqtt::{PacketId, Qos};
 
@@ -118,10 +119,12 @@ impl Window {
         }
     }
 
-    /// Continues an earlier session. `released` are the deliveries whose PUBREC was committed.
-    pub(super) fn resume(&mut self, cursor: Sequence, released: &[Sequence]) {
-        self.base = cursor.0;
-        self.next = cursor.0;
+    /// Continues an earlier session, which may have sent the deliveries of `sent`. `released` are those whose PUBREC was
+    /// committed.
+    pub(super) fn resume(&mut self, sent: Range<Sequence>, released: &[Sequence]) {
+        self.base = sent.start.0;
+        self.next = sent.start.0;
+        self.sent_earlier = self.distance_to(sent.end.0);
         self.states.clear();
         self.open = 0;
         for sequence in released {
@@ -214,10 +217,6 @@ impl Window {
     pub(super) fn find(&self, packet_id: PacketId) -> Option<(Sequence, DeliveryState)> {
         let sequence = self.sequence_of(packet_id);
         self.state(sequence).map(|state| (sequence, state))
-    }
-
-    pub(super) fn note_sent_earlier(&mut self, below: Sequence) {
-        self.sent_earlier = self.distance_to(below.0);
     }
 
     /// Whether an earlier connection may have sent the delivery with this packet identifier, and this one has not yet.

@@ -41,7 +41,9 @@ fn v5_mqtt_4_3_3_4_and_2_2_1_5_and_v3_mqtt_2_3_1_6_pubrel_repeats_the_identifier
         for number in IDENTIFIERS {
             let mut pair = persistent(version);
             let sequence = u64::from(number) - 1;
-            pair.with_outbound(|outbound, _, out| outbound.resume(Sequence(sequence), &[], out));
+            pair.with_outbound(|outbound, _, out| {
+                outbound.resume(Sequence(sequence)..Sequence(sequence), &[], out);
+            });
             pair.deliver(&message("t", "m"), &numbered(Qos::ExactlyOnce, sequence));
             assert_eq!(pair.receive_publish().packet_id, Some(id(number)));
             pair.acknowledge(pubrec(number));

@@ -70,7 +70,9 @@ fn gap_2_what_was_received_exactly_once_stays_so_over_a_reconnect() {
 fn gap_2_a_pubrel_that_is_owed_leaves_on_the_next_connection() {
     for version in ALL {
         let mut pair = resumed(version, Accepted::default());
-        pair.with_outbound(|outbound, _, out| outbound.resume(Sequence(3), &[Sequence(3)], out));
+        pair.with_outbound(|outbound, _, out| {
+            outbound.resume(Sequence(3)..Sequence(3), &[Sequence(3)], out);
+        });
         assert_eq!(pair.receive(), [Packet::PubRel(Ack::new(id(4)))]);
         assert_eq!(pair.acknowledge(pubcomp(4)), progress(4));
     }

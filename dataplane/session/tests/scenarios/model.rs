@@ -381,7 +381,11 @@ impl Subscriber {
         self.link = Link::open(self.version, Vec::new());
         let released: Vec<Sequence> = store.released.iter().copied().map(Sequence).collect();
         self.link.pair.with_outbound(|outbound, _, out| {
-            outbound.resume(Sequence(store.cursor), &released, out);
+            outbound.resume(
+                Sequence(store.cursor)..Sequence(store.cursor),
+                &released,
+                out,
+            );
         });
         self.link.collect();
         self.fetched = store.cursor;

@@ -67,7 +67,9 @@ fn pubcomp_before_the_pubrec_is_durable_is_a_protocol_error() {
 fn resumed(version: ProtocolVersion, cursor: u64, released: &[u64]) -> Pair {
     let mut pair = persistent(version);
     let released: Vec<Sequence> = released.iter().copied().map(Sequence).collect();
-    pair.with_outbound(|outbound, _, out| outbound.resume(Sequence(cursor), &released, out));
+    pair.with_outbound(|outbound, _, out| {
+        outbound.resume(Sequence(cursor)..Sequence(cursor), &released, out);
+    });
     pair
 }
 

@@ -22,7 +22,9 @@ fn resumed(version: ProtocolVersion, cursor: u64, released: &[u64]) -> Pair {
         ..Accepted::default()
     });
     let released: Vec<Sequence> = released.iter().copied().map(Sequence).collect();
-    pair.with_outbound(|outbound, _, out| outbound.resume(Sequence(cursor), &released, out));
+    pair.with_outbound(|outbound, _, out| {
+        outbound.resume(Sequence(cursor)..Sequence(cursor), &released, out);
+    });
     pair
 }
 

@@ -131,7 +131,7 @@ proptest! {
         steps in prop::collection::vec(step(), 0..80),
     ) {
         let mut window = Window::new(MAX, MAX);
-        window.resume(Sequence(start), &[]);
+        window.resume(Sequence(start)..Sequence(start), &[]);
         let mut model = Model { open: BTreeMap::new(), skipped: BTreeSet::new(), next: start };
         for step in steps {
             model.apply(&mut window, step);
@@ -157,7 +157,7 @@ proptest! {
         let released: Vec<Sequence> =
             released.into_iter().map(|offset| Sequence(cursor + offset)).collect();
         let mut window = Window::new(MAX, MAX);
-        window.resume(Sequence(cursor), &released);
+        window.resume(Sequence(cursor)..Sequence(cursor), &released);
         let before: Vec<Admission> =
             (cursor..cursor + 30).map(|n| window.admit(Sequence(n), 0)).collect();
         for (n, admission) in (cursor..).zip(before) {
@@ -186,7 +186,7 @@ fn within_the_longest_span_no_two_deliveries_have_one_identifier() {
 #[test]
 fn what_a_resumed_session_has_released_is_not_skipped() {
     let mut window = Window::new(10, 10);
-    window.resume(Sequence(5), &[Sequence(6)]);
+    window.resume(Sequence(5)..Sequence(5), &[Sequence(6)]);
     assert!(window.skip(Sequence(6)));
     assert_eq!(window.state(Sequence(6)), Some(DeliveryState::PubCompDue));
     assert!(window.skip(Sequence(5)));
