@@ -40,7 +40,7 @@ pub(crate) async fn handle(state: &Arc<FrontendState>, request: &[u8]) -> Bytes 
             Response::Unavailable
         }
     };
-    // A response has only numbers and flags: encoding it cannot fail.
+    // A response has only numbers, flags and names: encoding it cannot fail.
     postcard::to_stdvec(&response).unwrap_or_default().into()
 }
 

@@ -5,6 +5,7 @@
 //!
 //! - `wire` defines the requests and responses, and `golden` tests that their bytes do not change.
 //! - `peer_stream` sends one tenant's messages to one node, and `received` recognizes batches that arrive twice.
+//! - `held` lets publishers wait for full queues on the other node.
 //! - `parts` splits large payloads and reassembles them.
 //! - `shared_rounds` lets concurrent callers share their requests.
 //! - `nodes` lets the inbox check other nodes' leases, close their connections, and fence sessions that have ended.
@@ -13,6 +14,7 @@
 pub(crate) mod forward;
 #[cfg(test)]
 mod golden;
+mod held;
 mod nodes;
 mod parts;
 mod peer_stream;
@@ -28,13 +30,14 @@ use tessera_dist::{Dist, NodeSession};
 use tessera_shard::{ReadError, Transport};
 use tessera_tenancy::{NodeId, TenantId};
 
+pub(crate) use held::Arrival;
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
-pub(crate) use received::{BatchState, ReceivedStreams, forget_ended_senders};
+pub(crate) use received::{BatchState, LastBatch, ReceivedStreams, forget_ended_senders};
 use shared_rounds::SharedRounds;
 pub(crate) use wire::{
-    Batch, Clocks, Copies, Item, Request, Response, TenantDemand, WireMessage, WireOrigin,
-    client_id, subscription_ids,
+    Batch, Clocks, Copies, Item, ItemId, Request, Response, TenantDemand, WireMessage, WireOrigin,
+    WireOwner, client_id, subscription_ids,
 };
 
 /// How long a call may take before it is made again.

@@ -21,6 +21,7 @@ pub(crate) mod store_future;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
+use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
@@ -29,7 +30,7 @@ use tessera_dist::{Dist, LoadError, NodeSession, TenantRoutes};
 use tessera_inbox::{Inbox, InsertRequest, WatchedTenant};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
-use tessera_shard::Walks;
+use tessera_shard::{StepBudget, Walks};
 use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions};
 
 use crate::counts::{AllCounts, TenantCounts};
@@ -125,6 +126,17 @@ impl Tenant {
     /// Runs long searches on threads that serve no connections.
     pub(crate) fn walks(&self) -> &Walks {
         self.dist.walks()
+    }
+
+    /// Runs work that cannot be divided into steps on those threads. `None`: the front end is shutting down.
+    pub(crate) async fn run_long<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Self) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (tenant, mut work) = (Arc::clone(self), Some(work));
+        let step =
+            move |_: &mut StepBudget| ControlFlow::Break(work.take().map(|work| work(&tenant)));
+        self.walks().run(self.id, step).await?
     }
 
     /// Changes whenever the answers of [`is_live`](Self::is_live) may change.

@@ -4,6 +4,7 @@
 mod broadcasts;
 mod connections;
 mod exactly_once;
+mod full_queues;
 mod qos2_bursts;
 mod retained;
 mod wills;

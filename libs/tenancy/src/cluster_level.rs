@@ -53,6 +53,10 @@ impl ClusterLevel {
     pub const REBALANCING: Self = Self(4);
     /// The leader of a tenant's routes asks the nodes whether they show a change, once for all SUBACKs that wait.
     pub const SHARED_CATCH_UP: Self = Self(4);
+    /// A node tells the sender of a message whether a receiver with a full queue has taken or refused it.
+    pub const HELD_MESSAGES: Self = Self(4);
+    /// A message of QoS 0 travels to a node once for many persistent sessions.
+    pub const SHARED_COPIES: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

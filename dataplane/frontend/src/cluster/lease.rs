@@ -128,7 +128,11 @@ async fn request_renewals(
     };
     match peers.call(leader, &request).await? {
         Response::Renewed(outcomes) => Some(outcomes.into_iter().map(Into::into).collect()),
-        Response::Done | Response::Delivered(_) | Response::Gone | Response::Unavailable => None,
+        Response::Done
+        | Response::Delivered(_)
+        | Response::Holding(..)
+        | Response::Gone
+        | Response::Unavailable => None,
     }
 }
 

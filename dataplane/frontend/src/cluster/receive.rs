@@ -1,25 +1,23 @@
-//! Messages that another front end sends for the connections of this one.
+//! Messages that another front end sends for the connections of this one. Each batch is delivered once, and in order.
+//! `delivery` hands its messages to their receivers.
+
+mod delivery;
 
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use tessera_dist::{NodeSession, SessionIncarnation};
-use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
-use tessera_session::Delivery;
+use tessera_dist::NodeSession;
 use tessera_tenancy::{ClusterLevel, NodeId};
-use tokio::sync::oneshot;
 
-use crate::outbox::{HeldOutcome, STALL_MAX};
+use self::delivery::{BatchDelivery, Interrupted};
+use crate::outbox::STALL_MAX;
 use crate::peers::{
-    Batch, BatchState, Clocks, Copies, Item, Response, WireOrigin, client_id, forget_ended_senders,
-    subscription_ids,
+    Batch, BatchState, Clocks, Copies, Item, ItemId, LastBatch, Response, forget_ended_senders,
 };
-use crate::publish::targets::Targets;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
-use crate::tenant::deduplication::Receivers;
 
-/// Delivers a batch once, however often it comes. Waits a while for clients whose queues are full.
+/// Delivers a batch once, however often it comes.
 pub(super) async fn deliver_batch(state: &Arc<FrontendState>, batch: Batch) -> Response {
     let tenant_id = batch.tenant.into();
     if batch.to != state.dist.node_session(tenant_id).number {
@@ -60,97 +58,49 @@ async fn deliver_in_order(
     }
     match last.check((number, batch.stream), batch.sequence) {
         BatchState::New => {}
-        BatchState::Delivered => return Response::Delivered(Copies::default()),
+        BatchState::Delivered => return last.response(),
         BatchState::Outdated => return Response::Gone,
     }
     let clocks = Clocks {
         sent_at: batch.sent_at,
         here: arrived_at,
     };
-    let (mut held, mut copies) = (Vec::new(), Copies::default());
-    for item in batch
-        .items
-        .into_iter()
-        .filter_map(|item| last.reassembly.add(item))
-    {
-        deliver(state, tenant, item, clocks, &mut held, &mut copies);
+    let mut delivery = BatchDelivery::new(state, tenant, from, clocks);
+    let sequence = batch.sequence;
+    let delivered = deliver_items(state, &mut delivery, batch, &mut last).await;
+    let copies = delivery.finish();
+    if delivered.is_err() {
+        return Response::Unavailable;
     }
-    // Not longer: the next batches are also for other clients.
-    let settled = tokio::time::timeout(STALL_MAX, join_all(held));
-    settled.await.map(drop).unwrap_or_default();
-    last.note_delivered(batch.sequence);
-    Response::Delivered(copies)
+    last.note_delivered(sequence, copies);
+    last.response()
 }
 
-/// `held` gets a wait for each client whose queue is full.
-fn deliver(
-    state: &Arc<FrontendState>,
-    tenant: &Arc<Tenant>,
-    item: Item,
-    clocks: Clocks,
-    held: &mut Vec<oneshot::Receiver<HeldOutcome>>,
-    copies: &mut Copies,
-) {
-    match item {
-        Item::Part(_) => {}
-        Item::Everybody { message, origin } => {
-            let expires_at = message.expires_at(clocks);
-            let Some(message) = message.read() else {
-                return;
-            };
-            let origin = origin.as_ref().and_then(WireOrigin::read);
-            let _delivering = tenant.delivered_publishes.lock_delivery(origin.as_ref());
-            if !is_first(tenant, origin.as_ref(), Receivers::Everybody) {
-                return;
-            }
-            let publisher = origin.as_ref().map(|origin| &origin.client);
-            let now = state.clock.now();
-            let targets = Targets::of_members(tenant, &message.topic, publisher);
-            let further = targets.len().saturating_sub(1) as u64;
-            copies.messages += further;
-            copies.bytes += further * message.body_bytes() as u64;
-            for target in targets {
-                let delivery = target.deliver(&message, expires_at, now);
-                if delivery == Delivery::WouldOverflow {
-                    let limits = &tenant.limits;
-                    held.push(target.hold(state, limits, &message, expires_at, false));
-                }
-            }
-        }
-        Item::Owner {
-            message,
-            origin,
-            client,
-            incarnation,
-            retain,
-            subscription_ids: ids,
-        } => {
-            let expires_at = message.expires_at(clocks);
-            let (Some(message), Some(client)) = (message.read(), client_id(&client)) else {
-                return;
-            };
-            let origin = origin.as_ref().and_then(WireOrigin::read);
-            let _delivering = tenant.delivered_publishes.lock_delivery(origin.as_ref());
-            if !is_first(tenant, origin.as_ref(), Receivers::Owner(client.clone())) {
-                return;
-            }
-            let subscription_ids = subscription_ids(&ids);
-            let grant = LiveGrant {
-                retain,
-                subscription_ids: &subscription_ids,
-                expires_at,
-                will: origin.as_ref().and_then(WillNumber::of),
-            };
-            let incarnation = SessionIncarnation(incarnation);
-            state
-                .inbox
-                .deliver_live(tenant.id, &client, incarnation, &message, &grant);
+async fn deliver_items(
+    state: &FrontendState,
+    delivery: &mut BatchDelivery<'_>,
+    Batch {
+        sequence, items, ..
+    }: Batch,
+    last: &mut LastBatch,
+) -> Result<(), Interrupted> {
+    let (len, mut unreported) = (items.len(), Vec::new());
+    for (position, item) in items.into_iter().enumerate() {
+        let Some(item) = last.reassembly.add(item) else {
+            continue;
+        };
+        let is_refusable = matches!(item, Item::Refusable { .. });
+        let held = delivery.deliver(item, position + 1 < len).await?;
+        if is_refusable {
+            let batch = sequence;
+            last.held.add(ItemId { batch, position }, held);
+        } else {
+            unreported.extend(held);
         }
     }
-}
-
-/// Whether the connections of this node do not have the publish yet. It counts as delivered from then on. A
-/// publish without an origin comes only once.
-fn is_first(tenant: &Tenant, origin: Option<&PublishOrigin>, to: Receivers) -> bool {
-    origin.is_none_or(|origin| tenant.delivered_publishes.is_first(origin, to))
+    // An older version waits for no report. Only a late response slows its publishers down.
+    if !state.level.allows(ClusterLevel::HELD_MESSAGES) && !unreported.is_empty() {
+        drop(tokio::time::timeout(STALL_MAX, join_all(unreported)).await);
+    }
+    Ok(())
 }

@@ -296,6 +296,8 @@ impl Session {
         state.detach(async move {
             for loan in loans {
                 return_loan(&task_state, &tenant, client.clone(), loan).await;
+                // There may be thousands, and each needs a match.
+                tokio::task::yield_now().await;
             }
             task_state.tenants.release(tenant);
         });

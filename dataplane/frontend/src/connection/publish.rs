@@ -17,14 +17,12 @@ use super::storing::OnRefusal;
 use super::{Connection, End};
 use crate::diagnostics::{Affected, Loss};
 use crate::publish::interleaving::can_interleave;
-use crate::publish::route::{FanOut, Publication, Routed, Transient};
+use crate::publish::route::{BURST_RECEIVERS_MIN, FanOut, Publication, Routed, Transient};
 use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
 use crate::tenant::store_future::STORE_TIMEOUT;
 
-/// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
-const BURST_RECEIVERS_MIN: usize = 8;
 /// A blocked publish is tried again after as long as it has waited already, within these bounds.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
 const BLOCKED_PAUSE_MAX: Duration = Duration::from_millis(50);

@@ -1,5 +1,5 @@
 //! The bytes that front ends of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
-//! these never change.
+//! these never change. The last test has those that level 4 adds.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -13,8 +13,8 @@ use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
 use tessera_tenancy::{TenantId, decode_hex, encode_hex};
 
 use super::wire::{
-    Batch, Copies, Item, Renewed, Request, Response, TenantDemand, WireMessage, WireOrigin,
-    client_id,
+    Batch, Copies, HeldReport, Item, ItemId, Renewed, Request, Response, TenantDemand, WireFull,
+    WireMessage, WireOrigin, WireOwner, client_id,
 };
 
 const TENANT: TenantId = TenantId::from_bytes([0xee; 16]);
@@ -80,6 +80,15 @@ fn spent_rates_have_the_released_bytes() {
     );
 }
 
+fn owner() -> WireOwner {
+    WireOwner {
+        client: b"c".to_vec(),
+        incarnation: 10,
+        retain: true,
+        subscription_ids: vec![11, 12],
+    }
+}
+
 #[test]
 fn batches_of_messages_have_the_released_bytes() {
     let plain = Message::new(TopicName::try_from("t").unwrap(), "m");
@@ -100,13 +109,10 @@ fn batches_of_messages_have_the_released_bytes() {
         message: WireMessage::new(&whole, Some(Duration::from_secs(70))),
         origin: Some(WireOrigin::from(&origin)),
     };
-    let owner = Item::Owner {
+    let for_owner = Item::Owner {
         message: WireMessage::new(&plain, None),
         origin: None,
-        client: b"c".to_vec(),
-        incarnation: 10,
-        retain: true,
-        subscription_ids: vec![11, 12],
+        owner: owner(),
     };
     let batch = Batch {
         tenant: TENANT.into(),
@@ -115,7 +121,7 @@ fn batches_of_messages_have_the_released_bytes() {
         stream: 4,
         sequence: 5,
         sent_at: Duration::new(6, 300),
-        items: vec![everybody, owner],
+        items: vec![everybody, for_owner],
     };
     let fields = [
         "03",
@@ -149,4 +155,36 @@ fn responses_have_the_released_bytes() {
     ] {
         assert_bytes(&response, &[fields]);
     }
+}
+
+#[test]
+fn items_and_reports_have_the_bytes_of_level_4() {
+    let message = WireMessage::new(&Message::new(TopicName::try_from("t").unwrap(), "m"), None);
+    let (message_bytes, origin) = ("0174 016d 00 00 00 00 00", None);
+    let refusable = Item::Refusable {
+        message: message.clone(),
+        origin: None,
+    };
+    assert_bytes(&refusable, &["03", message_bytes, "00"]);
+    let owners = Item::Owners {
+        message,
+        origin,
+        owners: vec![owner()],
+    };
+    assert_bytes(&owners, &["04", message_bytes, "00 01 0163 0a 01 020b0c"]);
+    let full = WireFull {
+        limit: "q".to_owned(),
+        max: 6,
+    };
+    let item = ItemId {
+        batch: 4,
+        position: 5,
+    };
+    let report = HeldReport {
+        new: vec![3],
+        settled: vec![(item, Some(full))],
+        first_batch: 2,
+    };
+    let response = Response::Holding(Copies::default(), report);
+    assert_bytes(&response, &["05 0000 0103 01 0405 01 0171 06 02"]);
 }

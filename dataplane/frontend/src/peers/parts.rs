@@ -1,8 +1,6 @@
 //! A large payload travels to another node in parts, each in a batch of its own. In one piece it would keep the
 //! messages of all other tenants waiting for the connection between the nodes.
 
-use std::sync::{Arc, Weak};
-
 use bytes::Bytes;
 use tessera_mqtt::SMALL_PAYLOAD_BYTES_MAX;
 use tessera_tenancy::LimitCode;
@@ -38,17 +36,6 @@ pub(crate) struct Reassembly {
     payload: Vec<u8>,
     /// Set from the last part until its message.
     expected_len: Option<usize>,
-    /// The last payload, while a receiver has it. A message of QoS 0 comes once for each persistent session.
-    last: Weak<Bytes>,
-}
-
-/// A payload that the receivers of several items can share.
-struct SharedPayload(Arc<Bytes>);
-
-impl AsRef<[u8]> for SharedPayload {
-    fn as_ref(&self) -> &[u8] {
-        &self.0
-    }
 }
 
 impl Reassembly {
@@ -61,16 +48,9 @@ impl Reassembly {
         }
         if let Some(len) = self.expected_len.take() {
             let payload = std::mem::take(&mut self.payload);
-            *item.payload_mut()? = self.share((payload.len() == len).then_some(payload)?);
+            *item.payload_mut()? = (payload.len() == len).then_some(payload)?.into();
         }
         Some(item)
-    }
-
-    fn share(&mut self, payload: Vec<u8>) -> Bytes {
-        let equal = self.last.upgrade().filter(|last| **last == payload);
-        let shared = equal.unwrap_or_else(|| Arc::new(payload.into()));
-        self.last = Arc::downgrade(&shared);
-        Bytes::from_owner(SharedPayload(shared))
     }
 
     fn add_part(&mut self, part: &PayloadPart) {
@@ -124,18 +104,5 @@ mod tests {
             let arrived = items.filter_map(|item| reassembly.add(item)?.payload_mut().cloned());
             assert!(arrived.eq(expected), "{missed} parts were missed");
         }
-    }
-
-    #[test]
-    fn consecutive_items_with_equal_payloads_share_their_memory() {
-        let mut reassembly = Reassembly::default();
-        let [first, equal, other] = [7, 7, 8].map(|byte| {
-            let large = Bytes::from(vec![byte; SMALL_PAYLOAD_BYTES_MAX + 1]);
-            let mut items = parts_of(&large).chain([item(&Bytes::new())]);
-            let arrived = items.find_map(|item| reassembly.add(item)?.payload_mut().cloned());
-            arrived.filter(|payload| *payload == large).unwrap()
-        });
-        assert_eq!(first.as_ptr(), equal.as_ptr());
-        assert_ne!(first.as_ptr(), other.as_ptr());
     }
 }

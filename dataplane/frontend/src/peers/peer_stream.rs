@@ -11,12 +11,13 @@ use tessera_dist::{Dist, NodeSession};
 use tessera_limits::{Directory, TenantRate};
 use tessera_tenancy::TenantId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::held::{Arrival, WaitingPublishers};
 use super::parts::{parts_of, take_large_payload};
-use super::wire::{Batch, Copies, Item, Request, Response};
+use super::wire::{Batch, Copies, HeldReport, Item, Request, Response};
 use super::{CALL_TIMEOUT, Peers};
 use crate::clock::Clock;
 
@@ -30,6 +31,8 @@ const BATCH_MESSAGES_MAX: usize = 1_024;
 const BATCH_BYTES_MAX: usize = 1024 * 1024;
 /// Pause before a batch is sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// While the other node holds messages, an empty batch asks for their outcomes if none was sent for this long.
+const POLL_PAUSE: Duration = Duration::from_millis(20);
 /// A batch is not sent again after this time. Longer than it takes to find a relay, or to end the session of a dead node.
 const UNANSWERED_MAX: Duration = Duration::from_secs(10);
 
@@ -55,7 +58,7 @@ pub(crate) struct PeerStream {
 struct Outgoing {
     /// `None`: the caller only waits for the messages before.
     item: Option<(SplitItem, OwnedSemaphorePermit)>,
-    delivered: oneshot::Sender<()>,
+    delivered: oneshot::Sender<Arrival>,
 }
 
 /// Why a batch is not sent any more, although it was not answered.
@@ -70,9 +73,21 @@ enum Undelivered {
 /// Who waits for the outcome of a batch.
 #[derive(Debug, Default)]
 struct Waiting {
-    publishers: Vec<oneshot::Sender<()>>,
+    publishers: Vec<oneshot::Sender<Arrival>>,
     /// Callers of [`PeerStream::flush`].
-    flushes: Vec<oneshot::Sender<()>>,
+    flushes: Vec<oneshot::Sender<Arrival>>,
+}
+
+impl Waiting {
+    /// Publishers without an arrival get an error.
+    fn tell(self, arrivals: Vec<Arrival>) {
+        let flushes = self.flushes.into_iter();
+        let flushes = flushes.map(|caller| (caller, Arrival::Delivered));
+        for (caller, arrival) in self.publishers.into_iter().zip(arrivals).chain(flushes) {
+            // Nobody waits for a QoS 0 message.
+            drop(caller.send(arrival));
+        }
+    }
 }
 
 /// An item, and the large payload that was taken out of it.
@@ -89,9 +104,12 @@ impl PeerStream {
         }
     }
 
-    /// Queues a message, in the order of the calls. The returned receiver resolves when the node has delivered it,
+    /// Queues a message, in the order of the calls. The returned receiver resolves when the node has it,
     /// or its session has ended.
-    pub(crate) fn send(&self, mut item: Item) -> Result<oneshot::Receiver<()>, PeerStreamError> {
+    pub(crate) fn send(
+        &self,
+        mut item: Item,
+    ) -> Result<oneshot::Receiver<Arrival>, PeerStreamError> {
         let large_payload = take_large_payload(&mut item);
         let bytes = item.bytes().min(STREAM_BYTES_MAX);
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
@@ -115,7 +133,8 @@ impl PeerStream {
         let item = None;
         let queued = self.queue.send(Outgoing { item, delivered }).await;
         queued.map_err(|_closed| PeerStreamError::Ended)?;
-        outcome.await.map_err(|_dropped| PeerStreamError::Ended)
+        let flushed = outcome.await.map(drop);
+        flushed.map_err(|_dropped| PeerStreamError::Ended)
     }
 }
 
@@ -138,47 +157,80 @@ pub(crate) struct BatchSender {
 }
 
 impl BatchSender {
-    async fn run(mut self, mut outgoing: mpsc::Receiver<Outgoing>) {
+    async fn run(mut self, outgoing: mpsc::Receiver<Outgoing>) {
         let shutdown = self.shutdown.clone();
-        let sending = async {
-            while let Some(first) = outgoing.recv().await {
-                let (messages, mut waiting) = next_batch(first, &mut outgoing);
-                match self.deliver_all(messages).await {
-                    Ok(()) => {}
-                    Err(Undelivered::SessionLost) => return,
-                    Err(Undelivered::Unanswered) => give_up(&mut waiting, &mut outgoing).await,
-                }
-                for caller in waiting.publishers.into_iter().chain(waiting.flushes) {
-                    // Nobody waits for a QoS 0 message.
-                    caller.send(()).unwrap_or_default();
-                }
-            }
-        };
         tokio::select! {
             biased;
             () = shutdown.cancelled() => {}
-            () = sending => {}
+            () = self.send_all(outgoing) => {}
         }
     }
 
-    /// Sends messages in one batch, and further ones for the parts of large payloads.
-    async fn deliver_all(&mut self, messages: Vec<SplitItem>) -> Result<(), Undelivered> {
+    async fn send_all(&mut self, mut outgoing: mpsc::Receiver<Outgoing>) {
+        let mut held = WaitingPublishers::default();
+        loop {
+            let first = match held.is_empty() {
+                true => Ok(outgoing.recv().await),
+                false => timeout(POLL_PAUSE, outgoing.recv()).await,
+            };
+            let (messages, mut waiting) = match first {
+                Ok(Some(first)) => next_batch(first, &mut outgoing),
+                // The other node's session has ended, or no client of the tenant is left here.
+                Ok(None) => return held.release(),
+                Err(_elapsed) => Default::default(),
+            };
+            match self.deliver_all(messages, &mut held).await {
+                Ok(arrivals) => waiting.tell(arrivals),
+                Err(Undelivered::SessionLost) => return,
+                Err(Undelivered::Unanswered) => {
+                    give_up(&mut waiting, &mut outgoing).await;
+                    held.fail();
+                    waiting.tell(Vec::new());
+                }
+            }
+        }
+    }
+
+    /// Sends messages in one batch, and further ones for the parts of large payloads. Returns the arrival of each message.
+    async fn deliver_all(
+        &mut self,
+        messages: Vec<SplitItem>,
+        held: &mut WaitingPublishers,
+    ) -> Result<Vec<Arrival>, Undelivered> {
         let mut items = Vec::with_capacity(messages.len());
+        let mut arrivals = Vec::with_capacity(messages.len());
         for (item, large_payload) in messages {
             for part in parts_of(&large_payload.unwrap_or_default()) {
-                self.deliver(std::mem::take(&mut items)).await?;
+                arrivals.extend(self.deliver(std::mem::take(&mut items), held).await?);
                 items.push(part);
             }
             items.push(item);
         }
-        self.deliver(items).await
+        arrivals.extend(self.deliver(items, held).await?);
+        Ok(arrivals)
     }
 
-    /// Sends a batch until it is answered or the other node's session has ended.
-    async fn deliver(&mut self, items: Vec<Item>) -> Result<(), Undelivered> {
-        if items.is_empty() {
-            return Ok(());
-        }
+    /// Sends one batch, and returns the arrival of each message in it. Only its first item may be a part.
+    async fn deliver(
+        &mut self,
+        items: Vec<Item>,
+        held: &mut WaitingPublishers,
+    ) -> Result<impl Iterator<Item = Arrival> + use<>, Undelivered> {
+        let len = items.len();
+        let parts = usize::from(matches!(items.first(), Some(Item::Part(_))));
+        let report = match items.is_empty() && held.is_empty() {
+            true => None,
+            false => self.call_until_answered(items).await?,
+        };
+        let arrivals = held.update((self.sequence, len), report);
+        Ok(arrivals.into_iter().skip(parts))
+    }
+
+    /// Sends a batch until it is answered or the other node's session has ended. `None`: that node holds no message.
+    async fn call_until_answered(
+        &mut self,
+        items: Vec<Item>,
+    ) -> Result<Option<HeldReport>, Undelivered> {
         let deadline = Instant::now() + UNANSWERED_MAX;
         self.sequence += 1;
         let mut request = Request::Deliver(Batch {
@@ -199,6 +251,10 @@ impl BatchSender {
                     self.charge(copies);
                     break;
                 }
+                Some(Response::Holding(copies, report)) => {
+                    self.charge(copies);
+                    return Ok(Some(report));
+                }
                 Some(Response::Gone) => break,
                 Some(_) | None if self.has_lost_session() => return Err(Undelivered::SessionLost),
                 Some(_) | None if Instant::now() >= deadline => {
@@ -209,7 +265,7 @@ impl BatchSender {
                 }
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     fn has_lost_session(&self) -> bool {
@@ -256,7 +312,6 @@ fn next_batch(
 /// Flushes are done once a further call would have timed out too.
 async fn give_up(waiting: &mut Waiting, outgoing: &mut mpsc::Receiver<Outgoing>) {
     sleep(CALL_TIMEOUT).await;
-    waiting.publishers.clear();
     for _ in 0..outgoing.len() {
         if let Ok(Outgoing {
             item: None,

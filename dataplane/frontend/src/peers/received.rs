@@ -6,7 +6,9 @@ use std::sync::Arc;
 use tessera_dist::NodeSession;
 use tessera_tenancy::NodeId;
 
+use super::held::HeldItems;
 use super::parts::Reassembly;
+use super::wire::{Copies, HeldReport, Response};
 
 /// The last batch that one node sent for one tenant.
 #[derive(Debug, Default)]
@@ -14,6 +16,11 @@ pub(crate) struct LastBatch {
     /// The sender's node session, and its stream within that. A later stream has a larger pair.
     stream: (u64, u64),
     sequence: u64,
+    /// Its response, which is sent again if the batch is.
+    copies: Copies,
+    report: Option<HeldReport>,
+    /// The messages of this stream that wait behind full queues.
+    pub(crate) held: HeldItems,
     /// The parts of a large payload that have come in this stream.
     pub(crate) reassembly: Reassembly,
 }
@@ -66,8 +73,17 @@ impl LastBatch {
     }
 
     /// A batch of the current stream was delivered.
-    pub(crate) const fn note_delivered(&mut self, sequence: u64) {
-        self.sequence = sequence;
+    pub(crate) fn note_delivered(&mut self, sequence: u64, copies: Copies) {
+        (self.sequence, self.copies) = (sequence, copies);
+        self.report = self.held.take_report();
+    }
+
+    /// The response to the last batch.
+    pub(crate) fn response(&self) -> Response {
+        match &self.report {
+            None => Response::Delivered(self.copies),
+            Some(report) => Response::Holding(self.copies, report.clone()),
+        }
     }
 }
 
@@ -90,7 +106,7 @@ mod tests {
         ] {
             assert_eq!(last.check(stream, sequence), state, "{stream:?} {sequence}");
             if state == BatchState::New {
-                last.note_delivered(sequence);
+                last.note_delivered(sequence, Copies::default());
             }
         }
     }

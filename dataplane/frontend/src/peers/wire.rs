@@ -62,12 +62,14 @@ pub(crate) enum Response {
     /// In the order of the sessions.
     Renewed(Vec<Renewed>),
     Done,
-    /// The batch was delivered.
+    /// The batch was delivered, and no message of its stream is held.
     Delivered(Copies),
     /// The batch belongs to an old stream, or is for a node session that has ended.
     Gone,
     /// The request failed: repeat it.
     Unavailable,
+    /// The batch was delivered, and messages of its stream are or were held. Only an [`Item::Refusable`] leads to this.
+    Holding(Copies, HeldReport),
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -83,6 +85,40 @@ pub(crate) enum Renewed {
 pub(crate) struct Copies {
     pub(crate) messages: u64,
     pub(crate) bytes: u64,
+}
+
+impl Copies {
+    /// Adds those of a message with so many receivers.
+    pub(crate) fn add_further(&mut self, message: &Message, receivers: usize) {
+        let further = receivers.saturating_sub(1) as u64;
+        self.messages += further;
+        self.bytes += further * message.body_bytes() as u64;
+    }
+}
+
+/// What has changed about the held messages of a stream since the batch before.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct HeldReport {
+    /// The positions of those that this batch has brought, in order.
+    pub(crate) new: Vec<usize>,
+    /// Those that are not held any more, each with the reason if its publisher is refused.
+    pub(crate) settled: Vec<(ItemId, Option<WireFull>)>,
+    /// No message of an earlier batch is held. A node forgets them with the tenant's last connection.
+    pub(crate) first_batch: u64,
+}
+
+/// An item of a stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct ItemId {
+    pub(crate) batch: u64,
+    pub(crate) position: usize,
+}
+
+/// The name and the value of the bound that a queue has reached.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WireFull {
+    pub(crate) limit: String,
+    pub(crate) max: u64,
 }
 
 /// A tenant, and its [`Demand`] for each rate.
@@ -111,7 +147,7 @@ impl TenantDemand {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct TenantBytes([u8; 16]);
 
-/// Messages of one tenant, in order. It may be the last batch again.
+/// Messages of one tenant, in order. It may be the last batch again. One without items asks for a [`HeldReport`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Batch {
     pub(crate) tenant: TenantBytes,
@@ -142,13 +178,40 @@ pub(crate) enum Item {
         message: WireMessage,
         /// As above.
         origin: Option<WireOrigin>,
-        client: Vec<u8>,
-        incarnation: u64,
-        retain: bool,
-        subscription_ids: Vec<u32>,
+        owner: WireOwner,
     },
     /// A part of a large payload. The last one is followed, in its batch, by the message, which lacks the payload.
     Part(PayloadPart),
+    /// Like `Everybody`, from a publisher that waits while a receiver's queue is full, and can be refused. Needs
+    /// [`ClusterLevel::HELD_MESSAGES`](tessera_tenancy::ClusterLevel::HELD_MESSAGES).
+    Refusable {
+        message: WireMessage,
+        /// As above.
+        origin: Option<WireOrigin>,
+    },
+    /// Like `Owner`, for several sessions. Needs [`ClusterLevel::SHARED_COPIES`](tessera_tenancy::ClusterLevel::SHARED_COPIES).
+    Owners {
+        message: WireMessage,
+        /// As above.
+        origin: Option<WireOrigin>,
+        owners: Vec<WireOwner>,
+    },
+}
+
+/// A connected persistent session, and how it gets a message.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct WireOwner {
+    pub(crate) client: Vec<u8>,
+    pub(crate) incarnation: u64,
+    pub(crate) retain: bool,
+    pub(crate) subscription_ids: Vec<u32>,
+}
+
+impl WireOwner {
+    /// Bytes that it holds.
+    pub(crate) fn bytes(&self) -> usize {
+        size_of::<Self>() + self.client.len() + size_of_val(&self.subscription_ids[..])
+    }
 }
 
 /// Bytes of a large payload, from `offset` on.
@@ -252,9 +315,10 @@ impl Item {
     /// The payload of its message. A part has none.
     pub(crate) fn payload_mut(&mut self) -> Option<&mut Bytes> {
         match self {
-            Self::Everybody { message, .. } | Self::Owner { message, .. } => {
-                Some(&mut message.payload)
-            }
+            Self::Everybody { message, .. }
+            | Self::Refusable { message, .. }
+            | Self::Owner { message, .. }
+            | Self::Owners { message, .. } => Some(&mut message.payload),
             Self::Part(_) => None,
         }
     }
@@ -262,7 +326,11 @@ impl Item {
     /// Bytes that it holds.
     pub(crate) fn bytes(&self) -> usize {
         match self {
-            Self::Everybody { message, .. } | Self::Owner { message, .. } => message.bytes(),
+            Self::Everybody { message, .. } | Self::Refusable { message, .. } => message.bytes(),
+            Self::Owner { message, owner, .. } => message.bytes() + owner.bytes(),
+            Self::Owners {
+                message, owners, ..
+            } => message.bytes() + owners.iter().map(WireOwner::bytes).sum::<usize>(),
             Self::Part(part) => part.bytes.len(),
         }
     }

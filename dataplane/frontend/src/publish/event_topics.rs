@@ -13,7 +13,8 @@ use tessera_tenancy::{LimitCode, PrincipalId, TenantId, encode_hex};
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
-    DeliveryError, FanOut, Publication, Refused, StoreFutures, submit_batches,
+    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, StoreFutures, Transient,
+    route_in_turns,
 };
 use crate::publish::targets::{Origin, Targets};
 use crate::state::FrontendState;
@@ -21,8 +22,6 @@ use crate::tenant::Tenant;
 
 /// No credential has this id, so no policy withholds a stored event because of its writer.
 const WRITER: PrincipalId = PrincipalId::from_bytes([0; 16]);
-/// Receivers that get events before other tasks run.
-const RECEIVERS_PER_TURN: usize = 128;
 
 /// The topic of each type of event. One that ends with `/` goes on with the client identifier.
 const TOPICS: [(&str, &str); 7] = [
@@ -125,7 +124,7 @@ impl Batch<'_> {
                     events.push(event);
                     continue;
                 }
-                let store_futures = self.route(&event).await;
+                let store_futures = self.route(&event).await?;
                 if !store_futures.is_empty() {
                     waiting_clients.insert(event.client_id);
                 }
@@ -142,9 +141,9 @@ impl Batch<'_> {
         Ok(())
     }
 
-    async fn route(&mut self, event: &LogEvent) -> StoreFutures {
+    async fn route(&mut self, event: &LogEvent) -> Result<StoreFutures, DeliveryError> {
         let Some(topic) = topic_of(event) else {
-            return StoreFutures::new();
+            return Ok(StoreFutures::new());
         };
         let (state, tenant) = (self.state, self.tenant);
         // The client counts as the publisher, so that an ordered group gives all its events to one member.
@@ -156,19 +155,16 @@ impl Batch<'_> {
             client: client.as_ref().unwrap_or(&self.publisher),
             principal: WRITER,
         };
-        let targets = Targets::resolve(tenant, &topic, origin);
+        let targets = Targets::find(tenant, &topic, origin).await;
+        let targets = targets.ok_or(Transient::ShuttingDown)?;
         let publication = self.publication(topic, event);
-        let mut fan_out = FanOut::new(None);
-        while !fan_out.turn(state, tenant, &publication, &targets, state.clock.now()) {
-            tokio::task::yield_now().await;
-        }
-        submit_batches(state, tenant);
+        let routed = route_in_turns(state, tenant, &publication, &targets).await;
         self.receivers += targets.len();
         if self.receivers >= RECEIVERS_PER_TURN {
             self.receivers = 0;
             tokio::task::yield_now().await;
         }
-        fan_out.routed.store_futures
+        Ok(routed.store_futures)
     }
 
     fn publication(&self, topic: TopicName, event: &LogEvent) -> Publication {

@@ -6,6 +6,7 @@
 //! Publishing). Stores get messages in the order of the calls.
 
 mod direct;
+mod local;
 mod nodes;
 mod share;
 mod stored;
@@ -24,24 +25,26 @@ use futures_util::FutureExt as _;
 use tessera_inbox::{
     InsertTargets, PublishOrigin, SUBSCRIPTION_IDS_MAX, SharedTarget, Target, WillNumber,
 };
-use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, Qos};
-use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
+use tessera_session::{delivered_qos, delivered_retain};
 use tessera_store_base::MemoryPermit;
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
+use self::nodes::RemoteOwners;
 use crate::diagnostics::{Affected, Loss};
-use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
+use crate::outbox::Outbox;
 use crate::peers::WireMessage;
-use crate::publish::targets::{Group, InboxTarget, LocalTarget, Targets};
+use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::deduplication::Receivers;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
 /// Receivers that get the message before other tasks run.
-const RECEIVERS_PER_TURN: usize = 128;
+pub(crate) const RECEIVERS_PER_TURN: usize = 128;
+/// With fewer receivers on this node, several messages fit in one turn, and are written together anyway.
+pub(crate) const BURST_RECEIVERS_MIN: usize = 8;
 /// Stored queues that get the message with one request to the inbox.
 const QUEUES_PER_INSERT: usize = 240;
 
@@ -121,6 +124,21 @@ pub(crate) fn route(
     fan_out.routed
 }
 
+/// Hands a message of the server itself to all `targets`, and lets other tasks run in between.
+pub(crate) async fn route_in_turns(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    publication: &Publication,
+    targets: &Targets,
+) -> Routed {
+    let mut fan_out = FanOut::new(None);
+    while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {
+        tokio::task::yield_now().await;
+    }
+    submit_batches(state, tenant);
+    fan_out.routed
+}
+
 /// A message that is being handed to its receivers, some of them in each turn.
 #[derive(Default)]
 pub(crate) struct FanOut {
@@ -147,8 +165,8 @@ pub(crate) struct FanOut {
     pub(crate) has_pending_predecessor: bool,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
-    /// When a copy of QoS 0 first found the stream to another node full.
-    stream_full_since: Option<Duration>,
+    /// The persistent sessions on other nodes whose copies of QoS 0 are not sent yet.
+    owners: Option<Box<RemoteOwners>>,
 }
 
 impl FanOut {
@@ -238,7 +256,6 @@ impl FanOut {
             publication,
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
-            has_several_queues: targets.inboxes.len() > 1,
             deferred_wakeups: Vec::new(),
             fan_out: self,
         };
@@ -308,8 +325,6 @@ struct Walk<'a> {
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
-    /// Whether the message is for more than one persistent session.
-    has_several_queues: bool,
     deferred_wakeups: Vec<Arc<Outbox>>,
     fan_out: &'a mut FanOut,
 }
@@ -340,6 +355,7 @@ impl Walk<'_> {
         let is_over = self.fan_out.done == targets.len();
         if is_over || span.is_interleaved {
             self.insert();
+            self.send_to_owners();
         }
         is_over
     }
@@ -379,57 +395,6 @@ impl Walk<'_> {
         origin.is_none_or(|origin| self.tenant.delivered_publishes.is_first(origin, to()))
     }
 
-    /// `false`: the session has ended.
-    fn local(&mut self, target: &LocalTarget) -> bool {
-        let Publication {
-            message,
-            expires_at,
-            ..
-        } = self.publication;
-        let delivery = if self.fan_out.is_in_burst && target.loan.is_none() {
-            let copy = (message, &target.grant(message, *expires_at));
-            let outbox = &target.outbox;
-            outbox.deliver_in_burst(copy, self.now, &mut self.deferred_wakeups)
-        } else {
-            target.deliver(message, *expires_at, self.now)
-        };
-        match delivery {
-            Delivery::WouldOverflow => {
-                self.hold(target);
-                true
-            }
-            Delivery::Closed => false,
-            Delivery::Written
-            | Delivery::Queued
-            | Delivery::DroppedTooLarge
-            | Delivery::DroppedFull
-            | Delivery::Expired
-            | Delivery::Known => true,
-        }
-    }
-
-    /// The receiver's queue is full. If the publisher can be refused, it waits until the receiver has room.
-    fn hold(&mut self, target: &LocalTarget) {
-        let Publication {
-            message,
-            expires_at,
-            refusable,
-            ..
-        } = self.publication;
-        let limits = &self.tenant.limits;
-        let outcome = target.hold(self.state, limits, message, *expires_at, *refusable);
-        if !refusable {
-            return;
-        }
-        self.wait_for(StoreFuture::boxed(async move {
-            match outcome.await {
-                Ok(HeldOutcome::Refused(full)) => Err(Refused::QueueFull(full).into()),
-                // An error means that the receiver's connection has ended.
-                Ok(HeldOutcome::Queued) | Err(_) => Ok(()),
-            }
-        }));
-    }
-
     /// `false`: the message is not queued at QoS 0, and the client is not connected.
     fn inbox(&mut self, target: &InboxTarget, share: Option<SharedTarget>) -> bool {
         let message = &self.publication.message;
@@ -437,18 +402,14 @@ impl Walk<'_> {
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
         let qos = delivered_qos(message.qos, terms.qos);
         if qos == Qos::AtMostOnce {
-            let sent = self.direct(target, retain, share.as_ref());
-            if let (Err(why), None) = (sent, &share) {
-                self.note_unsent_copy(target, why);
+            let is_sent = self.direct(target, retain, share.as_ref());
+            if !is_sent && share.is_none() {
+                self.trace_loss(Loss::Offline, target);
             }
-            return sent.is_ok();
+            return is_sent;
         }
         if share.is_none() && self.is_filtered_out(target) {
-            let affected = Affected::new(&target.client, &message.topic);
-            self.tenant
-                .counts
-                .diagnostics
-                .trace_loss(Loss::Filtered, 1, affected);
+            self.trace_loss(Loss::Filtered, target);
             return true;
         }
         // One client with more of them must not keep the message from the other queues of its command.
@@ -462,6 +423,11 @@ impl Walk<'_> {
             share,
         });
         true
+    }
+
+    fn trace_loss(&self, loss: Loss, target: &InboxTarget) {
+        let affected = Affected::new(&target.client, &self.publication.message.topic);
+        self.tenant.counts.diagnostics.trace_loss(loss, 1, affected);
     }
 
     /// Whether a subscription that is wider than its client's policy has matched a message that the client may not get.
@@ -500,48 +466,6 @@ impl Publication {
                 ..self.message.clone()
             },
             ..self.clone()
-        }
-    }
-}
-
-impl LocalTarget {
-    /// Delivers the message to the session.
-    pub(crate) fn deliver(
-        &self,
-        message: &Message,
-        expires_at: Option<Duration>,
-        now: Duration,
-    ) -> Delivery {
-        let grant = self.grant(message, expires_at);
-        self.outbox
-            .deliver(message, &grant, self.loan.as_ref(), now)
-    }
-
-    /// Holds the message until the session's queue has room. The publisher may have to wait for the result.
-    pub(crate) fn hold(
-        &self,
-        state: &FrontendState,
-        limits: &Arc<TenantLimits>,
-        message: &Message,
-        expires_at: Option<Duration>,
-        refusable: bool,
-    ) -> oneshot::Receiver<HeldOutcome> {
-        let copy = HeldMessage {
-            message,
-            grant: self.grant(message, expires_at),
-            loan: self.loan.as_ref(),
-        };
-        self.outbox.hold(&state.tasks, limits, &copy, refusable)
-    }
-
-    fn grant(&self, message: &Message, expires_at: Option<Duration>) -> Grant<'_> {
-        Grant {
-            qos: delivered_qos(message.qos, self.terms.qos),
-            retain: delivered_retain(message.retain, false, self.terms.retain_as_published),
-            dup: false,
-            sequence: None,
-            subscription_ids: &self.terms.subscription_ids,
-            expires_at,
         }
     }
 }

@@ -13,7 +13,7 @@ use tessera_tenancy::PrincipalId;
 use crate::metrics::DropReason;
 use crate::outbox::Outbox;
 use crate::publish::event_topics;
-use crate::publish::route::{Publication, route};
+use crate::publish::route::{Publication, route_in_turns};
 use crate::publish::targets::{Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -190,15 +190,7 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
             () = tokio::time::sleep(INTERVAL) => {}
         }
         for tenant in state.tenants.all() {
-            let mut topics = TOPICS.iter();
-            if (state.inbox.has_no_replicas()
-                || state.retain.has_no_replicas()
-                || tenant.id.is_spread())
-                && topics.any(|(topic, _)| !Targets::resolve(&tenant, topic, origin).is_empty())
-            {
-                refresh_figures(&state, &tenant).await;
-            }
-            publish_to(&state, &tenant, origin);
+            publish_to(&state, &tenant, origin).await;
             state.tenants.release(tenant);
             tokio::task::yield_now().await;
         }
@@ -211,14 +203,21 @@ pub(crate) async fn refresh_figures(state: &FrontendState, tenant: &Tenant) {
     state.retain.refresh_figures(tenant.id).await;
 }
 
-fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
+async fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
+    let has_remote_figures =
+        state.inbox.has_no_replicas() || state.retain.has_no_replicas() || tenant.id.is_spread();
     let mut figures = None;
     for (topic, value) in TOPICS.iter() {
-        let mut targets = Targets::resolve(tenant, topic, origin);
+        let mut targets = Targets::find(tenant, topic, origin)
+            .await
+            .unwrap_or_default();
         // Other nodes send their own figures to their clients.
         targets.nodes.clear();
         if targets.is_empty() {
             continue;
+        }
+        if figures.is_none() && has_remote_figures {
+            refresh_figures(state, tenant).await;
         }
         let figures = figures.get_or_insert_with(|| Figures::read(state, tenant));
         let publication = Publication {
@@ -229,7 +228,7 @@ fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'
             refusable: false,
         };
         // QoS 0: there is nothing to wait for.
-        drop(route(state, tenant, &publication, &targets, None));
+        drop(route_in_turns(state, tenant, &publication, &targets).await);
     }
 }
 

@@ -6,6 +6,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::identity;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -13,7 +14,6 @@ use std::sync::Arc;
 use tessera_dist::{NodeSession, Receiver, Route, SessionIncarnation};
 use tessera_mqtt::{ClientId, FilterSpec, Qos, SubscriptionId, SubscriptionIds, TopicName};
 use tessera_session::LoanTerms;
-use tessera_shard::StepBudget;
 use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy};
 
 use crate::outbox::{ConnectionId, Outbox};
@@ -21,7 +21,7 @@ use crate::tenant::local::Member;
 use crate::tenant::{Spread, Tenant};
 
 /// The most subscriptions that are matched on a thread that serves sockets. A larger match runs on another thread.
-const MATCHES_MAX: usize = 1_024;
+pub(crate) const MATCHES_MAX: usize = 1_024;
 
 /// What the subscriptions of one receiver add up to: the highest QoS, every identifier, RETAIN kept
 /// if any asks for it (MQTT-3.3.4-2, -3).
@@ -93,14 +93,37 @@ pub(crate) struct Origin<'a> {
 }
 
 impl Targets {
-    /// Matches a topic against the tenant's routes.
-    pub(crate) fn resolve(tenant: &Tenant, topic: &TopicName, origin: Origin<'_>) -> Self {
-        Self::resolve_some(tenant, topic, origin, usize::MAX).unwrap_or_default()
+    /// Matches a topic against the tenant's routes, on another thread if many match. `None`: the front end is shutting down.
+    pub(crate) async fn find(
+        tenant: &Arc<Tenant>,
+        topic: &TopicName,
+        origin: Origin<'_>,
+    ) -> Option<Self> {
+        match Self::resolve(tenant, topic, origin, MATCHES_MAX) {
+            Some(targets) => Some(targets),
+            None => Self::search(tenant, topic, origin, identity).await,
+        }
     }
 
-    /// The same if no more than so many subscriptions match: more take too long for a thread that serves
-    /// sockets.
-    fn resolve_some(
+    /// Matches any number of subscriptions and then calls `then`, both on a thread that serves no sockets. `None`: the front
+    /// end is shutting down.
+    pub(crate) async fn search<T: Send + 'static>(
+        tenant: &Arc<Tenant>,
+        topic: &TopicName,
+        origin: Origin<'_>,
+        then: impl FnOnce(Self) -> T + Send + 'static,
+    ) -> Option<T> {
+        let Origin { client, principal } = origin;
+        let (topic, client) = (topic.clone(), client.clone());
+        let search = move |tenant: &Tenant| {
+            let client = &client;
+            Self::resolve(tenant, &topic, Origin { client, principal }, usize::MAX).map(then)
+        };
+        tenant.run_long(search).await?
+    }
+
+    /// Matches a topic on this thread. `None`: more than `matches_max` subscriptions match.
+    pub(crate) fn resolve(
         tenant: &Tenant,
         topic: &TopicName,
         origin: Origin<'_>,
@@ -130,24 +153,26 @@ impl Targets {
     }
 
     /// The transient sessions of this node that receive a message from another node. `publisher` is given if that
-    /// client may have connected to this node meanwhile, so that its No Local subscriptions do not match.
+    /// client may have connected to this node meanwhile, so that its No Local subscriptions do not match. `None`: more than
+    /// `matches_max` subscriptions match.
     pub(crate) fn of_members(
         tenant: &Tenant,
         topic: &TopicName,
         publisher: Option<&ClientId>,
-    ) -> Vec<LocalTarget> {
+        matches_max: usize,
+    ) -> Option<Vec<LocalTarget>> {
         let mut collector = Collector {
             tenant,
             origin: None,
             publisher,
-            matches_left: usize::MAX,
+            matches_left: matches_max,
             found: Found::default(),
         };
-        // The closure never breaks: any number may match.
-        let _whole = tenant
+        tenant
             .local
-            .try_for_each_match(topic, &mut |member| collector.add_member(member));
-        collector.found.local.into_values().collect()
+            .try_for_each_match(topic, &mut |member| collector.add_member(member))
+            .is_continue()
+            .then(|| collector.found.local.into_values().collect())
     }
 }
 
@@ -416,7 +441,7 @@ impl TargetCache {
             return Some(Arc::clone(&entry.targets));
         }
         let strategy = tenant.strategy();
-        let targets = Targets::resolve_some(tenant, topic, origin, MATCHES_MAX)?;
+        let targets = Targets::resolve(tenant, topic, origin, MATCHES_MAX)?;
         Some(self.remember(topic, generations, strategy, targets))
     }
 
@@ -428,15 +453,7 @@ impl TargetCache {
         origin: Origin<'_>,
     ) -> Option<Arc<Targets>> {
         let (generations, strategy) = (Generations::of(tenant), tenant.strategy());
-        let Origin { client, principal } = origin;
-        let searched = (Arc::clone(tenant), topic.clone(), client.clone());
-        // In one step: a match cannot go on where another one ended.
-        let search = move |_: &mut StepBudget| {
-            let (tenant, topic, client) = &searched;
-            let origin = Origin { client, principal };
-            ControlFlow::Break(Targets::resolve(tenant, topic, origin))
-        };
-        let targets = tenant.walks().run(tenant.id, search).await?;
+        let targets = Targets::search(tenant, topic, origin, identity).await?;
         Some(self.remember(topic, generations, strategy, targets))
     }
 

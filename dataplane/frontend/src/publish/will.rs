@@ -16,7 +16,9 @@ use tessera_shard::ReadError;
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
-use crate::publish::route::{DeliveryError, Publication, Refused, Routed, route};
+use crate::publish::route::{
+    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, route,
+};
 use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -170,8 +172,9 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
         .tenant(will.tenant, limits)
         .await
         .map_err(|error| unavailable(&error))?;
-    let routed = publish_to_receivers(state, &tenant, will);
+    let routed = publish_to_receivers(state, &tenant, will).await;
     state.tenants.release(tenant);
+    let routed = routed.ok_or(Transient::ShuttingDown)?;
     let mut outcome = Ok(());
     for pending in routed.store_futures {
         // Waits for all of them, also if one fails.
@@ -185,18 +188,37 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
     outcome
 }
 
-/// Hands the will to its receivers. Stores get it in the order of the calls.
-fn publish_to_receivers(
+/// Hands the will to all its receivers at once, because a second attempt must not find it half delivered. If they are many, that
+/// happens on a thread that serves no sockets. `None`: the front end is shutting down.
+async fn publish_to_receivers(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     will: &DueWill,
-) -> Routed {
+) -> Option<Routed> {
+    let topic = &will.message.topic;
     let origin = Origin {
         client: &will.client,
         principal: will.writer,
     };
     let retained = RetainedPublish::begin(&tenant.retained_in_flight, &will.message);
-    let mut targets = Targets::resolve(tenant, &will.message.topic, origin);
+    if let Some(targets) = Targets::resolve(tenant, topic, origin, RECEIVERS_PER_TURN) {
+        return Some(route_will(state, tenant, will, targets, retained));
+    }
+    let owned = (Arc::clone(state), Arc::clone(tenant), will.clone());
+    let route = move |targets| {
+        let (state, tenant, will) = &owned;
+        route_will(state, tenant, will, targets, retained)
+    };
+    Box::pin(Targets::search(tenant, topic, origin, route)).await
+}
+
+fn route_will(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    will: &DueWill,
+    mut targets: Targets,
+    retained: Option<RetainedPublish>,
+) -> Routed {
     // No queue remembers which member got a copy of QoS 0. So each attempt must choose the same member.
     let gets_qos0 =
         |member: &InboxTarget| member.terms.qos.min(will.message.qos) == Qos::AtMostOnce;

@@ -60,6 +60,9 @@ pub(crate) enum Transient {
     /// This node has lost its lease, so it may not know all receivers.
     #[error("this node has lost the connection to the others")]
     NoLease,
+    /// The receivers were not searched any more.
+    #[error("this node is shutting down")]
+    ShuttingDown,
     /// The message could not be sent to another node.
     #[error(transparent)]
     Peer(PeerStreamError),

@@ -492,3 +492,12 @@ pub(crate) fn message(topic: &str, payload: &str, qos: Qos) -> Message {
     message.qos = qos;
     message
 }
+
+/// So many different filters, up to 2,048, and a topic that all of them match.
+pub(crate) fn overlapping_filters(count: usize) -> (Vec<String>, String) {
+    let filter = |bits: usize| {
+        let levels = (0..11).map(|level| ["a", "+"][bits >> level & 1]);
+        Vec::from_iter(levels).join("/")
+    };
+    ((0..count).map(filter).collect(), filter(0))
+}

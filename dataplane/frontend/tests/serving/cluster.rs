@@ -3,6 +3,7 @@
 mod catch_up;
 mod ephemeral;
 mod failing;
+mod fan_out;
 mod large_messages;
 mod late;
 mod limits;

@@ -6,7 +6,7 @@ use tessera_mqtt::{
 };
 use tessera_tenancy::LimitValues;
 
-use crate::client::{Device, Hello, message};
+use crate::client::{Device, Hello, message, overlapping_filters};
 use crate::harness::{ACME, BETA, Harness, free, revoke, set_tenant, suspend};
 
 const QOS0: Qos = Qos::AtMostOnce;
@@ -375,4 +375,30 @@ async fn v5_mqtt_3_8_3_3_no_local_keeps_a_client_from_its_own_will() {
         assert_eq!(payload(&watcher.receive().await), b"own");
         back.expect_nothing().await;
     }
+}
+
+/// Such a will is routed on another thread.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_will_that_matches_many_subscriptions_comes_once_and_before_the_next_message() {
+    let (filters, topic) = overlapping_filters(200);
+    let harness = Harness::start().await;
+    let mut watchers = Vec::new();
+    for hello in [Hello::new(ACME, "live"), Hello::persistent(ACME, "stored")] {
+        let mut watcher = harness.connected(&hello).await;
+        watcher.subscribe_all(&filters, QOS1).await;
+        watchers.push(watcher);
+    }
+    let mut bye = will("bye", QOS1, true, 0);
+    bye.message.topic = topic.as_str().try_into().unwrap();
+    let hello = Hello::new(ACME, "client");
+    with_will(&harness, &hello, bye).await.hang_up().await;
+    let mut client = harness.connected(&hello).await;
+    client.publish_acknowledged(&topic, "back").await;
+    for watcher in &mut watchers {
+        assert_eq!(watcher.receive_payload().await, "bye");
+        assert_eq!(watcher.receive_payload().await, "back");
+        watcher.expect_nothing().await;
+    }
+    client.subscribe(&topic, QOS1).await;
+    assert_eq!(client.receive_payload().await, "bye");
 }

@@ -5,29 +5,29 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, SharedTarget, WillNumber};
 
 use super::Walk;
-use super::nodes::NotSent;
 use crate::publish::targets::InboxTarget;
 use crate::tenant::deduplication::Receivers;
 
 impl Walk<'_> {
+    /// `false`: the client is not connected, or a member of a shared subscription cannot be reached now.
     #[inline]
     pub(super) fn direct(
         &mut self,
         target: &InboxTarget,
         retain: bool,
         share: Option<&SharedTarget>,
-    ) -> Result<(), NotSent> {
+    ) -> bool {
         // The first attempt may have reached the queue, if the subscription had a higher QoS then. QoS 0 allows to leave
         // a message out, but not to deliver it twice.
         if self.fan_out.is_repeated {
-            return Ok(());
+            return true;
         }
         let origin = self.origin_of_copy(share);
         if origin
             .as_ref()
             .is_some_and(|origin| self.has_copy(target, origin))
         {
-            return Ok(());
+            return true;
         }
         let grant = LiveGrant {
             retain,
@@ -43,9 +43,10 @@ impl Walk<'_> {
             &grant,
         );
         match outcome {
-            LiveOutcome::Delivered => Ok(()),
-            LiveOutcome::Offline => self.owner_elsewhere(target, retain, origin.as_ref()),
-            LiveOutcome::NoSubscription => Err(NotSent::Offline),
+            LiveOutcome::Delivered => true,
+            LiveOutcome::Offline if share.is_none() => self.owner_elsewhere(target, retain),
+            LiveOutcome::Offline => self.member_elsewhere(target, retain, origin.as_ref()),
+            LiveOutcome::NoSubscription => false,
         }
     }
 

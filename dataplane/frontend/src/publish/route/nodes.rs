@@ -1,58 +1,104 @@
 //! Messages for clients that are connected to other nodes.
 
+use std::collections::BTreeMap;
+
+use futures_util::TryFutureExt as _;
 use tessera_dist::NodeSession;
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, Qos};
+use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
 use super::Walk;
-use crate::diagnostics::{Affected, Loss};
+use super::local::answer_for;
+use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::outbox::STALL_MAX;
-use crate::peers::{Item, PeerStreamError};
+use crate::peers::{Arrival, Item, PeerStreamError, WireOwner};
 use crate::publish::targets::InboxTarget;
 use crate::tenant::store_future::{StoreFuture, within_deadline};
 
-/// Why a persistent session has not got a message of QoS 0.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum NotSent {
-    Offline,
-    /// Too much waits for the node that its client is connected to.
-    StreamFull,
+/// Bytes of the sessions that share the items of a message. That is about 4,000 with short client identifiers.
+const OWNERS_BYTES_MAX: usize = 256 * 1024;
+
+/// The persistent sessions that get a message at QoS 0, by the node that they are connected to.
+#[derive(Debug, Default)]
+pub(super) struct RemoteOwners {
+    by_node: BTreeMap<NodeSession, Vec<WireOwner>>,
+    bytes: usize,
 }
 
 impl Walk<'_> {
-    /// Sends a QoS 0 message to a persistent session that is connected to another node.
-    pub(super) fn owner_elsewhere(
+    /// Collects a persistent session of another node for [`send_to_owners`](Self::send_to_owners). `false`: its client is
+    /// not connected.
+    pub(super) fn owner_elsewhere(&mut self, target: &InboxTarget, retain: bool) -> bool {
+        let Some(node) = self.elsewhere(&target.client) else {
+            return false;
+        };
+        let owner = owner_of(target, retain);
+        let owners = self.fan_out.owners.get_or_insert_default();
+        owners.bytes += owner.bytes();
+        owners.by_node.entry(node).or_default().push(owner);
+        let may_share = self.state.level.allows(ClusterLevel::SHARED_COPIES);
+        if !may_share || owners.bytes >= OWNERS_BYTES_MAX {
+            self.send_to_owners();
+        }
+        true
+    }
+
+    /// Sends the message at QoS 0 to the sessions that were collected, once to each node.
+    #[inline]
+    pub(super) fn send_to_owners(&mut self) {
+        let Some(collected) = self.fan_out.owners.take() else {
+            return;
+        };
+        let publication = self.publication;
+        for (node, owners) in collected.by_node {
+            let copies = owners.len() as u64;
+            if !self.send_at_qos0(node, owners, publication.origin.as_ref()) {
+                self.note_dropped(copies);
+            }
+        }
+    }
+
+    /// Sends the message at QoS 0 to a member of a shared subscription on another node. `false`: another one has to get it.
+    pub(super) fn member_elsewhere(
         &mut self,
         target: &InboxTarget,
         retain: bool,
         origin: Option<&PublishOrigin>,
-    ) -> Result<(), NotSent> {
-        let session = self.elsewhere(&target.client).ok_or(NotSent::Offline)?;
-        let item = Item::Owner {
-            message: self.publication.encoded(),
-            origin: origin.map(Into::into),
-            client: target.client.as_bytes().to_vec(),
-            incarnation: target.incarnation.0,
-            retain,
-            subscription_ids: target
-                .terms
-                .subscription_ids
-                .iter()
-                .map(|id| id.get())
-                .collect(),
+    ) -> bool {
+        let node = self.elsewhere(&target.client);
+        node.is_some_and(|node| self.send_at_qos0(node, vec![owner_of(target, retain)], origin))
+    }
+
+    /// `false`: the stream to the node is full or has ended.
+    fn send_at_qos0(
+        &mut self,
+        node: NodeSession,
+        owners: Vec<WireOwner>,
+        origin: Option<&PublishOrigin>,
+    ) -> bool {
+        let (message, origin) = (self.publication.encoded(), origin.map(Into::into));
+        let item = match <[WireOwner; 1]>::try_from(owners) {
+            Ok([owner]) => Item::Owner {
+                message,
+                origin,
+                owner,
+            },
+            Err(owners) => Item::Owners {
+                message,
+                origin,
+                owners,
+            },
         };
-        let delivered = match self.send_to_node(session, item) {
-            Ok(delivered) => delivered,
-            Err(PeerStreamError::Full) => return Err(NotSent::StreamFull),
-            Err(PeerStreamError::Ended) => return Err(NotSent::Offline),
+        let Ok(arrival) = self.send_to_node(node, item) else {
+            return false;
         };
         if self.publication.will().is_some() {
-            self.wait_for_node(delivered);
+            self.wait_for_node(arrival);
         }
-        Ok(())
+        true
     }
 
     /// The node session of the other node that the client is connected to.
@@ -64,69 +110,67 @@ impl Walk<'_> {
 
     /// Sends the message to the transient sessions of another node.
     pub(super) fn node(&mut self, session: NodeSession) {
-        let item = Item::Everybody {
-            message: self.publication.encoded(),
-            origin: self.publication.origin.as_ref().map(Into::into),
+        let publication = self.publication;
+        let is_acknowledged = publication.message.qos > Qos::AtMostOnce;
+        let message = publication.encoded();
+        let origin = publication.origin.as_ref().map(Into::into);
+        let is_refusable = is_acknowledged
+            && publication.refusable
+            && self.state.level.allows(ClusterLevel::HELD_MESSAGES);
+        let item = match is_refusable {
+            true => Item::Refusable { message, origin },
+            false => Item::Everybody { message, origin },
         };
         match self.send_to_node(session, item) {
             // A will is forgotten after this wait. At QoS 0 too, the client's next message must not overtake it then.
-            Ok(delivered)
-                if self.publication.message.qos > Qos::AtMostOnce
-                    || self.publication.will().is_some() =>
-            {
-                self.wait_for_node(delivered);
+            Ok(arrival) if is_acknowledged || publication.will().is_some() => {
+                self.wait_for_node(arrival);
             }
             Ok(_) => {}
-            Err(error) => self.note_not_sent(error),
+            Err(_) if !is_acknowledged => self.note_dropped(1),
+            Err(PeerStreamError::Full) if self.fan_out.can_wait => self.fan_out.is_blocked = true,
+            Err(error) => self.wait_for(StoreFuture::failed(error)),
         }
     }
 
-    /// Each persistent session on another node needs a copy of its own, so a single message for many of them can fill the
-    /// stream. Such a message waits for room, for [`STALL_MAX`] in all. Further copies are dropped.
-    pub(super) fn note_unsent_copy(&mut self, target: &InboxTarget, why: NotSent) {
-        let counts = &self.tenant.counts;
-        let affected = Affected::new(&target.client, &self.publication.message.topic);
-        if why == NotSent::Offline {
-            return counts.diagnostics.trace_loss(Loss::Offline, 1, affected);
-        }
-        let since = *self.fan_out.stream_full_since.get_or_insert(self.now);
-        if self.fan_out.can_wait && self.has_several_queues && self.now < since + STALL_MAX {
-            self.fan_out.is_blocked = true;
-        } else {
-            counts.add_dropped(DropReason::OutboxFull, 1, affected);
-        }
-    }
-
-    /// The publish is complete only when the other node has delivered it.
-    fn wait_for_node(&mut self, delivered: oneshot::Receiver<()>) {
+    /// The publish is complete only when the other node has delivered it. A receiver that reads slowly may take any time, as
+    /// on this node.
+    fn wait_for_node(&mut self, arrival: oneshot::Receiver<Arrival>) {
         let ended = |_: RecvError| PeerStreamError::Ended;
-        let delivered = async move { delivered.await.map_err(ended) };
-        self.wait_for(StoreFuture::boxed(within_deadline(delivered)));
+        self.wait_for(StoreFuture::boxed(async move {
+            match within_deadline(arrival.map_err(ended)).await? {
+                Arrival::Delivered => Ok(()),
+                Arrival::Held(outcome) => answer_for(outcome.await.map_err(ended)?),
+            }
+        }));
     }
 
-    fn note_not_sent(&mut self, error: PeerStreamError) {
-        if self.publication.message.qos == Qos::AtMostOnce {
-            let affected = Affected::topic(&self.publication.message.topic);
-            self.tenant
-                .counts
-                .add_dropped(DropReason::OutboxFull, 1, affected);
-        } else if error == PeerStreamError::Full && self.fan_out.can_wait {
-            self.fan_out.is_blocked = true;
-        } else {
-            self.wait_for(StoreFuture::failed(error));
-        }
+    fn note_dropped(&self, copies: u64) {
+        let affected = Affected::topic(&self.publication.message.topic);
+        let counts = &self.tenant.counts;
+        counts.add_dropped(DropReason::OutboxFull, copies, affected);
     }
 
     fn send_to_node(
         &self,
         to: NodeSession,
         item: Item,
-    ) -> Result<oneshot::Receiver<()>, PeerStreamError> {
+    ) -> Result<oneshot::Receiver<Arrival>, PeerStreamError> {
         let begin = || self.state.open_peer_stream(self.tenant.id, to);
         let stream = self
             .tenant
             .peer_stream(to, begin)
             .ok_or(PeerStreamError::Ended)?;
         stream.send(item)
+    }
+}
+
+fn owner_of(target: &InboxTarget, retain: bool) -> WireOwner {
+    let ids = target.terms.subscription_ids.iter();
+    WireOwner {
+        client: target.client.as_bytes().to_vec(),
+        incarnation: target.incarnation.0,
+        retain,
+        subscription_ids: ids.map(|id| id.get()).collect(),
     }
 }

@@ -1,11 +1,10 @@
 //! Messages between devices on different nodes.
 
-use tessera_frontend::DropReason;
 use tessera_mqtt::{Packet, Publish, Qos, ReasonCode};
 
 use super::nodes::{Cluster, NODES};
 use crate::client::{Device, Hello, id};
-use crate::harness::{ACME, tenant_id};
+use crate::harness::ACME;
 use crate::meters;
 use crate::replay::{check_live_supersedes_retained, slow_clients};
 
@@ -206,35 +205,5 @@ async fn a_retained_message_does_not_come_after_a_live_one_from_another_node() {
         let mut slow = cluster.connected(2, &hello).await;
         check_live_supersedes_retained(&mut publisher, (&mut slow, hello.client), qos, None).await;
     }
-    cluster.stop().await;
-}
-
-/// The copies are more than the stream to that node holds. On a slow machine, the message may stop waiting for room.
-#[tokio::test(flavor = "multi_thread")]
-async fn each_copy_of_qos_0_for_persistent_sessions_on_another_node_is_delivered_or_counted() {
-    const RECEIVERS: u64 = 24;
-    let cluster = Cluster::start().await;
-    let mut receivers = Vec::new();
-    for number in 0..RECEIVERS {
-        let hello = Hello::persistent(ACME, format!("r{number}").leak());
-        let mut receiver = cluster.connected(2, &hello).await;
-        receiver.subscribe("t", Qos::AtMostOnce).await;
-        receivers.push(receiver);
-    }
-    let mut marker = cluster.connected(2, &Hello::new(ACME, "marker")).await;
-    marker.subscribe("end", Qos::AtLeastOnce).await;
-    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
-    publish(&mut publisher, "t", &"a".repeat(1_000_000), Qos::AtMostOnce).await;
-    // It passes the same stream, so its acknowledgement follows the delivery of all copies.
-    publisher.publish_acknowledged("end", "m").await;
-    let mut delivered = 0;
-    for receiver in &mut receivers {
-        receiver.send(&Packet::PingReq).await;
-        delivered += u64::from(matches!(receiver.next().await, Packet::Publish(_)));
-    }
-    let live = cluster.frontend(1).tenant_live(tenant_id(ACME)).unwrap();
-    let is_full = |(reason, _): &(DropReason, u64)| *reason == DropReason::OutboxFull;
-    let (_, dropped) = live.dropped.into_iter().find(is_full).unwrap();
-    assert_eq!(delivered + dropped, RECEIVERS, "{dropped} were dropped");
     cluster.stop().await;
 }

@@ -45,9 +45,9 @@ pub(crate) async fn return_loan(
         client: &client,
         principal: terms.writer,
     };
-    let mut targets = Targets::resolve(tenant, &message.topic, origin);
-    targets.groups.retain(|group| group.filter == terms.filter);
-    let groups = std::mem::take(&mut targets.groups);
+    let targets = Targets::find(tenant, &message.topic, origin).await;
+    let mut groups = targets.unwrap_or_default().groups;
+    groups.retain(|group| group.filter == terms.filter);
     let publication = Publication {
         message: Message {
             retain: false,

@@ -1,0 +1,283 @@
+//! Hands the messages of one batch to the connections of this node.
+//!
+//! The tenant decides how many receivers a batch has. So other tasks run in between, as they do while a connection publishes
+//! (PROTOCOLS.md, Fairness).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_dist::{NodeSession, SessionIncarnation};
+use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
+use tessera_mqtt::{ClientId, Message, TopicName};
+use tessera_session::Delivery;
+use tessera_tenancy::ClusterLevel;
+use tokio::sync::oneshot;
+
+use crate::outbox::HeldOutcome;
+use crate::peers::{
+    Clocks, Copies, Item, WireMessage, WireOrigin, WireOwner, client_id, subscription_ids,
+};
+use crate::publish::route::{BURST_RECEIVERS_MIN, RECEIVERS_PER_TURN};
+use crate::publish::targets::{LocalTarget, MATCHES_MAX, Targets};
+use crate::state::FrontendState;
+use crate::tenant::Tenant;
+use crate::tenant::deduplication::Receivers;
+
+/// Work after which other tasks run. A message is one unit, and so is each of its receivers.
+const WORK_PER_TURN: usize = 2 * RECEIVERS_PER_TURN;
+/// Pause before it is checked again whether this node hears of the sender's session.
+const UNWATCHED_PAUSE: Duration = Duration::from_millis(50);
+
+/// The outcome of each copy of a message that is held behind a full queue.
+type HeldCopies = Vec<oneshot::Receiver<HeldOutcome>>;
+
+/// The rest of the batch is never delivered: the sender's node session has ended, or this node stops.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Interrupted;
+
+/// One batch on its way to the receivers.
+pub(super) struct BatchDelivery<'a> {
+    state: &'a FrontendState,
+    tenant: &'a Arc<Tenant>,
+    sender: NodeSession,
+    clocks: Clocks,
+    /// Since other tasks last ran.
+    work: usize,
+    /// Consecutive messages often have the same topic.
+    last_match: Option<Match>,
+    /// Some receivers are woken only at the end of the batch.
+    is_in_burst: bool,
+    copies: Copies,
+}
+
+/// A message of the batch.
+struct Received {
+    message: Message,
+    expires_at: Option<Duration>,
+    origin: Option<PublishOrigin>,
+    is_refusable: bool,
+}
+
+/// The transient sessions that get the messages of one topic and publisher.
+struct Match {
+    topic: TopicName,
+    publisher: Option<ClientId>,
+    /// That of the tenant's subscriptions before the match.
+    generation: u64,
+    targets: Vec<LocalTarget>,
+}
+
+impl<'a> BatchDelivery<'a> {
+    pub(super) fn new(
+        state: &'a FrontendState,
+        tenant: &'a Arc<Tenant>,
+        sender: NodeSession,
+        clocks: Clocks,
+    ) -> Self {
+        Self {
+            state,
+            tenant,
+            sender,
+            clocks,
+            work: 0,
+            last_match: None,
+            is_in_burst: false,
+            copies: Copies::default(),
+        }
+    }
+
+    /// Delivers the next item. `has_more`: it is not the last one.
+    pub(super) async fn deliver(
+        &mut self,
+        item: Item,
+        has_more: bool,
+    ) -> Result<HeldCopies, Interrupted> {
+        let is_refusable = matches!(item, Item::Refusable { .. });
+        let (message, origin, owners) = match item {
+            Item::Everybody { message, origin } | Item::Refusable { message, origin } => {
+                (message, origin, None)
+            }
+            Item::Owner {
+                message,
+                origin,
+                owner,
+            } => (message, origin, Some(vec![owner])),
+            Item::Owners {
+                message,
+                origin,
+                owners,
+            } => (message, origin, Some(owners)),
+            Item::Part(_) => return Ok(Vec::new()),
+        };
+        let Some(received) = self.read(message, origin.as_ref(), is_refusable) else {
+            return Ok(Vec::new());
+        };
+        let Some(owners) = owners else {
+            return self.deliver_to_transient(&received, has_more).await;
+        };
+        for owner in &owners {
+            self.take_turn(1).await?;
+            self.give_to_owner(&received, owner);
+        }
+        Ok(Vec::new())
+    }
+
+    /// Wakes the receivers that still sleep. Returns what the sender has to charge.
+    pub(super) fn finish(self) -> Copies {
+        if self.is_in_burst {
+            self.tenant.deferred_wakeups.end_burst();
+        }
+        self.copies
+    }
+
+    fn read(
+        &self,
+        message: WireMessage,
+        origin: Option<&WireOrigin>,
+        is_refusable: bool,
+    ) -> Option<Received> {
+        Some(Received {
+            expires_at: message.expires_at(self.clocks),
+            message: message.read()?,
+            origin: origin.and_then(WireOrigin::read),
+            is_refusable,
+        })
+    }
+
+    async fn deliver_to_transient(
+        &mut self,
+        received: &Received,
+        has_more: bool,
+    ) -> Result<HeldCopies, Interrupted> {
+        self.take_turn(1).await?;
+        let (found, mut held) = (self.find_match(received).await?, Vec::new());
+        let is_in_burst = has_more && found.targets.len() >= BURST_RECEIVERS_MIN;
+        self.is_in_burst |= is_in_burst;
+        if let Some(origin) = &received.origin {
+            // A second attempt must find it either undelivered or delivered to all, so it takes a single turn.
+            self.take_turn(found.targets.len()).await?;
+            let publishes = &self.tenant.delivered_publishes;
+            let _delivering = publishes.lock_delivery(Some(origin));
+            if publishes.is_first(origin, Receivers::Everybody) {
+                self.give_to_transient(received, &found.targets, is_in_burst, &mut held);
+                self.copies
+                    .add_further(&received.message, found.targets.len());
+            }
+        } else {
+            for targets in found.targets.chunks(RECEIVERS_PER_TURN) {
+                self.take_turn(targets.len()).await?;
+                self.give_to_transient(received, targets, is_in_burst, &mut held);
+            }
+            self.copies
+                .add_further(&received.message, found.targets.len());
+        }
+        self.last_match = Some(found);
+        Ok(held)
+    }
+
+    async fn find_match(&mut self, received: &Received) -> Result<Match, Interrupted> {
+        let (topic, generation) = (&received.message.topic, self.tenant.local.generation());
+        let publisher = received.origin.as_ref().map(|origin| &origin.client);
+        if let Some(last) = self.last_match.take()
+            && (last.generation, &last.topic, last.publisher.as_ref())
+                == (generation, topic, publisher)
+        {
+            return Ok(last);
+        }
+        let targets = match Targets::of_members(self.tenant, topic, publisher, MATCHES_MAX) {
+            Some(targets) => targets,
+            None => {
+                let (topic, publisher) = (topic.clone(), publisher.cloned());
+                let searching = self.tenant.run_long(move |tenant| {
+                    Targets::of_members(tenant, &topic, publisher.as_ref(), usize::MAX)
+                });
+                let targets = searching.await.flatten().ok_or(Interrupted)?;
+                self.check_sender().await?;
+                targets
+            }
+        };
+        Ok(Match {
+            topic: topic.clone(),
+            publisher: publisher.cloned(),
+            generation,
+            targets,
+        })
+    }
+
+    fn give_to_transient(
+        &self,
+        received: &Received,
+        targets: &[LocalTarget],
+        is_in_burst: bool,
+        held: &mut HeldCopies,
+    ) {
+        let (state, tenant) = (self.state, self.tenant);
+        let (message, expires_at) = (&received.message, received.expires_at);
+        let (now, mut wakeups) = (state.clock.now(), Vec::new());
+        for target in targets {
+            let delivery = match is_in_burst {
+                true => target.deliver_in_burst(message, expires_at, now, &mut wakeups),
+                false => target.deliver(message, expires_at, now),
+            };
+            if delivery == Delivery::WouldOverflow {
+                let (limits, refusable) = (&tenant.limits, received.is_refusable);
+                held.push(target.hold(state, limits, message, expires_at, refusable));
+            }
+        }
+        if !wakeups.is_empty() {
+            tenant.deferred_wakeups.add(wakeups, &state.tasks);
+        }
+    }
+
+    fn give_to_owner(&self, received: &Received, owner: &WireOwner) {
+        let Some(client) = client_id(&owner.client) else {
+            return;
+        };
+        let (publishes, origin) = (&self.tenant.delivered_publishes, received.origin.as_ref());
+        let _delivering = publishes.lock_delivery(origin);
+        if origin
+            .is_some_and(|origin| !publishes.is_first(origin, Receivers::Owner(client.clone())))
+        {
+            return;
+        }
+        let grant = LiveGrant {
+            retain: owner.retain,
+            subscription_ids: &subscription_ids(&owner.subscription_ids),
+            expires_at: received.expires_at,
+            will: origin.and_then(WillNumber::of),
+        };
+        let (inbox, incarnation) = (&self.state.inbox, SessionIncarnation(owner.incarnation));
+        inbox.deliver_live(
+            self.tenant.id,
+            &client,
+            incarnation,
+            &received.message,
+            &grant,
+        );
+    }
+
+    /// Call it before doing this much work. If the turn is full, other tasks run first.
+    ///
+    /// It needs no permit for the next turn, because each tenant has only one such task for each node.
+    async fn take_turn(&mut self, work: usize) -> Result<(), Interrupted> {
+        if self.work >= WORK_PER_TURN {
+            self.work = 0;
+            tokio::task::yield_now().await;
+            self.check_sender().await?;
+        }
+        self.work += work;
+        Ok(())
+    }
+
+    /// Fails if the sender's session has ended. Its clients may have sent newer messages through other nodes then.
+    async fn check_sender(&self) -> Result<(), Interrupted> {
+        let (state, tenant) = (self.state, self.tenant);
+        if !state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
+            return Ok(());
+        }
+        while state.dist.is_unwatched(tenant.id) && !state.shutdown.is_cancelled() {
+            tokio::time::sleep(UNWATCHED_PAUSE).await;
+        }
+        tenant.is_live(self.sender).then_some(()).ok_or(Interrupted)
+    }
+}

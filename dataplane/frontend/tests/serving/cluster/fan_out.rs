@@ -1,0 +1,123 @@
+//! Messages for many receivers on another node.
+
+use std::pin::pin;
+
+use bytes::BytesMut;
+use futures_util::FutureExt as _;
+use tessera_frontend::DropReason;
+use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, encode};
+use tessera_shard::KnownLevel;
+use tessera_tenancy::ClusterLevel;
+
+use super::nodes::{Cluster, contains};
+use crate::client::{Device, Hello, message, overlapping_filters};
+use crate::harness::{ACME, tenant_id};
+
+/// Their copies of one message are more than the stream to their node holds.
+const RECEIVERS: u64 = 24;
+/// The first byte of a request with a batch of messages.
+const DELIVER: u8 = 3;
+
+async fn subscribers(
+    cluster: &Cluster,
+    count: u64,
+    hello: fn(u8, &'static str) -> Hello,
+) -> Vec<Device> {
+    let mut receivers = Vec::new();
+    for number in 0..count {
+        let hello = hello(ACME, format!("r{number}").leak());
+        let mut receiver = cluster.connected(2, &hello).await;
+        receiver.subscribe("news", Qos::AtMostOnce).await;
+        receivers.push(receiver);
+    }
+    receivers
+}
+
+/// Publishes a megabyte at QoS 0 for persistent sessions. Returns how many copies were delivered and dropped, and in how
+/// many batches.
+async fn copies_at(level: ClusterLevel) -> (u64, u64, usize) {
+    let cluster = Cluster::start_at(&KnownLevel::new(level)).await;
+    let mut receivers = subscribers(&cluster, RECEIVERS, Hello::persistent).await;
+    let mut marker = cluster.connected(2, &Hello::new(ACME, "marker")).await;
+    marker.subscribe("end", Qos::AtLeastOnce).await;
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    let news = message("news", &"a".repeat(1_000_000), Qos::AtMostOnce);
+    publisher.publish_message(news).await;
+    // It passes the same stream, so its acknowledgement follows the delivery of all copies.
+    publisher.publish_acknowledged("end", "m").await;
+    let mut delivered = 0;
+    for receiver in &mut receivers {
+        receiver.send(&Packet::PingReq).await;
+        delivered += u64::from(matches!(receiver.next().await, Packet::Publish(_)));
+    }
+    let live = cluster.frontend(1).tenant_live(tenant_id(ACME)).unwrap();
+    let is_full = |(reason, _): &(DropReason, u64)| *reason == DropReason::OutboxFull;
+    let (_, dropped) = live.dropped.into_iter().find(is_full).unwrap();
+    let requests = cluster.take_request_kinds().into_iter();
+    let batches = requests.filter(|request| *request == (2, DELIVER)).count();
+    cluster.stop().await;
+    (delivered, dropped, batches)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_of_qos_0_travels_once_for_all_persistent_sessions_of_a_node() {
+    let (delivered, dropped, batches) = copies_at(ClusterLevel::SHARED_COPIES).await;
+    assert_eq!((delivered, dropped), (RECEIVERS, 0));
+    // The marker's message may have one of its own, and a batch with a late response is sent again.
+    assert!(batches < 8, "{batches} batches");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn below_level_4_each_copy_of_qos_0_is_delivered_or_counted() {
+    let (delivered, dropped, _) = copies_at(ClusterLevel::RESTORE).await;
+    assert_eq!(delivered + dropped, RECEIVERS, "{dropped} were dropped");
+}
+
+// One thread: the first batch has all messages of the publisher's first turn.
+#[tokio::test]
+async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
+    const MESSAGES: usize = 100;
+    let cluster = Cluster::start().await;
+    let mut receivers = subscribers(&cluster, 10, Hello::new).await;
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    let mut burst = BytesMut::new();
+    for number in 0..MESSAGES {
+        let news = Publish::new(message("news", &number.to_string(), Qos::AtMostOnce), None);
+        encode(&Packet::Publish(news), ProtocolVersion::V5, &mut burst).unwrap();
+    }
+    cluster.block(1, |request| {
+        request[0] == DELIVER && contains(request, "news")
+    });
+    publisher.send_bytes(&burst).await;
+    cluster.until(|| cluster.has_blocked_frontend_call()).await;
+    {
+        let mut delivering = pin!(cluster.deliver_blocked());
+        assert!(delivering.as_mut().now_or_never().is_none());
+        delivering.await;
+    }
+    cluster.heal();
+    for receiver in &mut receivers {
+        for number in 0..MESSAGES {
+            assert_eq!(receiver.receive_payload().await, number.to_string());
+        }
+        receiver.expect_nothing().await;
+    }
+    cluster.stop().await;
+}
+
+/// So many matches are not searched on a thread that serves sockets.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_with_more_than_a_thousand_matching_filters_gets_one_copy() {
+    let (filters, topic) = overlapping_filters(1_100);
+    let cluster = Cluster::start().await;
+    let mut receiver = cluster.connected(2, &Hello::new(ACME, "receiver")).await;
+    for filters in filters.chunks(220) {
+        let codes = receiver.subscribe_all(filters, Qos::AtLeastOnce).await;
+        assert!(codes.iter().all(|code| !code.is_failure()), "{codes:?}");
+    }
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
+    publisher.publish_acknowledged(&topic, "m").await;
+    assert_eq!(receiver.receive_payload().await, "m");
+    receiver.expect_nothing().await;
+    cluster.stop().await;
+}
