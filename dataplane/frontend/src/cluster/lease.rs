@@ -131,6 +131,7 @@ async fn request_renewals(
         Response::Done
         | Response::Delivered(_)
         | Response::Holding(..)
+        | Response::Delivering
         | Response::Gone
         | Response::Unavailable => None,
     }

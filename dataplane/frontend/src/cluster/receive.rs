@@ -8,11 +8,13 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use tessera_dist::NodeSession;
 use tessera_tenancy::{ClusterLevel, NodeId};
+use tokio::time::timeout;
 
 use self::delivery::{BatchDelivery, Interrupted};
 use crate::outbox::STALL_MAX;
 use crate::peers::{
-    Batch, BatchState, Clocks, Copies, Item, ItemId, LastBatch, Response, forget_ended_senders,
+    Batch, BatchState, CALL_TIMEOUT, Clocks, Copies, Item, ItemId, LastBatch, Response,
+    forget_ended_senders,
 };
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -38,16 +40,22 @@ async fn deliver_in_order(
     batch: Batch,
 ) -> Response {
     let arrived_at = state.clock.now();
+    let is_ordered = state.level.allows(ClusterLevel::ORDERED_DELIVERY);
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
-    let mut last = last.lock().await;
+    // A sender without a response would give up, and let its clients send newer messages through other nodes.
+    let mut last = match timeout(CALL_TIMEOUT / 2, last.lock()).await {
+        Ok(last) => last,
+        Err(_elapsed) if is_ordered => return Response::Delivering,
+        Err(_elapsed) => return Response::Unavailable,
+    };
     let from = NodeSession {
         node: NodeId(node),
         number,
     };
     // Its clients may have sent newer messages through other nodes. An older version would repeat the batch for ever.
     let may_have_ended = !tenant.is_live(from) || state.dist.is_unwatched(tenant.id);
-    if state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
+    if is_ordered {
         if may_have_ended {
             return Response::Unavailable;
         }
@@ -79,20 +87,18 @@ async fn deliver_in_order(
 async fn deliver_items(
     state: &FrontendState,
     delivery: &mut BatchDelivery<'_>,
-    Batch {
-        sequence, items, ..
-    }: Batch,
+    batch: Batch,
     last: &mut LastBatch,
 ) -> Result<(), Interrupted> {
-    let (len, mut unreported) = (items.len(), Vec::new());
-    for (position, item) in items.into_iter().enumerate() {
+    let (len, mut unreported) = (batch.items.len(), Vec::new());
+    for (position, item) in batch.items.into_iter().enumerate() {
         let Some(item) = last.reassembly.add(item) else {
             continue;
         };
         let is_refusable = matches!(item, Item::Refusable { .. });
         let held = delivery.deliver(item, position + 1 < len).await?;
         if is_refusable {
-            let batch = sequence;
+            let batch = batch.sequence;
             last.held.add(ItemId { batch, position }, held);
         } else {
             unreported.extend(held);
@@ -100,7 +106,7 @@ async fn deliver_items(
     }
     // An older version waits for no report. Only a late response slows its publishers down.
     if !state.level.allows(ClusterLevel::HELD_MESSAGES) && !unreported.is_empty() {
-        drop(tokio::time::timeout(STALL_MAX, join_all(unreported)).await);
+        drop(timeout(STALL_MAX, join_all(unreported)).await);
     }
     Ok(())
 }

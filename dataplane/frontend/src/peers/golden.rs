@@ -187,4 +187,5 @@ fn items_and_reports_have_the_bytes_of_level_4() {
     };
     let response = Response::Holding(Copies::default(), report);
     assert_bytes(&response, &["05 0000 0103 01 0405 01 0171 06 02"]);
+    assert_bytes(&Response::Delivering, &["06"]);
 }

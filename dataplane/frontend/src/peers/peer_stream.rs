@@ -231,7 +231,7 @@ impl BatchSender {
         &mut self,
         items: Vec<Item>,
     ) -> Result<Option<HeldReport>, Undelivered> {
-        let deadline = Instant::now() + UNANSWERED_MAX;
+        let mut deadline = Instant::now() + UNANSWERED_MAX;
         self.sequence += 1;
         let mut request = Request::Deliver(Batch {
             tenant: self.tenant.into(),
@@ -257,6 +257,7 @@ impl BatchSender {
                 }
                 Some(Response::Gone) => break,
                 Some(_) | None if self.has_lost_session() => return Err(Undelivered::SessionLost),
+                Some(Response::Delivering) => deadline = Instant::now() + UNANSWERED_MAX,
                 Some(_) | None if Instant::now() >= deadline => {
                     return Err(Undelivered::Unanswered);
                 }

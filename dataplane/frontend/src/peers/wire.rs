@@ -70,6 +70,9 @@ pub(crate) enum Response {
     Unavailable,
     /// The batch was delivered, and messages of its stream are or were held. Only an [`Item::Refusable`] leads to this.
     Holding(Copies, HeldReport),
+    /// The batch, or an earlier one, is still being delivered: repeat it, for as long as that takes. Needs
+    /// [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
+    Delivering,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! A QoS 2 message that has reached its receivers, and is sent again when a new one would be refused.
+//! A QoS 2 message that has reached its receivers and is sent again, mostly when a new one would be refused.
 
 use tessera_mqtt::Qos::ExactlyOnce;
 use tessera_mqtt::{PacketId, ReasonCode};
@@ -104,6 +104,31 @@ fn after_a_denial_the_packet_identifier_carries_a_new_message() {
         sleep(MOMENT).await;
         sensor.publish(message("t", "second", ExactlyOnce)).await?;
         assert_eq!(received(tenant).await?, ["first", "second"]);
+        Ok(())
+    });
+}
+
+/// More receivers than a turn has, so the other node hands the message over on another thread.
+#[test]
+fn many_transient_sessions_of_another_node_get_a_repeated_qos_2_message_once() {
+    on_nodes(3, async |nodes| {
+        let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+        let mut receivers = Vec::new();
+        for number in 0..260 {
+            receivers.push(tenant.subscriber(1, &format!("r{number}"), "news").await?);
+        }
+        let news = message("news", "once", ExactlyOnce);
+        for (node, dup) in [(0, false), (2, true)] {
+            let mut publisher = tenant.stored(node, "publisher").await?;
+            let mut publish = Publish::new(news.clone(), Some(PacketId::MIN));
+            publish.dup = dup;
+            let answer = publisher.ask(Packet::Publish(publish)).await?;
+            assert!(matches!(answer, Packet::PubRec(_)), "{answer:?}");
+        }
+        sleep(MOMENT).await;
+        for receiver in &mut receivers {
+            assert_eq!(payloads(receiver, Duration::ZERO).await?, ["once"]);
+        }
         Ok(())
     });
 }

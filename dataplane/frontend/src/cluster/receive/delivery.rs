@@ -37,7 +37,7 @@ pub(super) struct Interrupted;
 
 /// One batch on its way to the receivers.
 pub(super) struct BatchDelivery<'a> {
-    state: &'a FrontendState,
+    state: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     sender: NodeSession,
     clocks: Clocks,
@@ -51,11 +51,14 @@ pub(super) struct BatchDelivery<'a> {
 }
 
 /// A message of the batch.
+#[derive(Clone)]
 struct Received {
     message: Message,
     expires_at: Option<Duration>,
     origin: Option<PublishOrigin>,
     is_refusable: bool,
+    /// Whether its transient receivers are woken later, because more messages follow.
+    is_in_burst: bool,
 }
 
 /// The transient sessions that get the messages of one topic and publisher.
@@ -64,12 +67,12 @@ struct Match {
     publisher: Option<ClientId>,
     /// That of the tenant's subscriptions before the match.
     generation: u64,
-    targets: Vec<LocalTarget>,
+    targets: Arc<[LocalTarget]>,
 }
 
 impl<'a> BatchDelivery<'a> {
     pub(super) fn new(
-        state: &'a FrontendState,
+        state: &'a Arc<FrontendState>,
         tenant: &'a Arc<Tenant>,
         sender: NodeSession,
         clocks: Clocks,
@@ -113,7 +116,7 @@ impl<'a> BatchDelivery<'a> {
             return Ok(Vec::new());
         };
         let Some(owners) = owners else {
-            return self.deliver_to_transient(&received, has_more).await;
+            return self.deliver_to_transient(received, has_more).await;
         };
         for owner in &owners {
             self.take_turn(1).await?;
@@ -141,38 +144,62 @@ impl<'a> BatchDelivery<'a> {
             message: message.read()?,
             origin: origin.and_then(WireOrigin::read),
             is_refusable,
+            is_in_burst: false,
         })
     }
 
     async fn deliver_to_transient(
         &mut self,
-        received: &Received,
+        mut received: Received,
         has_more: bool,
     ) -> Result<HeldCopies, Interrupted> {
         self.take_turn(1).await?;
-        let (found, mut held) = (self.find_match(received).await?, Vec::new());
-        let is_in_burst = has_more && found.targets.len() >= BURST_RECEIVERS_MIN;
-        self.is_in_burst |= is_in_burst;
-        if let Some(origin) = &received.origin {
-            // A second attempt must find it either undelivered or delivered to all, so it takes a single turn.
-            self.take_turn(found.targets.len()).await?;
-            let publishes = &self.tenant.delivered_publishes;
-            let _delivering = publishes.lock_delivery(Some(origin));
-            if publishes.is_first(origin, Receivers::Everybody) {
-                self.give_to_transient(received, &found.targets, is_in_burst, &mut held);
-                self.copies
-                    .add_further(&received.message, found.targets.len());
-            }
-        } else {
-            for targets in found.targets.chunks(RECEIVERS_PER_TURN) {
-                self.take_turn(targets.len()).await?;
-                self.give_to_transient(received, targets, is_in_burst, &mut held);
-            }
-            self.copies
-                .add_further(&received.message, found.targets.len());
+        let found = self.find_match(&received).await?;
+        let targets = &found.targets;
+        received.is_in_burst = has_more && targets.len() >= BURST_RECEIVERS_MIN;
+        self.is_in_burst |= received.is_in_burst;
+        let held = match received.origin {
+            None => Some(self.give_in_turns(&received, targets).await?),
+            Some(_) => self.give_at_once(&received, targets).await?,
+        };
+        if held.is_some() {
+            self.copies.add_further(&received.message, targets.len());
         }
         self.last_match = Some(found);
+        Ok(held.unwrap_or_default())
+    }
+
+    async fn give_in_turns(
+        &mut self,
+        received: &Received,
+        targets: &[LocalTarget],
+    ) -> Result<HeldCopies, Interrupted> {
+        let mut held = Vec::new();
+        for turn in targets.chunks(RECEIVERS_PER_TURN) {
+            self.take_turn(turn.len()).await?;
+            held.extend(received.give(self.state, self.tenant, turn));
+        }
         Ok(held)
+    }
+
+    /// A second attempt must not find a message half delivered. So one that may come again takes no turns. For many receivers
+    /// it runs on a thread that serves no sockets. `None`: they have it already.
+    async fn give_at_once(
+        &mut self,
+        received: &Received,
+        targets: &Arc<[LocalTarget]>,
+    ) -> Result<Option<HeldCopies>, Interrupted> {
+        self.take_turn(targets.len()).await?;
+        if targets.len() <= WORK_PER_TURN {
+            return Ok(received.give_once(self.state, self.tenant, targets));
+        }
+        let (state, sender) = (Arc::clone(self.state), self.sender);
+        let (received, targets) = (received.clone(), Arc::clone(targets));
+        let giving = self.tenant.run_long(move |tenant| {
+            check_live(&state, tenant, sender)?;
+            Ok(received.give_once(&state, tenant, &targets))
+        });
+        giving.await.unwrap_or(Err(Interrupted))
     }
 
     async fn find_match(&mut self, received: &Received) -> Result<Match, Interrupted> {
@@ -200,33 +227,8 @@ impl<'a> BatchDelivery<'a> {
             topic: topic.clone(),
             publisher: publisher.cloned(),
             generation,
-            targets,
+            targets: targets.into(),
         })
-    }
-
-    fn give_to_transient(
-        &self,
-        received: &Received,
-        targets: &[LocalTarget],
-        is_in_burst: bool,
-        held: &mut HeldCopies,
-    ) {
-        let (state, tenant) = (self.state, self.tenant);
-        let (message, expires_at) = (&received.message, received.expires_at);
-        let (now, mut wakeups) = (state.clock.now(), Vec::new());
-        for target in targets {
-            let delivery = match is_in_burst {
-                true => target.deliver_in_burst(message, expires_at, now, &mut wakeups),
-                false => target.deliver(message, expires_at, now),
-            };
-            if delivery == Delivery::WouldOverflow {
-                let (limits, refusable) = (&tenant.limits, received.is_refusable);
-                held.push(target.hold(state, limits, message, expires_at, refusable));
-            }
-        }
-        if !wakeups.is_empty() {
-            tenant.deferred_wakeups.add(wakeups, &state.tasks);
-        }
     }
 
     fn give_to_owner(&self, received: &Received, owner: &WireOwner) {
@@ -269,15 +271,56 @@ impl<'a> BatchDelivery<'a> {
         Ok(())
     }
 
-    /// Fails if the sender's session has ended. Its clients may have sent newer messages through other nodes then.
+    /// Like [`check_live`], as soon as this node would hear of the end of the sender's session.
     async fn check_sender(&self) -> Result<(), Interrupted> {
         let (state, tenant) = (self.state, self.tenant);
-        if !state.level.allows(ClusterLevel::ORDERED_DELIVERY) {
-            return Ok(());
-        }
         while state.dist.is_unwatched(tenant.id) && !state.shutdown.is_cancelled() {
             tokio::time::sleep(UNWATCHED_PAUSE).await;
         }
-        tenant.is_live(self.sender).then_some(()).ok_or(Interrupted)
+        check_live(state, tenant, self.sender)
+    }
+}
+
+/// Fails if the sender's session has ended. Its clients may have sent newer messages through other nodes then.
+fn check_live(
+    state: &FrontendState,
+    tenant: &Tenant,
+    sender: NodeSession,
+) -> Result<(), Interrupted> {
+    let must_stop = state.level.allows(ClusterLevel::ORDERED_DELIVERY) && !tenant.is_live(sender);
+    (!must_stop).then_some(()).ok_or(Interrupted)
+}
+
+impl Received {
+    /// Like [`give`](Self::give), unless the transient sessions of this node have the message already.
+    fn give_once(
+        &self,
+        state: &FrontendState,
+        tenant: &Tenant,
+        targets: &[LocalTarget],
+    ) -> Option<HeldCopies> {
+        let (publishes, origin) = (&tenant.delivered_publishes, self.origin.as_ref());
+        let _delivering = publishes.lock_delivery(origin);
+        let is_first = origin.is_none_or(|origin| publishes.is_first(origin, Receivers::Everybody));
+        is_first.then(|| self.give(state, tenant, targets))
+    }
+
+    fn give(&self, state: &FrontendState, tenant: &Tenant, targets: &[LocalTarget]) -> HeldCopies {
+        let (message, expires_at, now) = (&self.message, self.expires_at, state.clock.now());
+        let (mut held, mut wakeups) = (Vec::new(), Vec::new());
+        for target in targets {
+            let delivery = match self.is_in_burst {
+                true => target.deliver_in_burst(message, expires_at, now, &mut wakeups),
+                false => target.deliver(message, expires_at, now),
+            };
+            if delivery == Delivery::WouldOverflow {
+                let (limits, refusable) = (&tenant.limits, self.is_refusable);
+                held.push(target.hold(state, limits, message, expires_at, refusable));
+            }
+        }
+        if !wakeups.is_empty() {
+            tenant.deferred_wakeups.add(wakeups, &state.tasks);
+        }
+        held
     }
 }

@@ -17,6 +17,8 @@ use crate::harness::{ACME, tenant_id};
 const RECEIVERS: u64 = 24;
 /// The first byte of a request with a batch of messages.
 const DELIVER: u8 = 3;
+/// The response while a batch is being delivered.
+const DELIVERING: u8 = 6;
 
 async fn subscribers(
     cluster: &Cluster,
@@ -93,6 +95,9 @@ async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
     {
         let mut delivering = pin!(cluster.deliver_blocked());
         assert!(delivering.as_mut().now_or_never().is_none());
+        // Meanwhile the sender repeats the batch, and learns that it has to wait.
+        cluster.until(|| cluster.has_blocked_frontend_call()).await;
+        assert_eq!(cluster.deliver_blocked().await[..], [DELIVERING]);
         delivering.await;
     }
     cluster.heal();

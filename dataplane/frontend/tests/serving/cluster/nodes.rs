@@ -218,10 +218,10 @@ impl Cluster {
         self.until(|| blocked() >= before + count).await;
     }
 
-    /// The last blocked request to a front end arrives after all.
-    pub(super) async fn deliver_blocked(&self) {
+    /// The last blocked request to a front end arrives after all. Returns its response.
+    pub(super) async fn deliver_blocked(&self) -> Bytes {
         let (to, request) = self.peers.0.lock().last_blocked.take().unwrap();
-        self.frontend(to.0).handle_peer(request).await;
+        self.frontend(to.0).handle_peer(request).await
     }
 
     /// Whether a request to a front end was blocked.
