@@ -14,8 +14,10 @@ use tokio_util::task::TaskTracker;
 
 use super::Outbox;
 
-/// The longest time that a message waits for the next ones. Writing to a thousand receivers takes about as long.
+/// The longest time that a message waits for the next ones, once earlier receivers are woken. Writing to a thousand receivers takes about as long.
 const WAIT_MAX: Duration = Duration::from_millis(20);
+/// The same for a throttled tenant. Its publishers add few messages in [`WAIT_MAX`], and single writes would use up its rate.
+const THROTTLED_WAIT_MAX: Duration = Duration::from_millis(250);
 /// A receiver is woken at once if this many bytes wait for it. That is half of the smallest bound of an outbox.
 const ENOUGH_BYTES: usize = 4 * 1024;
 /// Receivers that are woken before other tasks run.
@@ -24,7 +26,8 @@ const WAKES_PER_TURN: usize = 128;
 /// The receivers of one tenant that have messages and were not woken.
 #[derive(Debug, Default)]
 pub(crate) struct DeferredWakeups {
-    outboxes: Mutex<Vec<Arc<Outbox>>>,
+    /// `None`: no task is running that wakes them.
+    outboxes: Mutex<Option<Vec<Arc<Outbox>>>>,
     burst_ended: Notify,
 }
 
@@ -63,26 +66,50 @@ impl DeferredWakeups {
     /// These are woken after [`end_burst`](Self::end_burst), or after [`WAIT_MAX`].
     pub(crate) fn add(self: &Arc<Self>, mut more: Vec<Arc<Outbox>>, tasks: &TaskTracker) {
         let mut outboxes = self.outboxes.lock();
-        if outboxes.is_empty() {
+        if outboxes.is_none() {
             tasks.spawn(Arc::clone(self).wake_later());
         }
-        outboxes.append(&mut more);
+        outboxes.get_or_insert_default().append(&mut more);
     }
 
     pub(crate) fn end_burst(&self) {
         let outboxes = self.outboxes.lock();
-        if !outboxes.is_empty() {
+        if outboxes
+            .as_ref()
+            .is_some_and(|outboxes| !outboxes.is_empty())
+        {
             self.burst_ended.notify_one();
         }
     }
 
+    fn wait_max(&self) -> Duration {
+        let outboxes = self.outboxes.lock();
+        let any = outboxes.iter().flatten().next();
+        match any.is_some_and(|outbox| outbox.counts.work.is_throttled()) {
+            true => THROTTLED_WAIT_MAX,
+            false => WAIT_MAX,
+        }
+    }
+
+    /// The next wait begins only when all receivers are woken. Otherwise thousands of them would write all the time, and leave
+    /// the publisher no time to add more than a few messages.
     async fn wake_later(self: Arc<Self>) {
-        let ended = tokio::time::timeout(WAIT_MAX, self.burst_ended.notified());
-        ended.await.unwrap_or_default();
-        let outboxes = std::mem::take(&mut *self.outboxes.lock());
-        for turn in outboxes.chunks(WAKES_PER_TURN) {
-            turn.iter().for_each(|outbox| outbox.wake_for_messages());
-            tokio::task::yield_now().await;
+        loop {
+            let ended = tokio::time::timeout(self.wait_max(), self.burst_ended.notified());
+            ended.await.unwrap_or_default();
+            let outboxes = self.outboxes.lock().replace(Vec::new());
+            for turn in outboxes.unwrap_or_default().chunks(WAKES_PER_TURN) {
+                turn.iter().for_each(|outbox| outbox.wake_for_messages());
+                tokio::task::yield_now().await;
+            }
+            if self
+                .outboxes
+                .lock()
+                .take_if(|next| next.is_empty())
+                .is_some()
+            {
+                return;
+            }
         }
     }
 }

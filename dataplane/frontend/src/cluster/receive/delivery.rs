@@ -25,6 +25,8 @@ use crate::tenant::deduplication::Receivers;
 
 /// Work after which other tasks run. A message is one unit, and so is each of its receivers.
 const WORK_PER_TURN: usize = 2 * RECEIVERS_PER_TURN;
+/// A batch rests only while it is younger than this, because all publishers of the sender's node wait behind it.
+const RESTING_AGE_MAX: Duration = Duration::from_secs(4);
 /// Pause before it is checked again whether this node hears of the sender's session.
 const UNWATCHED_PAUSE: Duration = Duration::from_millis(50);
 
@@ -43,6 +45,8 @@ pub(super) struct BatchDelivery<'a> {
     clocks: Clocks,
     /// Since other tasks last ran.
     work: usize,
+    /// The part of it that the sender's node has not counted for its throttle: the receivers after the first of each message.
+    fan_out_work: usize,
     /// Consecutive messages often have the same topic.
     last_match: Option<Match>,
     /// Some receivers are woken only at the end of the batch.
@@ -83,6 +87,7 @@ impl<'a> BatchDelivery<'a> {
             sender,
             clocks,
             work: 0,
+            fan_out_work: 0,
             last_match: None,
             is_in_burst: false,
             copies: Copies::default(),
@@ -118,9 +123,10 @@ impl<'a> BatchDelivery<'a> {
         let Some(owners) = owners else {
             return self.deliver_to_transient(received, has_more).await;
         };
-        for owner in &owners {
-            self.take_turn(1).await?;
-            self.give_to_owner(&received, owner);
+        for turn in owners.chunks(RECEIVERS_PER_TURN) {
+            self.take_turn(turn.len()).await?;
+            turn.iter()
+                .for_each(|owner| self.give_to_owner(&received, owner));
         }
         Ok(Vec::new())
     }
@@ -153,6 +159,7 @@ impl<'a> BatchDelivery<'a> {
         mut received: Received,
         has_more: bool,
     ) -> Result<HeldCopies, Interrupted> {
+        // The match counts like one receiver.
         self.take_turn(1).await?;
         let found = self.find_match(&received).await?;
         let targets = &found.targets;
@@ -258,17 +265,29 @@ impl<'a> BatchDelivery<'a> {
         );
     }
 
-    /// Call it before doing this much work. If the turn is full, other tasks run first.
+    /// Call it before a message gets so many receivers. If the turn is full, other tasks run first.
     ///
     /// It needs no permit for the next turn, because each tenant has only one such task for each node.
-    async fn take_turn(&mut self, work: usize) -> Result<(), Interrupted> {
+    async fn take_turn(&mut self, receivers: usize) -> Result<(), Interrupted> {
         if self.work >= WORK_PER_TURN {
             self.work = 0;
+            self.rest_if_throttled().await;
             tokio::task::yield_now().await;
             self.check_sender().await?;
         }
-        self.work += work;
+        self.work += receivers;
+        self.fan_out_work += receivers.saturating_sub(1);
         Ok(())
+    }
+
+    /// Messages with single receivers never rest here. A stream has those of many publishers, and would get the share of one.
+    async fn rest_if_throttled(&mut self) {
+        let units = u16::try_from(std::mem::take(&mut self.fan_out_work)).unwrap_or(u16::MAX);
+        let work = &self.tenant.counts.work;
+        let is_throttled = units > 0 && self.state.throttle.add(work, units);
+        if is_throttled && self.state.clock.now() < self.clocks.here + RESTING_AGE_MAX {
+            work.rest().await;
+        }
     }
 
     /// Like [`check_live`], as soon as this node would hear of the end of the sender's session.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::TryFutureExt as _;
 use tessera_dist::NodeSession;
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, Qos};
@@ -16,7 +15,7 @@ use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
 use crate::peers::{Arrival, Item, PeerStreamError, WireOwner};
 use crate::publish::targets::InboxTarget;
-use crate::tenant::store_future::{StoreFuture, within_deadline};
+use crate::tenant::store_future::StoreFuture;
 
 /// Bytes of the sessions that share the items of a message. That is about 4,000 with short client identifiers.
 const OWNERS_BYTES_MAX: usize = 256 * 1024;
@@ -133,12 +132,12 @@ impl Walk<'_> {
         }
     }
 
-    /// The publish is complete only when the other node has delivered it. A receiver that reads slowly may take any time, as
-    /// on this node.
+    /// The publish is complete only when the other node has delivered it. A large fan-out or a slow receiver may take any
+    /// time, as on this node. The stream fails if that node does not answer.
     fn wait_for_node(&mut self, arrival: oneshot::Receiver<Arrival>) {
         let ended = |_: RecvError| PeerStreamError::Ended;
         self.wait_for(StoreFuture::boxed(async move {
-            match within_deadline(arrival.map_err(ended)).await? {
+            match arrival.await.map_err(ended)? {
                 Arrival::Delivered => Ok(()),
                 Arrival::Held(outcome) => answer_for(outcome.await.map_err(ended)?),
             }
