@@ -3,7 +3,7 @@
 //! This is a copy-on-write B+ tree. A clone costs O(1) and never changes, so readers need no lock. Nodes are removed when
 //! they are empty, but never merged, because a tree lives only until the next checkpoint.
 
-use std::cmp::Ordering;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -13,41 +13,37 @@ const NODE_LEN_MAX: usize = 16;
 /// What a changed row costs in addition to its bytes: in memory, and in a checkpoint, which has to write its page.
 const ROW_COST: usize = 256;
 
-/// Words at the start of a key that a node has itself. Most keys are no longer.
-const HEAD_WORDS: usize = 5;
+/// Enough for the keys and values of most sessions and queues.
+const INLINE_BYTES_MAX: usize = 62;
 
-/// The start of a key, filled up with zeros. A search compares these, and so seldom follows a pointer to a key, which would
-/// miss the processor's cache.
-#[derive(Debug, Clone, Copy, Default)]
-struct Head([u64; HEAD_WORDS]);
+/// A key or a value. A short one is inside its node. Then searching and copying the node follow no pointer, which would miss
+/// the processor's cache.
+#[derive(Debug, Clone)]
+enum Blob {
+    Inline(u8, [u8; INLINE_BYTES_MAX]),
+    Shared(Arc<[u8]>),
+}
 
-impl Head {
-    fn of(key: &[u8]) -> Self {
-        let mut bytes = [[0; 8]; HEAD_WORDS];
-        let len = key.len().min(size_of::<Self>());
-        bytes.as_flattened_mut()[..len].copy_from_slice(&key[..len]);
-        Self(bytes.map(u64::from_be_bytes))
+impl Blob {
+    fn new(bytes: &[u8]) -> Self {
+        match u8::try_from(bytes.len()) {
+            Ok(len) if bytes.len() <= INLINE_BYTES_MAX => {
+                let mut inline = [0; INLINE_BYTES_MAX];
+                inline[..bytes.len()].copy_from_slice(bytes);
+                Self::Inline(len, inline)
+            }
+            Ok(_) | Err(_) => Self::Shared(Arc::from(bytes)),
+        }
     }
 }
 
-/// A key with its head.
-#[derive(Debug, Clone, Copy)]
-struct Key<'k> {
-    head: &'k Head,
-    bytes: &'k [u8],
-}
+impl Deref for Blob {
+    type Target = [u8];
 
-impl Key<'_> {
-    /// The order of the bytes.
-    fn order(self, other: Self) -> Ordering {
-        for (own, others) in self.head.0.iter().zip(&other.head.0) {
-            if own != others {
-                return own.cmp(others);
-            }
-        }
-        match self.bytes.len().min(other.bytes.len()) <= size_of::<Head>() {
-            true => self.bytes.len().cmp(&other.bytes.len()),
-            false => self.bytes.cmp(other.bytes),
+    fn deref(&self) -> &[u8] {
+        match self {
+            Self::Inline(len, bytes) => &bytes[..usize::from(*len)],
+            Self::Shared(bytes) => bytes,
         }
     }
 }
@@ -64,59 +60,36 @@ pub(super) enum ChangeKind {
 /// A changed row. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct Change {
-    head: Head,
-    /// The key, and then the value.
-    bytes: Arc<[u8]>,
-    key_len: u32,
+    key: Blob,
+    value: Blob,
     pub(super) kind: ChangeKind,
 }
 
 impl Change {
-    /// The key has at most [`KEY_BYTES_MAX`](crate::KEY_BYTES_MAX) bytes and a prefix.
     pub(super) fn new(kind: ChangeKind, key: &[u8], value: &[u8]) -> Self {
-        // Unlike a conversion from a vector, this allocates only once.
-        let mut bytes: Arc<[u8]> = std::iter::repeat_n(0, key.len() + value.len()).collect();
-        let (key_part, value_part) = Arc::make_mut(&mut bytes).split_at_mut(key.len());
-        key_part.copy_from_slice(key);
-        value_part.copy_from_slice(value);
-        Self {
-            head: Head::of(key),
-            bytes,
-            key_len: u32::try_from(key.len()).unwrap_or(u32::MAX),
-            kind,
-        }
+        let (key, value) = (Blob::new(key), Blob::new(value));
+        Self { key, value, kind }
     }
 
     pub(super) fn key(&self) -> &[u8] {
-        &self.bytes[..self.key_len as usize]
-    }
-
-    fn search_key(&self) -> Key<'_> {
-        let (head, bytes) = (&self.head, self.key());
-        Key { head, bytes }
+        &self.key
     }
 
     /// `None` if the row is deleted.
     pub(super) fn value(&self) -> Option<&[u8]> {
-        (self.kind != ChangeKind::Deleted).then(|| &self.bytes[self.key_len as usize..])
+        (self.kind != ChangeKind::Deleted).then_some(&*self.value)
     }
 
-    /// The same without a copy.
+    /// The same. A long value is not copied.
     pub(super) fn shared_value(&self) -> Option<Bytes> {
-        self.value().map(|_| Bytes::from_owner(Value(self.clone())))
+        self.value().map(|value| match &self.value {
+            Blob::Inline(..) => Bytes::copy_from_slice(value),
+            Blob::Shared(shared) => Bytes::from_owner(Arc::clone(shared)),
+        })
     }
 
     fn cost(&self) -> usize {
-        ROW_COST + self.bytes.len()
-    }
-}
-
-/// Keeps the value of a change alive.
-struct Value(Change);
-
-impl AsRef<[u8]> for Value {
-    fn as_ref(&self) -> &[u8] {
-        self.0.value().unwrap_or_default()
+        ROW_COST + self.key.len() + self.value.len()
     }
 }
 
@@ -137,16 +110,8 @@ enum Node {
 #[derive(Debug, Clone)]
 struct Child {
     /// No key of this child is smaller. Not valid for the first child of a branch.
-    from: Arc<[u8]>,
-    head: Head,
+    from: Blob,
     node: Arc<Node>,
-}
-
-impl Child {
-    fn search_key(&self) -> Key<'_> {
-        let (head, bytes) = (&self.head, &*self.from);
-        Key { head, bytes }
-    }
 }
 
 impl Changes {
@@ -155,9 +120,7 @@ impl Changes {
         self.cost
     }
 
-    pub(super) fn get(&self, bytes: &[u8]) -> Option<&Change> {
-        let head = &Head::of(bytes);
-        let key = Key { head, bytes };
+    pub(super) fn get(&self, key: &[u8]) -> Option<&Change> {
         let (changes, _) = self.root.leaf_for(key);
         changes.get(position(changes, key).ok()?)
     }
@@ -165,11 +128,9 @@ impl Changes {
     /// Replaces the change of a key by what `replace` returns for it. `None` stands for no change.
     pub(super) fn replace<E>(
         &mut self,
-        bytes: &[u8],
+        key: &[u8],
         replace: impl FnOnce(Option<&Change>) -> Result<Option<Change>, E>,
     ) -> Result<(), E> {
-        let head = &Head::of(bytes);
-        let key = Key { head, bytes };
         let cost = &mut self.cost;
         let root = Arc::make_mut(&mut self.root);
         root.replace(key, |old| {
@@ -181,8 +142,7 @@ impl Changes {
             *root = Node::default();
         } else if let Some(right) = root.split() {
             let left = Child {
-                from: Arc::default(),
-                head: Head::default(),
+                from: Blob::new(&[]),
                 node: Arc::new(std::mem::take(root)),
             };
             *root = Node::Branch(vec![left, right]);
@@ -192,8 +152,6 @@ impl Changes {
 
     /// The changes with `from <= key < until`.
     pub(super) fn range<'a>(&'a self, from: &[u8], until: Option<&'a [u8]>) -> Range<'a> {
-        let (head, bytes) = (&Head::of(from), from);
-        let from = Key { head, bytes };
         let (leaf, next_leaf) = self.root.leaf_for(from);
         let first = position(leaf, from).unwrap_or_else(|after| after);
         Range {
@@ -235,7 +193,7 @@ impl Node {
     }
 
     /// The leaf in which a key belongs, and the child with which the next leaf begins.
-    fn leaf_for(&self, key: Key<'_>) -> (&[Change], Option<&Child>) {
+    fn leaf_for(&self, key: &[u8]) -> (&[Change], Option<&Child>) {
         let (mut node, mut next_leaf) = (self, None);
         loop {
             match node {
@@ -252,7 +210,7 @@ impl Node {
     /// Afterwards the node may be empty, or too long by one.
     fn replace<E>(
         &mut self,
-        key: Key<'_>,
+        key: &[u8],
         replace: impl FnOnce(Option<&Change>) -> Result<Option<Change>, E>,
     ) -> Result<(), E> {
         match self {
@@ -289,25 +247,24 @@ impl Node {
         let (from, right) = match self {
             Self::Leaf(changes) => {
                 let right = changes.split_off(NODE_LEN_MAX / 2);
-                (Arc::from(right[0].key()), Self::Leaf(right))
+                (right[0].key.clone(), Self::Leaf(right))
             }
             Self::Branch(children) => {
                 let right = children.split_off(NODE_LEN_MAX / 2);
-                (Arc::clone(&right[0].from), Self::Branch(right))
+                (right[0].from.clone(), Self::Branch(right))
             }
         };
         let node = Arc::new(right);
-        let head = Head::of(&from);
-        Some(Child { from, head, node })
+        Some(Child { from, node })
     }
 }
 
-fn position(changes: &[Change], key: Key<'_>) -> Result<usize, usize> {
-    changes.binary_search_by(|change| change.search_key().order(key))
+fn position(changes: &[Change], key: &[u8]) -> Result<usize, usize> {
+    changes.binary_search_by(|change| change.key().cmp(key))
 }
 
-fn child_for(children: &[Child], key: Key<'_>) -> usize {
-    children[1..].partition_point(|child| child.search_key().order(key).is_le())
+fn child_for(children: &[Child], key: &[u8]) -> usize {
+    children[1..].partition_point(|child| *child.from <= *key)
 }
 
 /// See [`Changes::range`].
@@ -327,7 +284,7 @@ impl<'a> Iterator for Range<'a> {
         let is_within = |key: &[u8]| until.is_none_or(|until| key < until);
         while self.leaf.is_empty() {
             let next = self.next_leaf.filter(|next| is_within(&next.from))?;
-            (self.leaf, self.next_leaf) = self.root.leaf_for(next.search_key());
+            (self.leaf, self.next_leaf) = self.root.leaf_for(&next.from);
         }
         let change = self.leaf.split_off_first()?;
         is_within(change.key()).then_some(change)
@@ -392,10 +349,10 @@ mod tests {
         }
 
         #[test]
-        fn keys_are_compared_as_slices(prefix in vec(0..2u8, 25..45), ends in [vec(0..2u8, 0..12), vec(0..2u8, 0..12)]) {
-            let [a, b] = ends.map(|end| [&prefix[..], &end].concat());
-            let [a_change, b_change] = [&a, &b].map(|key| Change::new(ChangeKind::Inserted, key, b""));
-            prop_assert_eq!(a_change.search_key().order(b_change.search_key()), a.cmp(&b));
+        fn short_and_long_keys_and_values_keep_their_bytes([key, value] in [vec(any::<u8>(), 55..70), vec(any::<u8>(), 55..70)]) {
+            let change = Change::new(ChangeKind::Inserted, &key, &value);
+            prop_assert_eq!((change.key(), change.value()), (&key[..], Some(&value[..])));
+            prop_assert_eq!(change.shared_value(), Some(value.into()));
         }
     }
 
