@@ -67,6 +67,8 @@ pub(crate) struct App {
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
+    /// The permits below `/internal/`. Anybody can hold one, because a signature is checked only when the body has arrived.
+    pub(crate) internal_requests: Arc<Semaphore>,
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
@@ -120,6 +122,7 @@ impl App {
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
+            internal_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),

@@ -113,7 +113,11 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
-    let permits = match RequestPermits::try_acquire(&app.requests) {
+    let of_all = match request.uri().path().starts_with("/internal/") {
+        true => &app.internal_requests,
+        false => &app.requests,
+    };
+    let permits = match RequestPermits::try_acquire(of_all) {
         Ok(permits) => permits,
         Err(refused) => return refused.into_response(),
     };

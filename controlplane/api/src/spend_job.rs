@@ -1,6 +1,9 @@
 //! One step of the job that enforces spend limits, with the notices that it sends.
 
+use std::time::Duration;
+
 use serde_json::json;
+use tessera_domain::Allowance;
 use tessera_domain::billing::SpendAction;
 use tessera_store::billing::{BillingSubject, SpendNotice};
 use tessera_store::{OrganizationRef, StoreError, TenantRef, Tx};
@@ -11,6 +14,11 @@ use crate::mail::Mail;
 
 /// The operation of a notice in the audit log.
 const OPERATION: &str = "spend_limit_reached";
+/// Notices of one limit that are mailed. Each change of the limit can cause one, and all customers share the mail queue.
+const MAILED_NOTICES: Allowance = Allowance {
+    count: 10,
+    within: Duration::from_hours(24),
+};
 
 /// Checks some limits, and stops or resumes some tenants. Returns whether more may be left to do.
 pub(crate) async fn enforce_spend_limits(tx: &mut Tx, app: &App) -> Result<bool, StoreError> {
@@ -51,6 +59,11 @@ async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreE
     let Some(organization) = row.subject.organization() else {
         return Ok(());
     };
+    let subject = row.subject.to_string();
+    let counted = tx.count_attempt("spend_mail", subject.as_bytes(), MAILED_NOTICES);
+    if counted.await?.is_err() {
+        return Ok(());
+    }
     let mut text = text(notice, &whose, &currency);
     if let Some(url) = &app.public_url
         && let Some(found) = tx.organization(&OrganizationRef::Id(organization)).await?

@@ -99,7 +99,8 @@ impl Tx {
     }
 
     /// The ids of a report's tenants, and each known tenant once. Usage of a month that has ended keeps the plan and the
-    /// organization that the month ended with: otherwise a change on the first would apply to the bill of the month before.
+    /// organization that the month ended with: otherwise a change on the first would apply to the bill of the month before. The
+    /// month's last row has them, unless the tenant was moved later in that month and has not changed since the month ended.
     async fn reported_tenants(
         &mut self,
         report: &MeterReport,
@@ -116,6 +117,9 @@ impl Tx {
                 plan_version as "plan_version!"
             from (select 1 as choice, revision, tenant_id, organization_id, slug, plan, plan_version from usage
                     where tenant_id = any($1) and step = '1mo' and start = (select $2::timestamptz)
+                        and not exists (select from tenants t where t.tenant_id = usage.tenant_id
+                            and t.organization_id is distinct from usage.organization_id
+                            and date_trunc('month', t.updated_at, 'UTC') <= usage.start)
                 union all select 2, 0, tenant_id, organization_id, slug, plan, plan_version from tenants
                     where tenant_id = any($1)
                 union all select 3, 0, tenant_id, organization_id, slug, plan, plan_version from former_tenants

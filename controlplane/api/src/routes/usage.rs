@@ -6,7 +6,7 @@ use serde::Deserialize;
 use tessera_api_types::{ErrorCode, Page, Usage};
 use tessera_domain::Scope;
 use tessera_domain::usage::{Step, TimeRange};
-use tessera_store::{TenantUsageRow, Tx, UsageOf};
+use tessera_store::{TenantUsageRow, Tx, UsageOf, View};
 use tessera_tenancy::TenantId;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
@@ -138,8 +138,8 @@ async fn get_tenant_usage(
     At(tenant): At<String>,
     Params(params): Params<UsagePageParams>,
 ) -> Result<Response, ApiError> {
-    let (tx, tenant) = read.begin_tenant(Scope::UsageRead, &tenant).await?;
-    page(&read.app, tx, UsageOf::Tenant(tenant.id), params).await
+    let (tx, of) = begin_tenant(&read, &tenant).await?;
+    page(&read.app, tx, of, params).await
 }
 
 /// Gets what a tenant has used, as CSV.
@@ -152,8 +152,19 @@ async fn get_tenant_usage_csv(
     At(tenant): At<String>,
     Params(params): Params<UsageParams>,
 ) -> Result<Response, ApiError> {
-    let (tx, tenant) = read.begin_tenant(Scope::UsageRead, &tenant).await?;
-    csv(export, tx, UsageOf::Tenant(tenant.id), params).await
+    let (tx, of) = begin_tenant(&read, &tenant).await?;
+    csv(export, tx, of, params).await
+}
+
+/// A customer sees only what the tenant has used under its present organization.
+async fn begin_tenant(read: &Read, name: &str) -> Result<(Tx, UsageOf), ApiError> {
+    let (mut tx, tenant) = read.begin_tenant(Scope::UsageRead, name).await?;
+    if let Some(organization) = tenant.organization
+        && !read.caller.has_on_platform(Scope::UsageRead)
+    {
+        tx.set_view(View::organization(organization)).await?;
+    }
+    Ok((tx, UsageOf::Tenant(tenant.id)))
 }
 
 /// Gets what the tenants of an organization have used.

@@ -313,3 +313,22 @@ async fn raw_status(rig: &Rig, head: &str) -> u16 {
     read.unwrap().unwrap();
     String::from_utf8(answer).unwrap()[9..12].parse().unwrap()
 }
+
+#[tokio::test]
+async fn unsigned_bodies_that_never_arrive_keep_no_caller_out() {
+    let rig = Rig::start().await;
+    let address = rig.url.strip_prefix("http://").unwrap();
+    let head = "POST /internal/v1/usage HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n";
+    let mut waiting = Vec::new();
+    for _ in 0..256 {
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        stream.write_all(head.as_bytes()).await.unwrap();
+        // The server sends this when the route begins to read the body.
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).await.unwrap();
+        assert_eq!(&status, b"HTTP/1.1 100");
+        waiting.push(stream);
+    }
+    rig.get("/v1/whoami").expect(200).await;
+    drop(waiting);
+}

@@ -407,3 +407,42 @@ async fn a_month_keeps_its_plan_and_its_days_of_storage_when_short_steps_expire(
     committed(&store, Tx::prune).await;
     assert_eq!(rows(&rig, counts).await, ["1d 8", "1mo 2"]);
 }
+
+#[tokio::test]
+async fn a_new_owner_does_not_see_the_usage_of_the_former_one() {
+    let rig = Rig::start().await;
+    let corp = rig.organization("corp").await;
+    let rival = rig.organization("rival").await;
+    let acme = rig.tenant_of(&corp, "acme").await;
+    report(&rig, u64::MAX, &[(id(&acme), messages(20))]).await;
+    let owner = json!({"organization": "rival"});
+    let moving = rig.put("/v1/platform/tenants/acme/organization", &owner);
+    moving.expect(200).await;
+    report(&rig, u64::MAX, &[(id(&acme), messages(30))]).await;
+    for (key, sum) in [(&rival.key, 30), (&acme.viewer, 30), (&rig.admin, 50)] {
+        let call = rig.call(Method::GET, "/v1/tenants/acme/usage?by=tenant");
+        let seen = call.by(key).expect(200).await;
+        assert_eq!(column(&seen, "messages_in"), json!([sum]));
+    }
+}
+
+#[tokio::test]
+async fn late_usage_belongs_to_the_owner_that_the_month_ended_with() {
+    let rig = Rig::start().await;
+    let corp = rig.organization("corp").await;
+    rig.organization("rival").await;
+    let acme = id(&rig.tenant_of(&corp, "acme").await);
+    let past = OffsetDateTime::now_utc() - Duration::days(40);
+    let month = seconds(Step::Month.period_at(past).start);
+    report(&rig, month + 2 * 86_400, &[(acme, messages(1))]).await;
+    let owner = json!({"organization": "rival"});
+    let moving = rig.put("/v1/platform/tenants/acme/organization", &owner);
+    moving.expect(200).await;
+    let backdate = "update tenants set updated_at = (select start + interval '9 days' from usage where step = '1mo')";
+    let mut database = rig.database.owner().await;
+    sqlx::query(backdate).execute(&mut database).await.unwrap();
+    report(&rig, month + 20 * 86_400, &[(acme, messages(20))]).await;
+    let sums = "select concat_ws(' ', o.slug, messages_in) from usage join organizations o using (organization_id)
+        where step = '1mo' order by o.slug";
+    assert_eq!(rows(&rig, sums).await, ["corp 1", "rival 20"]);
+}

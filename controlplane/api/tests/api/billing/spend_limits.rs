@@ -285,3 +285,25 @@ async fn each_tenant_of_a_limit_gets_its_event_also_if_no_node_has_taken_it_at_f
     assert!(expected.iter().all(|one| found.contains(one)), "{found:?}");
     assert!(found.iter().all(|one| expected.contains(one)), "{found:?}");
 }
+
+#[tokio::test]
+async fn changing_a_limit_again_and_again_sends_few_mails() {
+    let (rig, mailbox) = crate::mail::start_with_mailbox().await;
+    // So all mail stays in the queue.
+    mailbox.stop().await;
+    run(&rig, include_str!("calendar.sql")).await;
+    super::set_prices(&rig, "free", 1).await;
+    let corp = rig.organization("corp").await;
+    let acme = rig.tenant_of(&corp, "acme").await;
+    rig.member("corp", "owner").await;
+    use_messages(&rig, &acme, 150).await;
+    for _ in 0..11 {
+        set_limit(&rig, CORP, 1_000, "notify").await;
+        set_limit(&rig, CORP, 100, "notify").await;
+        until_enforced(&rig).await;
+    }
+    assert_eq!(notices(&rig, CORP).await.as_array().unwrap().len(), 11);
+    let mut owner = rig.database.owner().await;
+    let count = sqlx::query_scalar::<_, i64>("select count(*) from waiting_mail");
+    assert_eq!(count.fetch_one(&mut owner).await.unwrap(), 10);
+}
