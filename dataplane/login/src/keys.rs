@@ -113,6 +113,10 @@ impl IssuerKeys {
             .ok_or(RefusedCause::UnknownTenant)?;
         let slug = record.slug.as_str();
         let verified = verifier.verify(token, slug, now_seconds);
+        if verified.is_err() {
+            // The caller may try many more issuers of this name, each with many keys.
+            tokio::task::yield_now().await;
+        }
         if verified != Err(TokenError::UnknownKey) {
             return Ok(verified?);
         }

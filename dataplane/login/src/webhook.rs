@@ -15,6 +15,7 @@ use tessera_tenancy::object::LoginWebhook;
 use tessera_tenancy::{DeviceUsername, ObjectId, ServerKey, TenantId, TenantObject};
 use tokio::sync::Semaphore;
 
+use crate::failures::Failures;
 use crate::identity::{Identity, LoggedIn};
 use crate::provider::{LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
@@ -50,6 +51,9 @@ pub(crate) struct Webhooks {
     /// Until when the answer holds.
     allowed: Cache<Entry, Instant>,
     services: Cache<(TenantId, ObjectId), Arc<Service>>,
+    /// The passwords that the services have refused. Their times count from `started`.
+    failures: Failures,
+    started: Instant,
 }
 
 /// What is known of a web service.
@@ -88,6 +92,8 @@ impl Webhooks {
             key: is_random.then(|| ServerKey::from_bytes(key)),
             allowed: Cache::new(ANSWERS_MAX),
             services: Cache::new(KNOWN_SERVICES_MAX),
+            failures: Failures::new(),
+            started: Instant::now(),
         }
     }
 
@@ -116,10 +122,15 @@ impl Webhooks {
         let objects = self.config.objects(request.tenant);
         let body = request_body(request);
         let mut cause = RefusedCause::UnknownUser;
+        let (failures, address) = (&self.failures, request.attempt.peer.address.ip());
+        let guesser = failures.in_tenant(address, request.tenant, request.username);
+        let is_over = failures.is_over(guesser, self.started.elapsed());
         for (id, webhook) in objects.iter().filter_map(as_webhook).take(SERVICES_MAX) {
             let entry = self.entry(request.tenant, webhook, &body);
             let is_allowed = if self.is_remembered(entry) {
                 Ok(true)
+            } else if is_over {
+                Err(RefusedCause::TooManyFailures)
             } else {
                 self.ask(request.tenant, (id, webhook), &body).await
             };
@@ -131,6 +142,9 @@ impl Webhooks {
                 Ok(false) => cause = RefusedCause::WebhookRefused,
                 Err(error) => cause = error,
             }
+        }
+        if cause == RefusedCause::WebhookRefused {
+            failures.add(guesser, self.started.elapsed());
         }
         Err(cause)
     }

@@ -384,3 +384,29 @@ async fn a_device_that_names_its_tenant_needs_no_keys_of_a_neighbour() {
     }
     assert_eq!(*source.asked.lock(), 0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn other_tasks_run_between_the_issuers_of_one_name() {
+    let mut node = Node::new();
+    let [other, own] = ["1", "1"].map(Signer::new);
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(other.keys())));
+    let object = TenantObject::TokenIssuer(issuer(TokenKeys::Inline(own.keys())));
+    let id = ObjectId::from_bytes([6; 16]);
+    node.change(ACME, ChangeBody::Object { id, object });
+    let device = sent("", &own.token("x"));
+    let mut login = Box::pin(node.log_in(&device));
+    assert!(futures_util::FutureExt::now_or_never(&mut login).is_none());
+    login.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_keys_end_no_connection_but_deleting_the_issuer_does() {
+    let mut node = Node::new();
+    let [old, new] = ["1", "2"].map(Signer::new);
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(old.keys())));
+    let device = node.log_in(&sent("", &old.token("x"))).await.unwrap();
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(new.keys())));
+    assert!(node.login.current_policy(&device.identity).is_ok());
+    node.change(ACME, ChangeBody::ObjectRemoved { id: OBJECT });
+    assert!(node.login.current_policy(&device.identity).is_err());
+}

@@ -78,3 +78,18 @@ async fn credentials_and_other_tenants_are_not_asked_about() {
     );
     assert_eq!(server.waiting_requests(), 0);
 }
+
+#[tokio::test]
+async fn after_too_many_wrong_passwords_the_service_is_not_asked() {
+    let (server, node) = start().await;
+    let wrong = sent("acme.sensor", "wrong");
+    let guesses = (0..2 * crate::failures::FAILURES_MAX).map(|_| node.log_in(&wrong));
+    futures_util::future::join_all(guesses).await;
+    let asked = server.waiting_requests();
+    let refused = node
+        .log_in(&sent("acme.sensor", "right"))
+        .await
+        .unwrap_err();
+    assert_eq!(refused.cause, RefusedCause::TooManyFailures);
+    assert_eq!(server.waiting_requests(), asked);
+}
