@@ -8,12 +8,13 @@
 //! A node that leaves the cluster skips the last step, because it needs its replicas to end its sessions when it stops.
 //! Otherwise every SUBACK would wait for it until its leases are over.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU32;
 use std::ops::BitOr;
 use std::time::Duration;
 
-use tessera_shard::{Engine, Layout, PlacementGroups, PlacementState, Slot};
+use tessera_shard::{Engine, Layout, PlacementGroup, PlacementGroups, PlacementState, Slot, Slots};
+use tessera_tenancy::TenantId;
 
 use crate::frontend::Frontend;
 
@@ -31,6 +32,8 @@ pub struct ServedSlots {
     frontend: Frontend,
     /// Those of each of the last rounds.
     lately: VecDeque<PlacementGroups>,
+    /// The separated tenants that this node should not have, each with the rounds since it has served them.
+    unwanted: BTreeMap<TenantId, usize>,
     round: u64,
 }
 
@@ -44,6 +47,7 @@ impl ServedSlots {
             engine,
             frontend,
             lately: VecDeque::from([PlacementGroups::ALL; MOVED_AFTER_ROUNDS]),
+            unwanted: BTreeMap::new(),
             round: 0,
         }
     }
@@ -54,6 +58,7 @@ impl ServedSlots {
     /// Returns the groups whose replicas the node [still uses](tessera_shard::NodePlacement::in_use).
     pub fn follow(&mut self, layout: &Layout, is_draining: bool) -> PlacementGroups {
         let node = self.engine.node();
+        self.note_unwanted(layout);
         self.lately.pop_front();
         self.lately
             .push_back(layout.groups_where(|group| !is_draining && layout.serves(node, group)));
@@ -75,7 +80,50 @@ impl ServedSlots {
         if state == Some(PlacementState::Leaving) {
             return PlacementGroups::ALL;
         }
-        kept | self.groups_with_connections(layout) | self.groups_with_votes(layout)
+        let mut in_use =
+            kept | self.groups_with_connections(layout) | self.groups_with_votes(layout);
+        in_use.separated = in_use.separated & !self.released_slots();
+        in_use
+    }
+
+    fn note_unwanted(&mut self, layout: &Layout) {
+        let (node, former) = (self.engine.node(), std::mem::take(&mut self.unwanted));
+        let Some(own) = layout.placement(node) else {
+            return;
+        };
+        for tenant in layout.separated_tenants() {
+            let group = PlacementGroup::Separated(tenant);
+            if !layout.should_have(own, group) {
+                let rounds = former.get(&tenant).filter(|_| !layout.serves(node, group));
+                self.unwanted
+                    .insert(tenant, rounds.map_or(0, |rounds| rounds + 1));
+            }
+        }
+    }
+
+    fn has_moved(&self, tenant: TenantId) -> bool {
+        let rounds = self.unwanted.get(&tenant);
+        rounds.is_some_and(|rounds| *rounds >= MOVED_AFTER_ROUNDS)
+    }
+
+    /// The slots whose unwanted tenants have all gone. The separated tenants of a slot share a bit, so one that stays would
+    /// keep the replicas of the others here for ever.
+    fn released_slots(&self) -> Slots {
+        if self.unwanted.is_empty() {
+            return Slots::NONE;
+        }
+        let (connected, voting) = (
+            self.frontend.connected_tenants(),
+            self.engine.voting_shards(),
+        );
+        let is_used = |tenant: &TenantId| {
+            !self.has_moved(*tenant)
+                || connected.contains(tenant)
+                || voting.iter().any(|shard| shard.has(*tenant))
+        };
+        let unwanted = || self.unwanted.keys().copied();
+        let used: Slots = unwanted().filter(is_used).map(Slot::of).collect();
+        unwanted().map(Slot::of).collect::<Slots>() & !used
     }
 
     fn groups_with_connections(&self, layout: &Layout) -> PlacementGroups {
@@ -94,13 +142,14 @@ impl ServedSlots {
     }
 
     fn end_moved_connections(&self, layout: &Layout, kept: PlacementGroups, keeps_spread: bool) {
-        if kept == PlacementGroups::ALL {
+        if kept == PlacementGroups::ALL && self.unwanted.is_empty() {
             return;
         }
         let connections = self.frontend.metrics().connections.get().unsigned_abs();
         let parts = (connections / ENDED_PER_ROUND).clamp(1, ENDING_ROUNDS_MAX);
         for tenant in self.frontend.connected_tenants() {
-            if !(kept.contains(layout.group_of(tenant)) || (keeps_spread && tenant.is_spread())) {
+            let is_kept = kept.contains(layout.group_of(tenant)) && !self.has_moved(tenant);
+            if !(is_kept || (keeps_spread && tenant.is_spread())) {
                 self.frontend
                     .end_part_of_connections(tenant, self.round % parts, parts);
             }

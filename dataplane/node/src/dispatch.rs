@@ -45,6 +45,14 @@ impl RequestHandler for Dispatcher {
                 Some(tenant) => self.events_of(tenant).respond(about).await,
                 None => NodeResponse::Unavailable,
             },
+            // An empty answer would say that the tenant has no such clients.
+            NodeRequestKind::Clients { .. }
+            | NodeRequestKind::FindClients { .. }
+            | NodeRequestKind::Client { .. }
+                if self.is_out_of_reach(request.tenant) =>
+            {
+                NodeResponse::Unavailable
+            }
             NodeRequestKind::Clients { .. }
             | NodeRequestKind::FindClients { .. }
             | NodeRequestKind::ConnectedCredentials { .. }
@@ -67,6 +75,11 @@ impl RequestHandler for Dispatcher {
 }
 
 impl Dispatcher {
+    fn is_out_of_reach(&self, tenant: Option<TenantId>) -> bool {
+        let member = self.operator_requests.as_ref().zip(tenant);
+        member.is_some_and(|(member, tenant)| member.is_out_of_reach(tenant))
+    }
+
     const fn events_of(&self, tenant: TenantId) -> EventRequests<'_> {
         EventRequests {
             tenant,

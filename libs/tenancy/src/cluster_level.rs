@@ -57,6 +57,10 @@ impl ClusterLevel {
     pub const HELD_MESSAGES: Self = Self(4);
     /// A message of QoS 0 travels to a node once for many persistent sessions.
     pub const SHARED_COPIES: Self = Self(4);
+    /// A client that acknowledges nothing is owed a bounded number of PUBRELs for the messages that its queue drops.
+    pub const BOUNDED_RELEASES: Self = Self(4);
+    /// Members tell each other which ones they have replaced, because those are down for long.
+    pub const REPLACED_MEMBERS: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

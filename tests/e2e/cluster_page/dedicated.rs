@@ -79,3 +79,27 @@ async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected
     }
     assert!(operator.not_run.is_empty(), "{:?}", operator.not_run);
 }
+
+#[tokio::test]
+async fn a_tenant_moves_although_a_mistyped_id_has_its_slot() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::new(&postgres).await;
+    operator.start(1, "--init-cluster").await;
+    let shown = operator.run(0, "tenant get", &[]).await.unwrap();
+    let mut words = shown.split_whitespace();
+    let id = words.find(|word| word.starts_with("ten_")).unwrap();
+    let typo = if id.ends_with('0') { '1' } else { '0' };
+    operator.tenant_id = format!("{}{typo}", &id[..id.len() - 1]);
+    operator.run(1, "cluster token", &[]).await.unwrap();
+    operator.spawn(2, "--dedicated-to");
+    operator.tenant_id = id.to_owned();
+    for machine in 3..=5 {
+        operator.spawn(machine, "--dedicated-to");
+    }
+    operator.settle().await;
+    let dedicated = BTreeSet::from([3, 4, 5].map(|machine| operator.address(machine)));
+    until("only the dedicated nodes have the tenant", async || {
+        operator.addresses_with("acme").await == dedicated
+    })
+    .await;
+}

@@ -51,13 +51,19 @@ impl DownTimes {
             .filter(|member| placement_state(member) != PlacementState::Removed)
             .filter(|member| !member.member.is_ephemeral());
         let are_replaced = self.0.len() * 3 <= present.count();
+        // This node may have started after they failed, or more may be down by now.
+        let answering = members.iter().filter(|member| member.is_reachable);
+        let replaced =
+            Vec::from_iter(answering.flat_map(|one| MemberInfo::of(&one.member).replaced));
         // Below this level, some nodes may not know zones, and would compute another layout.
         let has_zones = level_of(members) >= ClusterLevel::ZONES;
         let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
             let (info, state) = (MemberInfo::of(&member.member), placement_state(member));
-            let is_gone = state == PlacementState::Removed || (is_down_for_long && are_replaced);
+            let is_gone = state == PlacementState::Removed
+                || (is_down_for_long && are_replaced)
+                || (down.is_some() && replaced.contains(&member.node));
             let [ready, in_use] = info.groups();
             NodePlacement {
                 node: member.node,
@@ -153,5 +159,23 @@ mod tests {
         // The time counts from the last time that it was down.
         down.placements(&members(&[true; 3]), late);
         assert!(without_vote(&down.placements(&one_down, late)).is_empty());
+    }
+
+    #[test]
+    fn a_member_stays_replaced_for_one_that_starts_and_while_another_is_down() {
+        for (are_up, expected) in [
+            ([true, false], &[5][..]),
+            ([false, false], &[5]),
+            ([true, true], &[]),
+        ] {
+            let mut members = members(&[true, true, true, are_up[0], are_up[1]]);
+            members[0].member.record.info = MemberInfo {
+                replaced: vec![NodeId(5)],
+                ..MemberInfo::of(&members[0].member)
+            }
+            .encode();
+            let placements = DownTimes::default().placements(&members, Instant::now());
+            assert_eq!(without_vote(&placements), expected);
+        }
     }
 }

@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
 use tessera_shard::{PlacementGroups, Reassignments, Replication, Role, Slots, StoreKind};
 pub use tessera_tenancy::ClusterLevel;
-use tessera_tenancy::{TenantId, Zone};
+use tessera_tenancy::{NodeId, TenantId, Zone};
+
+/// Members that one member names as replaced.
+pub(super) const REPLACED_MAX: usize = 8;
 
 /// The level of a cluster: the highest that any member has heard of. `None`: there are no members.
 pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Option<ClusterLevel> {
@@ -83,6 +86,9 @@ pub(super) struct MemberInfo {
     /// See [`NodePlacement::reassignments`](tessera_shard::NodePlacement::reassignments).
     #[serde(skip_serializing_if = "Reassignments::is_empty")]
     pub(super) reassignments: Reassignments,
+    /// Members that are down, and whose work others have got. So a member that starts agrees at once. From level 4 on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) replaced: Vec<NodeId>,
 }
 
 impl MemberInfo {
@@ -140,7 +146,6 @@ impl OwnMemberInfo {
 #[cfg(test)]
 pub(super) mod tests {
     use tessera_cluster::{Life, MemberStatus, Record, Standing};
-    use tessera_tenancy::NodeId;
 
     use super::*;
 
@@ -211,6 +216,7 @@ pub(super) mod tests {
             separated: Some([Slots::ALL; 2]),
             dedicated_to: Some(TenantId::from_bytes([7; 16])),
             reassignments: Reassignments::default(),
+            replaced: Vec::new(),
         };
         assert!(info.encode().len() <= 768);
 
@@ -223,6 +229,7 @@ pub(super) mod tests {
         assert!(
             MemberInfo {
                 reassignments,
+                replaced: vec![NodeId(u64::MAX); REPLACED_MAX],
                 ..info
             }
             .encode()

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tessera_cluster::{
     ClusterKey, KeyStep, Link, MemberChange, MemberFolder, MemberStatus, Membership, Service,
 };
-use tessera_shard::{Lane, NODES_PER_SLICE, Role, ShardId};
+use tessera_shard::{Lane, ShardId};
 use tessera_tenancy::{ClusterRequest, NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -69,6 +69,11 @@ impl OperatorRequests {
         super::layout::level_of(&self.membership.members().borrow())
     }
 
+    /// See [`Layout::is_out_of_reach`](tessera_shard::Layout::is_out_of_reach).
+    pub(crate) fn is_out_of_reach(&self, tenant: TenantId) -> bool {
+        self.serving.view.layout().is_out_of_reach(tenant)
+    }
+
     /// Returns what was asked for. An order returns null.
     pub(crate) async fn respond(self: &Arc<Self>, request: ClusterRequest) -> MemberResponse {
         self.handle(MemberRequest::Operator(request))
@@ -123,11 +128,11 @@ impl OperatorRequests {
             ClusterRequest::Greet => return Ok(Value::Null),
             ClusterRequest::Status => return Ok(json!(self.status().await)),
             ClusterRequest::Placement { tenant } => return Ok(json!(self.placement(tenant).await)),
-            ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave)?,
-            ClusterRequest::Stay { node } => self.change_member(node, MemberChange::Stay)?,
+            ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave).await?,
+            ClusterRequest::Stay { node } => self.change_member(node, MemberChange::Stay).await?,
             ClusterRequest::Remove { node } => match self.report_of(node).await {
                 Some(_report) => return Err(Refused::Answers),
-                None => self.change_member(node, MemberChange::Remove)?,
+                None => self.change_member(node, MemberChange::Remove).await?,
             },
             ClusterRequest::MoveLeader { range, node } => self.move_leader(range, node).await?,
             ClusterRequest::RaiseLevel { level } => {
@@ -188,10 +193,16 @@ impl OperatorRequests {
         }
     }
 
-    fn change_member(&self, node: NodeId, change: MemberChange) -> Result<(), Refused> {
-        let shards = self.serving.engine.shards().into_iter();
-        let replicated = shards.filter(|shard| shard.members.voters.len() >= NODES_PER_SLICE);
-        let replicated = Vec::from_iter(replicated.map(|shard| Role::from(shard.kind)));
+    async fn change_member(
+        self: &Arc<Self>,
+        node: NodeId,
+        change: MemberChange,
+    ) -> Result<(), Refused> {
+        let replicated = match change {
+            // This member may have no replica of a store, so it asks the others.
+            MemberChange::Leave => self.status().await.replicated_roles(),
+            MemberChange::Stay | MemberChange::Remove => Vec::new(),
+        };
         check_change(&self.members(), &replicated, node, change)?;
         self.membership.change(node, change);
         Ok(())

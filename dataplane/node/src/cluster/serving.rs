@@ -6,11 +6,12 @@ use std::time::Duration;
 use tessera_config::Config;
 use tessera_frontend::{Frontend, ServedSlots, Stores};
 use tessera_shard::{DiskState, Engine, PlacementGroups};
+use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::catch_up::{CatchUp, Ports};
-use super::member_info::{Disk, OwnMemberInfo};
+use super::member_info::{ClusterLevel, Disk, OwnMemberInfo, REPLACED_MAX};
 use super::view::ClusterView;
 use crate::acceptance::Acceptance;
 
@@ -119,9 +120,21 @@ impl Serving {
             DiskState::High => Disk::NearlyFull,
             DiskState::Normal => Disk::Ok,
         };
+        let replaced = self.replaced_members();
         self.info.change(|info| {
             info.set_groups(ready, in_use);
-            info.disk = disk;
+            (info.disk, info.replaced) = (disk, replaced);
         });
+    }
+
+    /// The members that have lost their roles, because they are down for long.
+    fn replaced_members(&self) -> Vec<NodeId> {
+        if !self.engine.level().allows(ClusterLevel::REPLACED_MEMBERS) {
+            return Vec::new();
+        }
+        let layout = self.view.layout();
+        let members = layout.permanent_members();
+        let replaced = members.filter(|one| !one.is_reachable && one.roles.is_empty());
+        replaced.map(|one| one.node).take(REPLACED_MAX).collect()
     }
 }

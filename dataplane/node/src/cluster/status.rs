@@ -9,7 +9,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::MemberStatus;
-use tessera_shard::{CAUGHT_UP_WITHIN, Layout, LogPosition, PlacementState, Role, ShardStatus};
+use tessera_shard::{
+    CAUGHT_UP_WITHIN, Layout, LogPosition, NODES_PER_SLICE, PlacementState, Role, ShardStatus,
+};
 use tessera_tenancy::{NodeId, TenantId, Zone, encode_hex};
 use tokio::time::{Instant, sleep};
 
@@ -232,6 +234,17 @@ impl Reports {
 }
 
 impl Status {
+    /// The roles of the stores that have a range with three voters.
+    pub(super) fn replicated_roles(&self) -> Vec<Role> {
+        let replicated = || {
+            self.ranges
+                .iter()
+                .filter(|range| range.voters.len() >= NODES_PER_SLICE)
+        };
+        let is_replicated = |role: &Role| replicated().any(|range| range.store == role.name());
+        Role::STORES.into_iter().filter(is_replicated).collect()
+    }
+
     pub(super) fn new(members: &[MemberStatus], reports: &Reports, layout: &Layout) -> Self {
         let newest = newest(&reports.latest);
         let ranges = ranges_of(newest.values().copied());

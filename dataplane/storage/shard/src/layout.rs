@@ -107,7 +107,8 @@ impl Layout {
         }
     }
 
-    pub(crate) fn separated_tenants(&self) -> impl Iterator<Item = TenantId> {
+    /// The tenants that have a dedicated node, or have had one.
+    pub fn separated_tenants(&self) -> impl Iterator<Item = TenantId> {
         self.separated.keys().copied()
     }
 
@@ -146,6 +147,14 @@ impl Layout {
     pub fn permanent_members(&self) -> impl Iterator<Item = &NodePlacement> {
         let placements = self.placements.iter();
         placements.filter(|one| one.is_permanent_member())
+    }
+
+    /// Whether no permanent member that answers has a replica of the tenant. That is never so for a spread one.
+    pub fn is_out_of_reach(&self, tenant: TenantId) -> bool {
+        let group = self.group_of(tenant);
+        let has_it =
+            |one: &NodePlacement| one.is_reachable && (one.ready | one.in_use).contains(group);
+        !tenant.is_spread() && !self.permanent_members().any(has_it)
     }
 
     /// One node of the cluster.
@@ -372,5 +381,24 @@ mod tests {
         }
         let former = (1..=4).map(NodeId).filter(|node| !wanted.contains(node));
         assert_eq!(layout.servers(slot), former.collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_tenant_is_out_of_reach_when_its_three_nodes_are_down() {
+        let (mut layout, tenant) = (sliced(1..=7), TenantId::from_bytes([7; 16]));
+        let servers = layout.wanted_servers(Slot::of(tenant)).to_vec();
+        for one in &mut layout.placements {
+            one.ready = match servers.contains(&one.node) {
+                true => PlacementGroups::ALL,
+                false => PlacementGroups::NONE,
+            };
+            one.in_use = one.ready;
+        }
+        for node in servers {
+            assert!(!layout.is_out_of_reach(tenant));
+            let server = layout.placements.iter_mut().find(|one| one.node == node);
+            server.unwrap().is_reachable = false;
+        }
+        assert!(layout.is_out_of_reach(tenant));
     }
 }

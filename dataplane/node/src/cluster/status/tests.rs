@@ -61,3 +61,11 @@ async fn a_member_that_needs_longer_is_named_however_few_entries_it_lacks() {
     let without_replica = |_committed| MemberReport::default();
     assert_eq!(status_with(0, without_replica).await, third_is_behind);
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_reports_of_others_tell_which_stores_have_three_voters() {
+    let ask = |node| std::future::ready(Some(report(node, 1, 1)));
+    let reports = Reports::collect(vec![NodeId(1), NodeId(2)], ask).await;
+    let status = Status::new(&members(&[true, true, false]), &reports, &Layout::default());
+    assert_eq!(status.replicated_roles(), [Role::Inbox]);
+}

@@ -99,11 +99,40 @@ pub(super) fn rank(candidates: &[Candidate<'_>], slices: usize) -> Vec<Vec<NodeI
             !fits
         });
     }
+    // The last free places may all be in slices that have a node's zone. Without a slice it could not start.
+    for idle in 0..candidates.len() {
+        if loads[idle] == 0
+            && let Some((slice, place)) = place_for(idle, &rankings, &loads, &zones)
+        {
+            let former = std::mem::replace(&mut rankings[slice][place], idle);
+            (loads[former], loads[idle]) = (loads[former] - 1, 1);
+            pairs.retain(|pair| *pair != (slice, idle));
+            pairs.push((slice, former));
+        }
+    }
     for (slice, at) in pairs {
         rankings[slice].push(at);
     }
     let nodes = |ranking: Vec<usize>| ranking.into_iter().map(|at| candidates[at].node).collect();
     rankings.into_iter().map(nodes).collect()
+}
+
+/// The slice and the place in it that a candidate without slices takes from the busiest one that it can replace.
+fn place_for(
+    idle: usize,
+    rankings: &[Vec<usize>],
+    loads: &[usize],
+    zones: &Zones,
+) -> Option<(usize, usize)> {
+    let of_slice = |slice: usize| (0..rankings[slice].len()).map(move |place| (slice, place));
+    let load_at = |&(slice, place): &(usize, usize)| loads[rankings[slice][place]];
+    let keeps_zones = |&(slice, place): &(usize, usize)| {
+        let mut others = rankings[slice].clone();
+        others.remove(place);
+        zones.admit(&others, idle)
+    };
+    let places = (0..rankings.len()).flat_map(of_slice).filter(keeps_zones);
+    places.filter(|at| load_at(at) > 1).max_by_key(load_at)
 }
 
 /// The first three candidates that are in as many zones as possible.
@@ -199,6 +228,22 @@ mod tests {
                 let load = rankings.iter().filter(|ranking| ranking[..3].contains(&NodeId(*node)));
                 let share = 16 / sizes[usize::from(zone.unwrap())];
                 prop_assert!((share..=share + 1).contains(&load.count()));
+            }
+        }
+    }
+
+    #[test]
+    fn every_node_of_four_zones_gets_a_slice() {
+        // With these ids, the other nodes take all places for one.
+        for seed in [185, 217, 273, 502] {
+            let node = |at: u8| (mix(seed * 16 + u64::from(at)), Some(at % 4));
+            let zones = BTreeMap::from_iter((0..16).map(node));
+            let rankings = ranked(&zones, 16);
+            let chosen = BTreeSet::from_iter(rankings.iter().flat_map(|ranking| &ranking[..3]));
+            assert_eq!(chosen.len(), 16, "seed {seed}");
+            for ranking in &rankings {
+                let first = BTreeSet::from_iter(ranking[..3].iter().map(|node| zones[&node.0]));
+                assert_eq!((first.len(), BTreeSet::from_iter(ranking).len()), (3, 16));
             }
         }
     }
