@@ -66,7 +66,7 @@ use crate::outbox::keep_alive::{KeepAlive, Watched};
 
 pub(crate) use burst::DeferredWakeups;
 pub(crate) use end_reason::EndReason;
-pub(crate) use held::{HeldMessage, HeldOutcome, STALL_MAX};
+pub(crate) use held::{HeldCopies, HeldMessage, HeldOutcome, STALL_MAX, join_held};
 pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;
 pub(crate) use wills::WillPath;

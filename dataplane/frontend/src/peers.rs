@@ -5,12 +5,14 @@
 //!
 //! - `wire` defines the requests and responses, and `golden` tests that their bytes do not change.
 //! - `peer_stream` sends one tenant's messages to one node, and `received` recognizes batches that arrive twice.
+//! - `backlog` chooses the messages of each batch.
 //! - `held` lets publishers wait for full queues on the other node.
 //! - `parts` splits large payloads and reassembles them.
 //! - `shared_rounds` lets concurrent callers share their requests.
 //! - `nodes` lets the inbox check other nodes' leases, close their connections, and fence sessions that have ended.
 //! - `forward` carries the bytes of a device whose tenant another node serves.
 
+mod backlog;
 pub(crate) mod forward;
 #[cfg(test)]
 mod golden;
@@ -30,6 +32,7 @@ use tessera_dist::{Dist, NodeSession};
 use tessera_shard::{ReadError, Transport};
 use tessera_tenancy::{NodeId, TenantId};
 
+pub(crate) use backlog::Publisher;
 pub(crate) use held::Arrival;
 pub(crate) use nodes::cluster_nodes;
 pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};

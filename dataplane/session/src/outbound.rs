@@ -149,7 +149,7 @@ impl Outbound {
         let wide = self.wide_window(message, grant.qos);
         let delivery = self.deliver_within(wide, (message, grant), now, out);
         match delivery {
-            Delivery::Written => self.note_lent(sequence, grant, terms, message),
+            Delivery::Written => self.note_lent(sequence, grant, terms, message, now),
             Delivery::Queued => self.queue.lend_last(terms),
             Delivery::DroppedTooLarge
             | Delivery::DroppedFull
@@ -165,7 +165,7 @@ impl Outbound {
     /// when the connection and its session have ended. Messages that were sent come first, then
     /// those that waited. QoS 2 messages are returned only if they were not sent.
     pub fn take_loans(&mut self) -> Vec<Loan> {
-        let mut loans = self.loans.take_open(&self.window);
+        let mut loans = self.loans.take_open();
         loans.extend(self.queue.loans());
         self.queue.clear();
         loans
@@ -183,7 +183,7 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
-        if self.window.room() == 0 || !self.queue.is_empty() || self.is_full(out) {
+        if self.window_room() == 0 || !self.queue.is_empty() || self.is_full(out) {
             return Delivery::WouldOverflow;
         }
         let sequence = self.window.next();
@@ -212,7 +212,7 @@ impl Outbound {
     /// flushed. Returns how many messages were written.
     pub fn flush(&mut self, now: Duration, out: &mut BytesMut) -> usize {
         let mut written = 0;
-        while !self.closed && !self.is_full(out) {
+        while !self.closed && !self.is_full(out) && !self.has_lent_enough() {
             let Some(front) = self.queue.front() else {
                 break;
             };
@@ -239,8 +239,8 @@ impl Outbound {
     /// How many QoS 1 and 2 messages could be written now without waiting.
     pub fn window_room(&self) -> usize {
         match self.queue.large() {
-            None => self.window.room().saturating_sub(self.queue.len()),
-            Some(_) => 0,
+            None if !self.has_lent_enough() => self.window.room().saturating_sub(self.queue.len()),
+            None | Some(_) => 0,
         }
     }
 
@@ -298,6 +298,16 @@ impl Outbound {
     #[inline]
     pub fn queued_bytes(&self) -> usize {
         self.queue.bytes()
+    }
+
+    /// Bytes of the messages that are kept until their PUBACK.
+    #[inline]
+    pub fn lent_bytes(&self) -> usize {
+        self.loans.bytes()
+    }
+
+    fn has_lent_enough(&self) -> bool {
+        self.lent_bytes() >= self.bounds().lent_bytes_max
     }
 
     /// What happened to waiting messages since the last call.
@@ -385,7 +395,7 @@ impl Outbound {
             return Delivery::Known;
         }
         let waits = admission == Admission::Closed || !self.queue.is_empty() || self.is_full(out);
-        if waits {
+        if waits || self.has_lent_enough() {
             return self.enqueue(message, grant);
         }
         self.write_publish(message, grant, Some(sequence), now, out)
@@ -412,7 +422,7 @@ impl Outbound {
         let is_written = delivery == Delivery::Written;
         self.queue.note_left(delivery);
         if is_written && let Some(terms) = &queued.loan {
-            self.note_lent(sequence, &grant, terms, &queued.message);
+            self.note_lent(sequence, &grant, terms, &queued.message, now);
         }
         is_written
     }
@@ -434,13 +444,14 @@ impl Outbound {
         grant: &Grant<'_>,
         terms: &Arc<LoanTerms>,
         message: &Message,
+        now: Duration,
     ) {
         let loan = Loan {
             terms: Arc::clone(terms),
             message: message.clone(),
             expires_at: grant.expires_at,
         };
-        self.loans.written(sequence, grant.qos, loan, &self.window);
+        self.loans.written(sequence, grant.qos, loan, now);
     }
 
     fn sequence(&self, given: Option<Sequence>) -> Sequence {

@@ -7,6 +7,7 @@ mod exactly_once;
 mod full_queues;
 mod qos2_bursts;
 mod retained;
+mod spread;
 mod wills;
 
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Flushing: waiting until the commands and messages of a closed connection have taken effect, or never will.
 //!
 //! Only then may the client go on through another node (PROTOCOLS.md, Late commands). Stores and streams keep the order of
-//! a tenant's commands, so it is enough to wait for one more behind them. A node that is alone needs none of this: the
+//! a client's commands, so it is enough to wait for one more behind them. A node that is alone needs none of this: the
 //! client's next connection uses the same queues.
 
 use std::time::Duration;
@@ -12,6 +12,7 @@ use tessera_mqtt::ClientId;
 use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::peers::Publisher;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
@@ -35,12 +36,17 @@ pub(crate) enum FlushOutcome {
 }
 
 impl FrontendState {
-    /// Waits for everything that was submitted or sent for the tenant before the call, for as long as `is_owner`.
-    pub(crate) async fn flush(&self, tenant: &Tenant, is_owner: impl Fn() -> bool) -> FlushOutcome {
+    /// Waits for everything that was submitted or sent for the client before the call, for as long as `is_owner`.
+    pub(crate) async fn flush(
+        &self,
+        tenant: &Tenant,
+        client: &ClientId,
+        is_owner: impl Fn() -> bool,
+    ) -> FlushOutcome {
         let flushing = async {
             let mut stores_usable_at = Instant::now();
             while is_owner() {
-                if self.try_flush(tenant).await {
+                if self.try_flush(tenant, client).await {
                     return FlushOutcome::Flushed;
                 }
                 if self.can_use_stores(tenant.id) {
@@ -63,14 +69,14 @@ impl FrontendState {
         }
     }
 
-    async fn try_flush(&self, tenant: &Tenant) -> bool {
+    async fn try_flush(&self, tenant: &Tenant, client: &ClientId) -> bool {
         if self.peers.is_none() {
             return true;
         }
-        let streams = tenant.peer_streams();
+        let (streams, publisher) = (tenant.peer_streams(), Publisher::of(client));
         let mut sending = Vec::new();
         for stream in &streams {
-            sending.push(stream.flush());
+            sending.push(stream.flush(&publisher));
         }
         let (routes, queues, retained, sent) = tokio::join!(
             self.dist.fences().flush(tenant.id),

@@ -96,12 +96,14 @@ async fn deliver_items(
             continue;
         };
         let is_refusable = matches!(item, Item::Refusable { .. });
-        let held = delivery.deliver(item, position + 1 < len).await?;
+        let Some(held) = delivery.deliver(item, position + 1 < len).await? else {
+            continue;
+        };
         if is_refusable {
             let batch = batch.sequence;
             last.held.add(ItemId { batch, position }, held);
         } else {
-            unreported.extend(held);
+            unreported.push(held);
         }
     }
     // An older version waits for no report. Only a late response slows its publishers down.

@@ -259,7 +259,7 @@ impl Session {
                     tracing::debug!(tenant = %tenant.id, %error, "the end of a will is not stored before the flush");
                 }
                 match state
-                    .flush(&tenant, || state.inbox.is_owner(&session))
+                    .flush(&tenant, outbox.client(), || state.inbox.is_owner(&session))
                     .await
                 {
                     FlushOutcome::Flushed => outbox.note_flushed(),

@@ -304,6 +304,10 @@ impl Connection {
             )
             .await?;
         is_attached.store(true, Ordering::Relaxed);
+        if attached.session_present {
+            // A client without a session expiry resumes its stored subscriptions too.
+            outbox.start_filtering(&self.state.login);
+        }
         let needs_flush = finish_previous(tenant, &attached).await;
         let session = Session {
             tenant: Arc::clone(tenant),

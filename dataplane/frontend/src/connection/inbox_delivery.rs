@@ -348,15 +348,18 @@ impl Session {
         })
     }
 
-    /// Tells the inbox how far the client has acknowledged. If that is urgent, the next call waits until the inbox has
-    /// answered.
+    /// Tells the inbox how far the client has acknowledged. While an urgent acknowledgement is being stored, later ones are
+    /// only noted.
     pub(crate) fn store_acknowledged(&mut self, state: &Arc<FrontendState>) {
-        if !self.inbox.has_queue() || self.inbox.acknowledging {
+        if !self.inbox.has_queue() {
             return;
         }
         let below = self.acknowledged_below();
         if below <= self.inbox.acknowledged_below {
             return;
+        }
+        if self.inbox.acknowledging {
+            return state.inbox.note_unstored_ack(&self.inbox.session, below);
         }
         self.inbox.acknowledged_below = below;
         if state.inbox.acknowledge_later(&self.inbox.session, below) {

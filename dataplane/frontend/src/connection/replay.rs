@@ -1,10 +1,11 @@
 //! Which retained messages are still to be sent for new subscriptions. They are read from the store page by page. The
 //! current values of `$SYS` topics are sent at once.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_limits::TenantLimits;
 use tessera_mqtt::{FilterSpec, SubscriptionId, SubscriptionOptions, TopicFilter, TopicName};
 use tessera_retain::{MatchCursor, Matches, RetainedMessage};
 use tessera_shard::{ReadError, StepBudget};
@@ -15,6 +16,8 @@ use crate::tenant::retained_in_flight::Mark;
 
 /// How often a topic is read again because it got another message before the first one was sent.
 const READS_MAX: usize = 8;
+/// If so many replays wait, those of repeated SUBSCRIBEs are merged. It is twice the subscriptions that a client can have.
+const PENDING_MAX: usize = 20_000;
 
 /// The retained messages and `$SYS` values that are still to be sent for new subscriptions. It allocates nothing while
 /// there is nothing to send: most clients subscribe once, and then wait for months.
@@ -68,13 +71,38 @@ pub(super) struct SubscriptionReplay {
     /// When the client subscribed. Live messages from then on are newer than what was retained before.
     pub(super) since: Position,
     pub(super) after: Option<MatchCursor>,
-    pub(super) page: VecDeque<RetainedMessage>,
+    pub(super) page: CountedPage,
     /// When the page was read.
     pub(super) read_at: Duration,
     pub(super) mark: Option<Arc<Mark>>,
     pub(super) is_read_to_end: bool,
     /// How often the topic was read again.
     reads: usize,
+}
+
+/// The messages of a page that are not sent yet. They count for the limit `memory_bytes`.
+#[derive(Debug, Default)]
+pub(super) struct CountedPage(Option<(VecDeque<RetainedMessage>, Arc<TenantLimits>)>);
+
+impl CountedPage {
+    fn new(messages: Vec<RetainedMessage>, limits: &Arc<TenantLimits>) -> Self {
+        let bytes = messages.iter().map(|one| one.message.body_bytes() as u64);
+        limits.count_memory(0, bytes.sum());
+        Self((!messages.is_empty()).then(|| (messages.into(), Arc::clone(limits))))
+    }
+
+    pub(super) fn pop_front(&mut self) -> Option<RetainedMessage> {
+        let (messages, limits) = self.0.as_mut()?;
+        let first = messages.pop_front()?;
+        limits.count_memory(first.message.body_bytes() as u64, 0);
+        Some(first)
+    }
+}
+
+impl Drop for CountedPage {
+    fn drop(&mut self) {
+        while self.pop_front().is_some() {}
+    }
 }
 
 /// One topic of a subscription, which can be read again.
@@ -115,9 +143,12 @@ impl Replay {
         let replays = self.0.get_or_insert_default();
         let system = SystemSubscription::of(filter, subscription_id);
         replays.system.extend(system);
-        let number = replays.number();
-        let replay =
-            SubscriptionReplay::new(number, filter.clone(), options, subscription_id, since);
+        if replays.pending.len() >= PENDING_MAX {
+            replays.merge_repeated();
+        }
+        // A slice of the packet would keep its whole read buffer in memory.
+        let (number, filter) = (replays.number(), filter.detached());
+        let replay = SubscriptionReplay::new(number, filter, options, subscription_id, since);
         replays.pending.push_back(replay);
     }
 
@@ -238,7 +269,7 @@ impl Replay {
     }
 
     /// The requested page has arrived.
-    pub(super) fn note_page(&mut self, page: Page) {
+    pub(super) fn note_page(&mut self, page: Page, limits: &Arc<TenantLimits>) {
         let Some(replays) = &mut self.0 else {
             return;
         };
@@ -246,13 +277,23 @@ impl Replay {
         let replay = replays.pending.front_mut();
         // The client may have unsubscribed meanwhile.
         if let Some(replay) = replay.filter(|replay| replay.number == page.number) {
-            replay.take(page);
+            replay.take(page, limits);
         }
         self.free_if_done();
     }
 }
 
 impl Replays {
+    /// Keeps only the last replay of each filter. It sends all that the earlier ones still owe.
+    fn merge_repeated(&mut self) {
+        let (all, mut seen) = (std::mem::take(&mut self.pending), HashSet::new());
+        for replay in all.into_iter().rev() {
+            if seen.insert((replay.subscription.clone(), replay.filter.clone())) {
+                self.pending.push_front(replay);
+            }
+        }
+    }
+
     fn number(&mut self) -> u64 {
         self.next_number += 1;
         self.next_number
@@ -327,7 +368,7 @@ impl SubscriptionReplay {
             subscription_id,
             since,
             after: None,
-            page: VecDeque::new(),
+            page: CountedPage::default(),
             read_at: Duration::ZERO,
             mark: None,
             is_read_to_end: false,
@@ -345,14 +386,18 @@ impl SubscriptionReplay {
         }
     }
 
-    pub(super) fn take(&mut self, page: Page) {
+    pub(super) fn take(&mut self, page: Page, limits: &Arc<TenantLimits>) {
         self.read_at = page.read_at;
         self.mark = Some(Arc::new(page.mark));
         match page.found {
-            Ok(found) => {
+            Ok(mut found) => {
+                // The limit may have been reached while the page was read.
+                if limits.is_memory_full() {
+                    found.keep_first();
+                }
                 self.is_read_to_end = found.next.is_none();
                 self.after = found.next;
-                self.page = found.messages.into();
+                self.page = CountedPage::new(found.messages, limits);
             }
             Err(error) => {
                 tracing::warn!(%error, "retained messages not read");

@@ -200,12 +200,13 @@ impl Session {
             replays.at_once = None;
             return false;
         };
-        replay.take(Page {
+        let page = Page {
             number: replay.number,
             read_at,
             mark,
             found: Ok(found),
-        });
+        };
+        replay.take(page, &self.tenant.limits);
         true
     }
 
@@ -402,7 +403,12 @@ async fn read_page(
     loop {
         let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
         let retain = &state.retain;
-        let found = retain.matching(tenant, filter, after.clone(), PAGE_MESSAGES_MAX, now_ms);
+        let is_full = state
+            .limits
+            .tenant(tenant)
+            .is_some_and(|limits| limits.is_memory_full());
+        let limit = if is_full { 1 } else { PAGE_MESSAGES_MAX };
+        let found = retain.matching(tenant, filter, after.clone(), limit, now_ms);
         match found.await {
             Err(error) if error.is_temporary() && !state.shutdown.is_cancelled() => {
                 tracing::debug!(%error, "retained messages not read yet");
@@ -431,7 +437,7 @@ impl Connection {
                 true => self.turn.note_remote_rows(page.rows()),
                 false => self.turn.note_rows(page.rows()),
             }
-            session.replay.note_page(page);
+            session.replay.note_page(page, &session.tenant.limits);
         }
     }
 

@@ -21,6 +21,8 @@ struct Memberships {
     may_have_messages: bool,
     /// The connection is taking some.
     is_taking: bool,
+    /// How often it has begun to take some.
+    takes: usize,
     /// A shared subscription of this transient session has a stored member now, so this session's membership must be
     /// stored too.
     must_store: bool,
@@ -71,9 +73,13 @@ impl SharedMemberships {
         self.get_mut().may_have_messages = false;
     }
 
-    /// The connection takes the messages that it found.
-    pub(super) fn begin_take(&mut self) {
-        self.get_mut().is_taking = true;
+    /// The connection takes the messages that it found. Returns how often it has done so before.
+    pub(super) fn begin_take(&mut self) -> usize {
+        let memberships = self.get_mut();
+        memberships.is_taking = true;
+        let earlier = memberships.takes;
+        memberships.takes = earlier.wrapping_add(1);
+        earlier
     }
 
     pub(super) fn must_store(&self) -> bool {

@@ -43,12 +43,14 @@ impl Session {
         let tenant = self.tenant.id;
         let may_wait = |filter: &&FilterSpec| state.inbox.may_have_waiting(tenant, filter);
         let filters = self.shared_memberships.filters().filter(may_wait);
-        let filters: Vec<_> = filters.cloned().collect();
+        let mut filters: Vec<_> = filters.cloned().collect();
         if filters.is_empty() {
             return;
         }
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
-        self.shared_memberships.begin_take();
+        // The subscriptions take turns, because the queue of a busy one may never be empty.
+        let first = self.shared_memberships.begin_take() % filters.len();
+        filters.rotate_left(first);
         let now_ms = state.environment.now_ms();
         self.completions.push(async move {
             let taken = take_first(&inbox, &session, &filters, room, now_ms).await;

@@ -147,6 +147,7 @@ impl Session {
         inbox: &Inbox,
         subscriptions: &[NewSubscription],
     ) -> Result<Vec<Intent>, SessionError> {
+        inbox.renew_outdated_figures(self.tenant.id).await;
         let routes = self.tenant.routes.snapshot();
         let members_max = self
             .tenant

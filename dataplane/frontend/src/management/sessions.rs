@@ -90,7 +90,7 @@ impl Frontend {
             // Whoever replaces a connection flushes for it.
             former.closed().await;
             let is_owner = || self.state.inbox.is_owner(&attached.session);
-            self.state.flush(&tenant, is_owner).await;
+            self.state.flush(&tenant, &stored.client, is_owner).await;
             self.state.tenants.release(tenant);
         }
         let detaching = self

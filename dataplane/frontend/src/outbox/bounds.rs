@@ -38,6 +38,7 @@ pub(crate) const STORED_BYTES_MIN: u64 = 1_024;
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
     window_max: WINDOW_MAX,
     wide_window_bytes: WIDE_WINDOW_BYTES,
+    lent_bytes_max: usize::MAX,
     queue_messages_max: QUEUE_MESSAGES_MAX,
     queue_bytes_max: QUEUE_BYTES_MAX,
     held_messages_max: HELD_MESSAGES_MAX,
@@ -52,6 +53,7 @@ pub(crate) const MEMORY_STEP_BYTES: usize = 8 * 1024;
 /// The bounds of a client for which messages wait while its tenant is at `memory_bytes`.
 pub(crate) static SCARCE_BOUNDS: OutboundBounds = OutboundBounds {
     wide_window_bytes: 0,
+    lent_bytes_max: MEMORY_STEP_BYTES,
     queue_bytes_max: MEMORY_STEP_BYTES,
     buffer_bytes_max: MEMORY_STEP_BYTES,
     ..OUTBOX_BOUNDS

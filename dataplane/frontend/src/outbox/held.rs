@@ -10,6 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Shared};
 use tessera_inbox::OverflowPolicy;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::Message;
@@ -44,6 +46,26 @@ pub(crate) enum HeldOutcome {
     Queued,
     /// The publisher is refused: the queue is full, and the tenant's setting says so.
     Refused(Full),
+}
+
+/// Resolves when no copy of a message is held any more. Cheap to clone.
+pub(crate) type HeldCopies = Shared<BoxFuture<'static, HeldOutcome>>;
+
+/// `None`: there are no copies. One refusal decides, and a receiver whose connection has ended refuses nothing.
+pub(crate) fn join_held(copies: Vec<oneshot::Receiver<HeldOutcome>>) -> Option<HeldCopies> {
+    if copies.is_empty() {
+        return None;
+    }
+    let all = async move {
+        let mut outcome = HeldOutcome::Queued;
+        for copy in copies {
+            if let Ok(refused @ HeldOutcome::Refused(_)) = copy.await {
+                outcome = refused;
+            }
+        }
+        outcome
+    };
+    Some(all.boxed().shared())
 }
 
 /// The publishers that wait for one client. It allocates nothing until there is one.

@@ -54,9 +54,9 @@ impl Room {
 }
 
 impl State {
-    /// Bytes of the buffer and the queue, in whole steps.
+    /// Bytes of the buffer, the queue and the lent messages, in whole steps.
     fn steps_in_outbox(&self) -> usize {
-        whole_steps(self.buffer.len() + self.outbound.queued_bytes())
+        whole_steps(self.buffer.len() + self.outbound.queued_bytes() + self.outbound.lent_bytes())
     }
 
     /// Whether the limit makes this client's bounds small.

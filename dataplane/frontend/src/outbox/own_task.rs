@@ -40,7 +40,12 @@ impl Outbox {
             let State {
                 outbound, buffer, ..
             } = &mut *state;
-            return outbound.handle_ack(ack, now, buffer);
+            let outcome = outbound.handle_ack(ack, now, buffer);
+            // It may have freed a message of a shared subscription.
+            if state.extras.is_some() {
+                self.count_memory(&mut state);
+            }
+            return outcome;
         }
         drop(state);
         self.with(|outbound, out| outbound.handle_ack(ack, now, out))

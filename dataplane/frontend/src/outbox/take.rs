@@ -22,7 +22,14 @@ impl Outbox {
 
     /// Moves the encoded messages to the end of `into`. The signals stay for [`take`](Self::take).
     pub(crate) fn take_written(self: &Arc<Self>, into: &mut BytesMut) {
-        let buffer = self.take_buffer(&mut self.state.lock());
+        let mut state = self.state.lock();
+        if state.signals.credential_changed {
+            // The messages wait until the connection's task has checked the new policy.
+            state.signalled = false;
+            return;
+        }
+        let buffer = self.take_buffer(&mut state);
+        drop(state);
         append(buffer, into);
     }
 

@@ -13,8 +13,8 @@ use tokio::sync::oneshot;
 use tokio::task::coop::unconstrained;
 
 use super::wire::{HeldReport, ItemId, WireFull};
-use crate::outbox::HeldOutcome;
 use crate::outbox::bounds::Full;
+use crate::outbox::{HeldCopies, HeldOutcome};
 
 /// Settled messages of one report. It is more than a batch can bring.
 const SETTLED_MAX: usize = 2_048;
@@ -28,16 +28,13 @@ pub(crate) struct HeldItems {
 }
 
 impl HeldItems {
-    /// Adds a message with the outcome of each receiver that holds it. Without any, it does nothing.
-    pub(crate) fn add(&mut self, item: ItemId, copies: Vec<oneshot::Receiver<HeldOutcome>>) {
-        if copies.is_empty() {
-            return;
-        }
+    /// Adds a message that some receivers hold.
+    pub(crate) fn add(&mut self, item: ItemId, copies: HeldCopies) {
         if self.outcomes.is_empty() {
             self.report.first_batch = item.batch;
         }
         self.report.new.push(item.position);
-        let outcome = outcome_of_all(copies).map(move |outcome| (item, outcome));
+        let outcome = copies.map(move |outcome| (item, outcome));
         self.outcomes.push(outcome.boxed());
     }
 
@@ -56,17 +53,6 @@ impl HeldItems {
             first_batch: self.report.first_batch,
         })
     }
-}
-
-/// One refusal decides. A receiver whose connection has ended refuses nothing.
-async fn outcome_of_all(copies: Vec<oneshot::Receiver<HeldOutcome>>) -> HeldOutcome {
-    let mut outcome = HeldOutcome::Queued;
-    for copy in copies {
-        if let Ok(refused @ HeldOutcome::Refused(_)) = copy.await {
-            outcome = refused;
-        }
-    }
-    outcome
 }
 
 /// What has become of a message on the other node.
@@ -160,6 +146,7 @@ mod tests {
     use tokio::sync::oneshot::error::TryRecvError;
 
     use super::*;
+    use crate::outbox::join_held;
 
     const REFUSED: HeldOutcome = HeldOutcome::Refused(Full::CONNECTED_BYTES);
 
@@ -184,7 +171,7 @@ mod tests {
                 batch: self.batch + 1,
                 position: 1,
             };
-            self.items.add(item, copies);
+            self.items.add(item, join_held(copies).unwrap());
             let Ok([Arrival::Delivered, Arrival::Held(outcome)]) = <[_; 2]>::try_from(self.send(2))
             else {
                 panic!("only the second message is held")

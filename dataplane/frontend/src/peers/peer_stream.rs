@@ -3,32 +3,28 @@
 //! loses its own session first, the stream ends, and all its messages fail. They also fail if the other node keeps its
 //! session but cannot be reached for long, so that their clients can go on through a third one.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tessera_dist::{Dist, NodeSession};
 use tessera_limits::{Directory, TenantRate};
 use tessera_tenancy::TenantId;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::backlog::{BYTES_MAX, Backlog, BacklogFull, BatchSize, MESSAGES_MAX, Publisher};
 use super::held::{Arrival, WaitingPublishers};
 use super::parts::{parts_of, take_large_payload};
 use super::wire::{Batch, Copies, HeldReport, Item, Request, Response};
 use super::{CALL_TIMEOUT, Peers};
 use crate::clock::Clock;
 
-/// Messages that may wait for one node.
-const STREAM_MESSAGES_MAX: usize = 4_096;
-/// Bytes of those messages, without large payloads: those have a permit for their memory already.
-const STREAM_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Messages of one batch.
-const BATCH_MESSAGES_MAX: usize = 1_024;
-/// Bytes of one batch; a larger message goes alone.
-const BATCH_BYTES_MAX: usize = 1024 * 1024;
+/// After a pause of this length, the last batches say nothing about the receivers of the next one.
+const IDLE_PAUSE: Duration = Duration::from_millis(100);
 /// Pause before a batch is sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// While the other node holds messages, an empty batch asks for their outcomes if none was sent for this long.
@@ -40,7 +36,7 @@ const UNANSWERED_MAX: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PeerStreamError {
     /// Too much waits for the node already.
-    #[error("{STREAM_MESSAGES_MAX} messages or {STREAM_BYTES_MAX} bytes wait for another node")]
+    #[error("{MESSAGES_MAX} messages or {BYTES_MAX} bytes wait for another node")]
     Full,
     /// This node is shutting down or has lost its node session, or the other node does not answer.
     #[error("the stream to another node was interrupted")]
@@ -50,14 +46,22 @@ pub(crate) enum PeerStreamError {
 /// The queue of messages for one tenant's connections on one other node.
 #[derive(Debug)]
 pub(crate) struct PeerStream {
-    queue: mpsc::Sender<Outgoing>,
-    room: Arc<Semaphore>,
+    /// The task that sends owns it, so all its messages fail when that task ends.
+    backlog: Weak<Mutex<Backlog<Outgoing>>>,
+    /// Wakes that task. When this is dropped, the task sends what is left, and ends.
+    wake: mpsc::Sender<()>,
+}
+
+/// The end of a [`PeerStream`] that its task has.
+struct StreamSource {
+    backlog: Arc<Mutex<Backlog<Outgoing>>>,
+    woken: mpsc::Receiver<()>,
 }
 
 #[derive(Debug)]
 struct Outgoing {
-    /// `None`: the caller only waits for the messages before.
-    item: Option<(SplitItem, OwnedSemaphorePermit)>,
+    /// `None`: the caller only waits for its messages before.
+    item: Option<SplitItem>,
     delivered: oneshot::Sender<Arrival>,
 }
 
@@ -79,6 +83,18 @@ struct Waiting {
 }
 
 impl Waiting {
+    /// Adds those who wait for these messages, and returns the items.
+    fn add(&mut self, messages: impl IntoIterator<Item = Outgoing>) -> Vec<SplitItem> {
+        let split = |Outgoing { item, delivered }| {
+            match item {
+                Some(_) => self.publishers.push(delivered),
+                None => self.flushes.push(delivered),
+            }
+            item
+        };
+        messages.into_iter().filter_map(split).collect()
+    }
+
     /// Publishers without an arrival get an error.
     fn tell(self, arrivals: Vec<Arrival>) {
         let flushes = self.flushes.into_iter();
@@ -90,53 +106,94 @@ impl Waiting {
     }
 }
 
-/// An item, and the large payload that was taken out of it.
-type SplitItem = (Item, Option<Bytes>);
+/// What the other node has reported about some batches.
+#[derive(Debug, Default)]
+struct Delivered {
+    /// One for each message, in order.
+    arrivals: Vec<Arrival>,
+    /// The receivers after the first of each message.
+    further_copies: u64,
+}
 
 impl PeerStream {
     /// Starts the task that sends.
     pub(crate) fn begin(tasks: &TaskTracker, sender: BatchSender) -> Self {
-        let (queue, outgoing) = mpsc::channel(STREAM_MESSAGES_MAX);
-        tasks.spawn(sender.run(outgoing));
-        Self {
-            queue,
-            room: Arc::new(Semaphore::new(STREAM_BYTES_MAX)),
-        }
+        let (backlog, (wake, woken)) = (Arc::default(), mpsc::channel(1));
+        let stream = Self {
+            backlog: Arc::downgrade(&backlog),
+            wake,
+        };
+        tasks.spawn(sender.run(StreamSource { backlog, woken }));
+        stream
     }
 
-    /// Queues a message, in the order of the calls. The returned receiver resolves when the node has it,
+    /// Queues a message behind the others of its publisher. The returned receiver resolves when the node has it,
     /// or its session has ended.
     pub(crate) fn send(
         &self,
+        publisher: &Publisher,
         mut item: Item,
     ) -> Result<oneshot::Receiver<Arrival>, PeerStreamError> {
         let large_payload = take_large_payload(&mut item);
-        let bytes = item.bytes().min(STREAM_BYTES_MAX);
-        let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.room).try_acquire_many_owned(permits);
-        let room = room.map_err(|_full| PeerStreamError::Full)?;
-        let (delivered, outcome) = oneshot::channel();
-        let outgoing = Outgoing {
-            item: Some(((item, large_payload), room)),
-            delivered,
-        };
-        self.queue.try_send(outgoing).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => PeerStreamError::Full,
-            mpsc::error::TrySendError::Closed(_) => PeerStreamError::Ended,
-        })?;
-        Ok(outcome)
+        self.add(publisher, Some((item, large_payload)))
     }
 
-    /// Returns when each message that was queued before is delivered, or is not sent any more.
-    pub(crate) async fn flush(&self) -> Result<(), PeerStreamError> {
-        let (delivered, outcome) = oneshot::channel();
-        let item = None;
-        let queued = self.queue.send(Outgoing { item, delivered }).await;
-        queued.map_err(|_closed| PeerStreamError::Ended)?;
-        let flushed = outcome.await.map(drop);
+    /// Returns when each message that the publisher has queued before is delivered, or is not sent any more.
+    pub(crate) async fn flush(&self, publisher: &Publisher) -> Result<(), PeerStreamError> {
+        let flushed = self.add(publisher, None)?.await.map(drop);
         flushed.map_err(|_dropped| PeerStreamError::Ended)
     }
+
+    fn add(
+        &self,
+        publisher: &Publisher,
+        item: Option<SplitItem>,
+    ) -> Result<oneshot::Receiver<Arrival>, PeerStreamError> {
+        let backlog = self.backlog.upgrade().ok_or(PeerStreamError::Ended)?;
+        let bytes = item.as_ref().map(|(item, _)| item.bytes());
+        let (delivered, outcome) = oneshot::channel();
+        let outgoing = Outgoing { item, delivered };
+        if let Some(bytes) = bytes {
+            let added = backlog.lock().add(publisher, bytes, outgoing);
+            added.map_err(|BacklogFull| PeerStreamError::Full)?;
+        } else {
+            // A connection that ends has one flush, which a flood must not keep out.
+            backlog.lock().add_beyond_bounds(publisher, 0, outgoing);
+        }
+        // If this fails, the task is woken already, or has ended.
+        self.wake.try_send(()).unwrap_or_default();
+        Ok(outcome)
+    }
 }
+
+impl StreamSource {
+    /// Waits for a message. `false`: the stream is dropped, and none is left.
+    async fn has_more(&mut self) -> bool {
+        while self.backlog.lock().is_empty() {
+            if self.woken.recv().await.is_none() {
+                return !self.backlog.lock().is_empty();
+            }
+        }
+        true
+    }
+
+    fn take_batch(&self, size: BatchSize) -> Vec<Outgoing> {
+        // A large message ends the batch, so that its publisher does not wait for further ones.
+        let is_large = |message: &Outgoing| matches!(message.item, Some((_, Some(_))));
+        self.backlog.lock().take_batch(size, is_large)
+    }
+
+    /// Lets the messages of an unanswered batch fail, and those behind it: none of them may arrive without the earlier ones.
+    /// Flushes are done once a further call would have timed out too.
+    async fn give_up(&self, waiting: &mut Waiting) {
+        sleep(CALL_TIMEOUT).await;
+        let behind = self.backlog.lock().take_all();
+        waiting.add(behind);
+    }
+}
+
+/// An item, and the large payload that was taken out of it.
+type SplitItem = (Item, Option<Bytes>);
 
 /// Sends the messages of one [`PeerStream`].
 #[derive(Debug)]
@@ -157,33 +214,40 @@ pub(crate) struct BatchSender {
 }
 
 impl BatchSender {
-    async fn run(mut self, outgoing: mpsc::Receiver<Outgoing>) {
+    async fn run(mut self, source: StreamSource) {
         let shutdown = self.shutdown.clone();
         tokio::select! {
             biased;
             () = shutdown.cancelled() => {}
-            () = self.send_all(outgoing) => {}
+            () = self.send_all(source) => {}
         }
     }
 
-    async fn send_all(&mut self, mut outgoing: mpsc::Receiver<Outgoing>) {
-        let mut held = WaitingPublishers::default();
+    async fn send_all(&mut self, mut source: StreamSource) {
+        let (mut held, mut size) = (WaitingPublishers::default(), BatchSize::FIRST);
         loop {
-            let first = match held.is_empty() {
-                true => Ok(outgoing.recv().await),
-                false => timeout(POLL_PAUSE, outgoing.recv()).await,
+            let waiting_since = Instant::now();
+            let has_more = match held.is_empty() {
+                true => Ok(source.has_more().await),
+                false => timeout(POLL_PAUSE, source.has_more()).await,
             };
-            let (messages, mut waiting) = match first {
-                Ok(Some(first)) => next_batch(first, &mut outgoing),
+            if has_more == Ok(false) {
                 // The other node's session has ended, or no client of the tenant is left here.
-                Ok(None) => return held.release(),
-                Err(_elapsed) => Default::default(),
-            };
-            match self.deliver_all(messages, &mut held).await {
-                Ok(arrivals) => waiting.tell(arrivals),
+                return held.release();
+            }
+            if waiting_since.elapsed() >= IDLE_PAUSE {
+                size = BatchSize::FIRST;
+            }
+            let (batch, mut waiting) = (source.take_batch(size), Waiting::default());
+            let len = batch.len();
+            match self.deliver_all(waiting.add(batch), &mut held).await {
+                Ok(delivered) => {
+                    size = size.after(len, delivered.further_copies);
+                    waiting.tell(delivered.arrivals);
+                }
                 Err(Undelivered::SessionLost) => return,
                 Err(Undelivered::Unanswered) => {
-                    give_up(&mut waiting, &mut outgoing).await;
+                    source.give_up(&mut waiting).await;
                     held.fail();
                     waiting.tell(Vec::new());
                 }
@@ -191,46 +255,50 @@ impl BatchSender {
         }
     }
 
-    /// Sends messages in one batch, and further ones for the parts of large payloads. Returns the arrival of each message.
+    /// Sends messages in one batch, and further ones for the parts of large payloads.
     async fn deliver_all(
         &mut self,
         messages: Vec<SplitItem>,
         held: &mut WaitingPublishers,
-    ) -> Result<Vec<Arrival>, Undelivered> {
-        let mut items = Vec::with_capacity(messages.len());
-        let mut arrivals = Vec::with_capacity(messages.len());
+    ) -> Result<Delivered, Undelivered> {
+        let (mut items, mut delivered) = (Vec::with_capacity(messages.len()), Delivered::default());
         for (item, large_payload) in messages {
             for part in parts_of(&large_payload.unwrap_or_default()) {
-                arrivals.extend(self.deliver(std::mem::take(&mut items), held).await?);
+                let earlier = std::mem::take(&mut items);
+                self.deliver(earlier, held, &mut delivered).await?;
                 items.push(part);
             }
             items.push(item);
         }
-        arrivals.extend(self.deliver(items, held).await?);
-        Ok(arrivals)
+        self.deliver(items, held, &mut delivered).await?;
+        Ok(delivered)
     }
 
-    /// Sends one batch, and returns the arrival of each message in it. Only its first item may be a part.
+    /// Sends one batch, and adds its outcome to `delivered`. Only its first item may be a part.
     async fn deliver(
         &mut self,
         items: Vec<Item>,
         held: &mut WaitingPublishers,
-    ) -> Result<impl Iterator<Item = Arrival> + use<>, Undelivered> {
+        delivered: &mut Delivered,
+    ) -> Result<(), Undelivered> {
         let len = items.len();
         let parts = usize::from(matches!(items.first(), Some(Item::Part(_))));
-        let report = match items.is_empty() && held.is_empty() {
-            true => None,
+        let (copies, report) = match items.is_empty() && held.is_empty() {
+            true => Default::default(),
             false => self.call_until_answered(items).await?,
         };
+        self.charge(copies);
         let arrivals = held.update((self.sequence, len), report);
-        Ok(arrivals.into_iter().skip(parts))
+        delivered.arrivals.extend(arrivals.into_iter().skip(parts));
+        delivered.further_copies = delivered.further_copies.saturating_add(copies.messages);
+        Ok(())
     }
 
-    /// Sends a batch until it is answered or the other node's session has ended. `None`: that node holds no message.
+    /// Sends a batch until it is answered or the other node's session has ended. There is no report if that node holds no message.
     async fn call_until_answered(
         &mut self,
         items: Vec<Item>,
-    ) -> Result<Option<HeldReport>, Undelivered> {
+    ) -> Result<(Copies, Option<HeldReport>), Undelivered> {
         let mut deadline = Instant::now() + UNANSWERED_MAX;
         self.sequence += 1;
         let mut request = Request::Deliver(Batch {
@@ -247,14 +315,8 @@ impl BatchSender {
                 batch.sent_at = self.clock.now();
             }
             match self.peers.call(self.to.node, &request).await {
-                Some(Response::Delivered(copies)) => {
-                    self.charge(copies);
-                    break;
-                }
-                Some(Response::Holding(copies, report)) => {
-                    self.charge(copies);
-                    return Ok(Some(report));
-                }
+                Some(Response::Delivered(copies)) => return Ok((copies, None)),
+                Some(Response::Holding(copies, report)) => return Ok((copies, Some(report))),
                 Some(Response::Gone) => break,
                 Some(_) | None if self.has_lost_session() => return Err(Undelivered::SessionLost),
                 Some(Response::Delivering) => deadline = Instant::now() + UNANSWERED_MAX,
@@ -266,7 +328,7 @@ impl BatchSender {
                 }
             }
         }
-        Ok(None)
+        Ok(Default::default())
     }
 
     fn has_lost_session(&self) -> bool {
@@ -282,44 +344,6 @@ impl BatchSender {
                 (TenantRate::OutboundBytes, copies.bytes),
             ];
             limits.pay(&amounts, self.clock.instant_at(self.clock.now()));
-        }
-    }
-}
-
-/// The items of the next batch with their large payloads, and who waits for them.
-fn next_batch(
-    first: Outgoing,
-    outgoing: &mut mpsc::Receiver<Outgoing>,
-) -> (Vec<SplitItem>, Waiting) {
-    let (mut items, mut waiting, mut bytes) = (Vec::new(), Waiting::default(), 0);
-    let mut next = Some(first);
-    while let Some(Outgoing { item, delivered }) = next {
-        let Some((item, _room)) = item else {
-            waiting.flushes.push(delivered);
-            break;
-        };
-        bytes += item.0.bytes();
-        // A large message ends the batch, so that its publisher does not wait for further ones.
-        let is_last = item.1.is_some() || bytes >= BATCH_BYTES_MAX;
-        items.push(item);
-        waiting.publishers.push(delivered);
-        let has_room = !is_last && items.len() < BATCH_MESSAGES_MAX;
-        next = has_room.then(|| outgoing.try_recv().ok()).flatten();
-    }
-    (items, waiting)
-}
-
-/// Lets the messages of an unanswered batch fail, and those behind it: none of them may arrive without the earlier ones.
-/// Flushes are done once a further call would have timed out too.
-async fn give_up(waiting: &mut Waiting, outgoing: &mut mpsc::Receiver<Outgoing>) {
-    sleep(CALL_TIMEOUT).await;
-    for _ in 0..outgoing.len() {
-        if let Ok(Outgoing {
-            item: None,
-            delivered,
-        }) = outgoing.try_recv()
-        {
-            waiting.flushes.push(delivered);
         }
     }
 }

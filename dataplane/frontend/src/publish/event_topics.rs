@@ -12,6 +12,7 @@ use tessera_mqtt::{ClientId, Message, Qos, TopicFilter, TopicName};
 use tessera_tenancy::{LimitCode, PrincipalId, TenantId, encode_hex};
 
 use crate::clock::expiry_of;
+use crate::peers::Publisher;
 use crate::publish::route::{
     DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, StoreFutures, Transient,
     route_in_turns,
@@ -156,7 +157,9 @@ impl Batch<'_> {
             principal: WRITER,
         };
         let targets = Targets::find(tenant, &topic, origin).await;
-        let targets = targets.ok_or(Transient::ShuttingDown)?;
+        let mut targets = targets.ok_or(Transient::ShuttingDown)?;
+        // Events reach other nodes in the order of the log.
+        targets.publisher = Publisher::default();
         let publication = self.publication(topic, event);
         let routed = route_in_turns(state, tenant, &publication, &targets).await;
         self.receivers += targets.len();

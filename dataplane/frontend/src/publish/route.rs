@@ -33,8 +33,8 @@ use tokio::sync::oneshot;
 
 use self::nodes::RemoteOwners;
 use crate::diagnostics::{Affected, Loss};
-use crate::outbox::Outbox;
-use crate::peers::WireMessage;
+use crate::outbox::{HeldOutcome, Outbox};
+use crate::peers::{Publisher, WireMessage};
 use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -167,6 +167,8 @@ pub(crate) struct FanOut {
     is_blocked: bool,
     /// The persistent sessions on other nodes whose copies of QoS 0 are not sent yet.
     owners: Option<Box<RemoteOwners>>,
+    /// The outcome of each copy that waits behind a full queue, if the publisher can be refused.
+    held: Vec<oneshot::Receiver<HeldOutcome>>,
 }
 
 impl FanOut {
@@ -254,6 +256,7 @@ impl FanOut {
             state,
             tenant,
             publication,
+            publisher: &targets.publisher,
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
             deferred_wakeups: Vec::new(),
@@ -268,7 +271,7 @@ impl FanOut {
         is_over
     }
 
-    /// Whether the message has to wait before this turn. It does if the queue of a store that it needs is almost full, or
+    /// Whether the message has to wait before this turn. It does if a store that it needs accepts no more for now, or
     /// if that store may fail its predecessor, which it would then overtake.
     #[inline]
     fn must_wait_for_store(
@@ -322,6 +325,7 @@ struct Walk<'a> {
     state: &'a Arc<FrontendState>,
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
+    publisher: &'a Publisher,
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
@@ -356,6 +360,9 @@ impl Walk<'_> {
         if is_over || span.is_interleaved {
             self.insert();
             self.send_to_owners();
+            if self.fan_out.is_repeated || !self.fan_out.held.is_empty() {
+                self.wait_for_held();
+            }
         }
         is_over
     }
@@ -368,6 +375,7 @@ impl Walk<'_> {
             inboxes,
             nodes,
             groups,
+            ..
         } = targets;
         let Some(at) = at.checked_sub(local.len()) else {
             self.local(&local[at]);

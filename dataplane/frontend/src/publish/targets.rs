@@ -17,11 +17,14 @@ use tessera_session::LoanTerms;
 use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy};
 
 use crate::outbox::{ConnectionId, Outbox};
+use crate::peers::Publisher;
 use crate::tenant::local::Member;
 use crate::tenant::{Spread, Tenant};
 
 /// The most subscriptions that are matched on a thread that serves sockets. A larger match runs on another thread.
 pub(crate) const MATCHES_MAX: usize = 1_024;
+/// The most bytes of filters that are compared there.
+const COMPARED_BYTES_MAX: usize = 16 * 1024;
 
 /// What the subscriptions of one receiver add up to: the highest QoS, every identifier, RETAIN kept
 /// if any asks for it (MQTT-3.3.4-2, -3).
@@ -71,6 +74,8 @@ pub(crate) struct Targets {
     pub(crate) nodes: Vec<NodeSession>,
     /// One member of each receives a message.
     pub(crate) groups: Vec<Group>,
+    /// Whose turn the messages take on the way to other nodes.
+    pub(crate) publisher: Publisher,
 }
 
 /// The members of a shared subscription.
@@ -122,7 +127,7 @@ impl Targets {
         tenant.run_long(search).await?
     }
 
-    /// Matches a topic on this thread. `None`: more than `matches_max` subscriptions match.
+    /// Matches a topic on this thread. `None`: more than `matches_max` subscriptions match, or the search is long.
     pub(crate) fn resolve(
         tenant: &Tenant,
         topic: &TopicName,
@@ -154,7 +159,7 @@ impl Targets {
 
     /// The transient sessions of this node that receive a message from another node. `publisher` is given if that
     /// client may have connected to this node meanwhile, so that its No Local subscriptions do not match. `None`: more than
-    /// `matches_max` subscriptions match.
+    /// `matches_max` subscriptions match, or the search is long.
     pub(crate) fn of_members(
         tenant: &Tenant,
         topic: &TopicName,
@@ -168,9 +173,10 @@ impl Targets {
             matches_left: matches_max,
             found: Found::default(),
         };
+        let bytes_max = collector.compared_bytes_max();
         tenant
             .local
-            .try_for_each_match(topic, &mut |member| collector.add_member(member))
+            .try_for_each_match_within(topic, bytes_max, &mut |member| collector.add_member(member))
             .is_continue()
             .then(|| collector.found.local.into_values().collect())
     }
@@ -189,6 +195,7 @@ impl Found {
     fn into_targets(self, tenant: &Tenant, origin: Origin<'_>) -> Targets {
         let groups = self.groups.into_iter();
         Targets {
+            publisher: Publisher::of(origin.client),
             local: self.local.into_values().collect(),
             inboxes: self.inboxes.into_values().collect(),
             nodes: self.nodes.into_iter().collect(),
@@ -256,11 +263,20 @@ struct Collector<'a> {
 }
 
 impl Collector<'_> {
-    /// Breaks if too many subscriptions match.
+    /// Breaks if too many subscriptions match, or almost do.
     fn collect(&mut self, topic: &TopicName) -> ControlFlow<()> {
         let (local, routes) = (&self.tenant.local, self.tenant.routes.snapshot());
-        local.try_for_each_match(topic, &mut |member| self.add_member(member))?;
-        routes.try_for_each_match(topic, &mut |route| self.add_route(route))
+        let bytes_max = self.compared_bytes_max();
+        local.try_for_each_match_within(topic, bytes_max, &mut |member| self.add_member(member))?;
+        routes.try_for_each_match_within(topic, bytes_max, &mut |route| self.add_route(route))
+    }
+
+    /// A match whose results are bounded is bounded in its search too. Call it before the first result.
+    const fn compared_bytes_max(&self) -> usize {
+        match self.matches_left {
+            usize::MAX => usize::MAX,
+            _ => COMPARED_BYTES_MAX,
+        }
     }
 
     fn count_match(&mut self) -> ControlFlow<()> {

@@ -168,6 +168,7 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
     let Some(limits) = state.limits.tenant(will.tenant) else {
         return Ok(());
     };
+    Box::pin(renew_outdated_figures(state, will)).await;
     let tenant = state
         .tenant(will.tenant, limits)
         .await
@@ -186,6 +187,16 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
         }
     }
     outcome
+}
+
+/// The limits of a spread tenant follow from the figures of its partitions.
+async fn renew_outdated_figures(state: &FrontendState, will: &DueWill) {
+    if will.message.qos > Qos::AtMostOnce {
+        state.inbox.renew_outdated_figures(will.tenant).await;
+    }
+    if will.message.retain {
+        state.retain.renew_outdated_figures(will.tenant).await;
+    }
 }
 
 /// Hands the will to all its receivers at once, because a second attempt must not find it half delivered. If they are many, that

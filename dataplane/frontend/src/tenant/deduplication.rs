@@ -9,8 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::{Mutex, MutexGuard};
-use tessera_inbox::{PublishOrigin, SessionIncarnation};
+use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, FilterSpec};
+
+use crate::outbox::HeldCopies;
 
 /// Publishers of a tenant that are remembered. When half as many have published, those that were silent since the
 /// last time are forgotten. If one of them repeats a message, its receivers may get it twice.
@@ -28,14 +30,14 @@ pub(crate) struct DeliveredPublishes {
 
 #[derive(Debug, Default)]
 struct Publishers {
-    recent: BTreeMap<Publisher, Numbers>,
+    recent: BTreeMap<PublisherKey, Numbers>,
     /// Publishers from before `recent` was last emptied.
-    former: BTreeMap<Publisher, Numbers>,
+    former: BTreeMap<PublisherKey, Numbers>,
 }
 
 /// The publisher's client identifier and session incarnation. The identifier is copied, because a slice of it
 /// would keep a read buffer in memory.
-type Publisher = (Box<[u8]>, u64);
+type PublisherKey = (Box<[u8]>, u64);
 
 /// The publishes of one publisher.
 #[derive(Debug, Default)]
@@ -44,6 +46,8 @@ struct Numbers {
     floor: u64,
     /// Other publishes, each with the receivers that have it.
     delivered: BTreeSet<(u64, Receivers)>,
+    /// Those of them that have found a full queue.
+    held: BTreeMap<u64, HeldCopies>,
 }
 
 /// The receivers of a publish among the connections of this node.
@@ -72,24 +76,34 @@ impl DeliveredPublishes {
 
     /// Whether these receivers do not have the publish yet. From then on it counts as delivered to them.
     pub(crate) fn is_first(&self, origin: &PublishOrigin, to: Receivers) -> bool {
-        let PublishOrigin {
-            client,
-            incarnation: SessionIncarnation(incarnation),
-            number,
-            floor,
-        } = origin;
+        let PublishOrigin { number, floor, .. } = origin;
         let mut publishers = self.publishers.lock();
-        let numbers = publishers.numbers((client.as_bytes().into(), *incarnation));
+        let numbers = publishers.numbers(origin);
         if *floor > numbers.floor {
             numbers.floor = *floor;
             numbers.delivered = numbers.delivered.split_off(&(*floor, Receivers::Everybody));
+            numbers.held.retain(|number, _| number >= floor);
         }
         *number >= numbers.floor && numbers.delivered.insert((*number, to))
+    }
+
+    /// Notes that receivers with full queues may still refuse the publish, although it counts as delivered to them.
+    pub(crate) fn note_held(&self, origin: &PublishOrigin, copies: &HeldCopies) {
+        let mut publishers = self.publishers.lock();
+        let held = &mut publishers.numbers(origin).held;
+        held.entry(origin.number).or_insert_with(|| copies.clone());
+    }
+
+    /// What an earlier attempt has [noted](Self::note_held). It decides about a repeated publish too.
+    pub(crate) fn held(&self, origin: &PublishOrigin) -> Option<HeldCopies> {
+        let mut publishers = self.publishers.lock();
+        publishers.numbers(origin).held.get(&origin.number).cloned()
     }
 }
 
 impl Publishers {
-    fn numbers(&mut self, publisher: Publisher) -> &mut Numbers {
+    fn numbers(&mut self, origin: &PublishOrigin) -> &mut Numbers {
+        let publisher: PublisherKey = (origin.client.as_bytes().into(), origin.incarnation.0);
         if self.recent.len() >= PUBLISHERS_MAX / 2 && !self.recent.contains_key(&publisher) {
             self.former = std::mem::take(&mut self.recent);
         }
@@ -101,6 +115,8 @@ impl Publishers {
 
 #[cfg(test)]
 mod tests {
+    use tessera_inbox::SessionIncarnation;
+
     use super::*;
 
     fn origin(client: usize, number: u64, floor: u64) -> PublishOrigin {

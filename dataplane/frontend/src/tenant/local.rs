@@ -122,8 +122,18 @@ impl LocalMembers {
         topic: &TopicName,
         visit: &mut dyn FnMut(&Member) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
+        self.try_for_each_match_within(topic, usize::MAX, visit)
+    }
+
+    /// See [`FilterMap::try_for_each_match_within`].
+    pub(crate) fn try_for_each_match_within(
+        &self,
+        topic: &TopicName,
+        bytes_max: usize,
+        visit: &mut dyn FnMut(&Member) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
         let members = self.members.read().clone();
-        members.try_for_each_match(topic, &mut |found| visit(found.value))
+        members.try_for_each_match_within(topic, bytes_max, &mut |found| visit(found.value))
     }
 }
 

@@ -145,3 +145,33 @@ async fn be_busy(device: &mut Device) {
     device.send_bytes(&packets).await;
     assert!(matches!(device.next().await, Packet::PingResp));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_whose_subscription_waits_gets_nothing_that_its_new_policy_denies() {
+    use tessera_tenancy::Action::Subscribe;
+    use tessera_tenancy::Effect::{Allow, Deny};
+
+    let disk = HeldDisk::new();
+    let harness = Harness::start_on(Arc::new(disk.clone())).await;
+    let mut stored = harness.connected(&Hello::persistent(ACME, "stored")).await;
+    stored.subscribe("$share/g/later", Qos::AtLeastOnce).await;
+    let mut subscriber = harness.connected(&Hello::new(ACME, "subscriber")).await;
+    subscriber.subscribe("now", Qos::AtMostOnce).await;
+    let mut publisher = harness
+        .connected(&Hello::new(ACME, "publisher").by("two"))
+        .await;
+    disk.hold();
+    let later = subscription("$share/g/later", SubscriptionOptions::default(), None);
+    subscriber.send(&later).await;
+    disk.until_held().await;
+    let narrower = [(Allow, Subscribe, "#"), (Deny, Subscribe, "now")];
+    harness.change(crate::harness::set_policy(ACME, "one", &narrower));
+    publisher
+        .send_publish(message("now", "denied", Qos::AtMostOnce))
+        .await;
+    publisher.expect_nothing().await;
+    disk.release();
+    while let Some(packet) = subscriber.next_or_end().await {
+        assert!(!matches!(packet, Packet::Publish(_)), "{packet:?}");
+    }
+}

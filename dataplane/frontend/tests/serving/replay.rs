@@ -346,3 +346,35 @@ async fn no_pubrel_comes_for_a_message_that_will_be_sent_again() {
     reader.send(&Packet::PubComp(Ack::new(id(1)))).await;
     assert_eq!(reader.receive_all(1).await[0].payload, "2");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn repeated_subscriptions_of_a_client_without_room_do_not_pile_up() {
+    let harness = Harness::start().await;
+    let limits = free_but(LimitCode::SubscribesPerSecond, 1_000_000);
+    harness.change(set_tenant(ACME, limits));
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    publisher.retain("t", "again").await;
+    publisher.retain("u", "last").await;
+    let hello = Hello {
+        receive_maximum: 1,
+        ..Hello::new(ACME, "reader")
+    };
+    let mut reader = harness.connected(&hello).await;
+    reader.subscribe("t", Qos::AtLeastOnce).await;
+    let Packet::Publish(first) = reader.next().await else {
+        panic!("PUBLISH comes next")
+    };
+    let filters = vec!["t".to_owned(); 1_005];
+    for _ in 0..20 {
+        reader.subscribe_all(&filters, Qos::AtMostOnce).await;
+    }
+    reader.subscribe("u", Qos::AtMostOnce).await;
+    reader
+        .send(&Packet::PubAck(Ack::new(first.packet_id.unwrap())))
+        .await;
+    let mut copies = 0;
+    while reader.receive_payload().await == "again" {
+        copies += 1;
+    }
+    assert!((1..200).contains(&copies), "{copies}");
+}

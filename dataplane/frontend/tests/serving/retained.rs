@@ -175,3 +175,44 @@ async fn v3_mqtt_3_3_1_9_a_live_message_comes_without_retain() {
         subscriber.expect_nothing().await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retained_messages_that_wait_count_as_memory() {
+    use crate::harness::{free_but, set_tenant, tenant_id};
+
+    let harness = Harness::start().await;
+    harness.change(set_tenant(
+        ACME,
+        free_but(tessera_tenancy::LimitCode::MemoryBytes, 1 << 20),
+    ));
+    let mut publisher = publisher(&harness, ProtocolVersion::V5).await;
+    for at in 0..100 {
+        publisher
+            .retain(&format!("t/{at}"), &"x".repeat(32_000))
+            .await;
+    }
+    let mut stalled = Vec::new();
+    for name in ["a", "b", "c"] {
+        let hello = Hello {
+            receive_maximum: 1,
+            ..Hello::new(ACME, name)
+        };
+        let mut device = harness.connected(&hello).await;
+        device.subscribe("#", QOS1).await;
+        assert!(matches!(device.next().await, Packet::Publish(_)));
+        stalled.push(device);
+    }
+    let bytes = harness
+        .frontend
+        .tenant_live(tenant_id(ACME))
+        .unwrap()
+        .memory_bytes;
+    assert!(
+        (3_000_000..3_500_000).contains(&bytes),
+        "one page, not none or three: {bytes}"
+    );
+    let mut late = harness.connected(&Hello::new(ACME, "late")).await;
+    late.subscribe("#", QOS1).await;
+    assert_eq!(late.receive_all(100).await.len(), 100);
+    drop(stalled);
+}

@@ -452,3 +452,22 @@ async fn v5_mqtt_3_3_4_3_identifiers_of_a_kept_session_come_with_what_waited() {
     assert_ne!(publish.packet_id, None);
     assert_ne!(publish.packet_id, Some(id(0xFFFF)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_that_fits_only_without_an_alias_is_sent_without_one() {
+    let harness = Harness::start().await;
+    let mut reader = harness.device().await;
+    reader
+        .hello_with(&Hello::new(ACME, "reader"), |connect| {
+            connect.topic_alias_maximum = 5;
+            connect.packet_bytes_max = std::num::NonZeroU32::new(128);
+        })
+        .await;
+    reader.subscribe("t", QOS1).await;
+    let mut publisher = publisher(&harness, ProtocolVersion::V5).await;
+    // Its packet has 128 bytes.
+    let full = "x".repeat(120);
+    publisher.publish_acknowledged("t", &full).await;
+    publisher.publish_acknowledged("t", "next").await;
+    assert_eq!(reader.receive_payload().await, full);
+}

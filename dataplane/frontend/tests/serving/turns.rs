@@ -68,3 +68,32 @@ async fn many_receivers_get_a_burst_whatever_follows_it() {
         }
     }
 }
+
+// One thread: the other client is served only if the busy one's task waits.
+#[tokio::test]
+async fn a_single_message_does_not_wait_for_filters_that_almost_match() {
+    let harness = Harness::start().await;
+    let (filters, topic) = crate::client::overlapping_filters(1_100);
+    let filters = Vec::from_iter(filters.iter().map(|filter| format!("{filter}/x")));
+    let mut reader = harness.connected(&Hello::new(ACME, "reader")).await;
+    for some in filters.chunks(220) {
+        let codes = reader.subscribe_all(some, Qos::AtMostOnce).await;
+        assert!(codes.iter().all(|code| !code.is_failure()), "{codes:?}");
+    }
+    reader.subscribe("order", Qos::AtMostOnce).await;
+    let mut busy = harness.connected(&Hello::new(ACME, "busy")).await;
+    let mut quiet = harness.connected(&Hello::new(ACME, "quiet")).await;
+    let mut bytes = BytesMut::new();
+    for name in (0..50)
+        .map(|at| format!("{topic}/{at}"))
+        .chain(["order".to_owned()])
+    {
+        let publish = Publish::new(message(&name, "busy", Qos::AtMostOnce), None);
+        encode(&Packet::Publish(publish), ProtocolVersion::V5, &mut bytes).unwrap();
+    }
+    busy.send_bytes(&bytes).await;
+    quiet
+        .send_publish(message("order", "quiet", Qos::AtMostOnce))
+        .await;
+    assert_eq!(reader.receive_payload().await, "quiet");
+}

@@ -149,3 +149,21 @@ async fn a_wide_subscription_follows_its_policy_at_once_and_ends_with_the_settin
         harness.stop().await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_wide_subscription_stays_when_its_session_is_resumed_without_an_expiry() {
+    let (harness, mut publisher) = start().await;
+    let hello = Hello::persistent(ACME, "reader");
+    let mut reader = harness.connected(&hello).await;
+    reader.subscribe("#", QOS1).await;
+    reader.farewell().await;
+    let mut reader = harness.device().await;
+    let connack = reader.hello(&Hello { expiry: 0, ..hello }).await;
+    assert!(connack.session_present);
+    reader.expect_nothing().await;
+    assert_eq!(harness.routes(ACME).await, 1);
+    for qos in [Qos::AtMostOnce, QOS1] {
+        publish_all(&mut publisher, qos).await;
+        assert_eq!(reader.receive_payload().await, "b/yes");
+    }
+}

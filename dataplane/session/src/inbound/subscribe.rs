@@ -195,9 +195,11 @@ impl Inbound {
                 "subscription_ids_available",
             );
         }
+        let share = spec.share.as_ref();
+        let name_bytes = share.map_or(0, |share| share.name.as_bytes().len());
         let (limit, max, unit) = if spec.filter.levels().nth(limits.topic_levels_max).is_some() {
             ("topic_levels_max", limits.topic_levels_max, "levels")
-        } else if spec.filter.as_bytes().len() > limits.topic_bytes_max {
+        } else if spec.filter.as_bytes().len().max(name_bytes) > limits.topic_bytes_max {
             ("topic_bytes_max", limits.topic_bytes_max, "bytes")
         } else {
             return None;

@@ -71,7 +71,10 @@ impl Outbound {
             return Ok(None);
         };
         match state {
-            DeliveryState::PubAckDue => self.window.set_done(sequence),
+            DeliveryState::PubAckDue => {
+                self.window.set_done(sequence);
+                self.loans.acknowledged(sequence);
+            }
             DeliveryState::Unsent | DeliveryState::Done => {}
             DeliveryState::PubRecDue | DeliveryState::Received | DeliveryState::PubCompDue => {
                 return Err(Violation::protocol("PUBACK for a QoS 2 message"));

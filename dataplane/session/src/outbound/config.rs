@@ -21,6 +21,8 @@ pub struct OutboundBounds {
     /// A QoS 1 message of a shared subscription is written beyond `window_max`, while messages of its size would not have
     /// more bytes than this. It belongs to this member already, and would only wait in its queue.
     pub wide_window_bytes: usize,
+    /// While unacknowledged messages of shared subscriptions have so many bytes, further messages wait.
+    pub lent_bytes_max: usize,
     /// How many messages may wait for the window.
     pub queue_messages_max: usize,
     /// Bytes of those messages. Each one costs [`QUEUED_MESSAGE_BYTES`](super::QUEUED_MESSAGE_BYTES) in addition.
@@ -39,6 +41,7 @@ impl OutboundBounds {
     pub const DEFAULT: Self = Self {
         window_max: 100,
         wide_window_bytes: 0,
+        lent_bytes_max: usize::MAX,
         queue_messages_max: 1_000,
         queue_bytes_max: 1024 * 1024,
         held_messages_max: 1_000,

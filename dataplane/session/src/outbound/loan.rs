@@ -9,7 +9,11 @@ use std::time::Duration;
 use tessera_mqtt::{FilterSpec, Message, Qos};
 use tessera_tenancy::PrincipalId;
 
-use super::window::{DeliveryState, Sequence, Window};
+use super::window::Sequence;
+
+/// If the oldest message has waited so long for its PUBACK, further ones are copied, because a small message would keep a
+/// large read buffer in memory. Copying all of them would slow busy members down by a third.
+const SHARING_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// The subscription and the publisher of such a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,34 +35,56 @@ pub struct Loan {
     pub expires_at: Option<Duration>,
 }
 
-/// The written messages, in the order of their numbers. At most as many as the window allows. Most
+/// The messages that wait for their PUBACK, in the order of their numbers. At most as many as the window allows. Most
 /// sessions have none, and need no memory for this.
 #[derive(Debug, Default)]
 pub(super) struct Loans(Option<Box<Lent>>);
 
 #[derive(Debug, Default)]
-struct Lent(VecDeque<(Sequence, Loan)>);
+struct Lent {
+    /// Each with the time when it was written.
+    messages: VecDeque<(Sequence, Duration, Loan)>,
+    bytes: usize,
+}
 
 impl Loans {
+    /// The bytes of all messages.
+    pub(super) fn bytes(&self) -> usize {
+        self.0.as_deref().map_or(0, |lent| lent.bytes)
+    }
+
     /// Records that a message was written. A QoS 2 message belongs to the client as soon as it is
     /// sent: no other member may get it (MQTT-4.8.2-5).
-    pub(super) fn written(&mut self, sequence: Sequence, qos: Qos, loan: Loan, window: &Window) {
-        let Lent(messages) = &mut **self.0.get_or_insert_default();
-        let settled = window.acknowledged_below();
-        while messages.front().is_some_and(|(lent, _)| *lent < settled) {
-            messages.pop_front();
+    pub(super) fn written(&mut self, sequence: Sequence, qos: Qos, mut loan: Loan, now: Duration) {
+        if qos != Qos::AtLeastOnce {
+            return;
         }
-        if qos == Qos::AtLeastOnce {
-            messages.push_back((sequence, loan));
+        let lent = self.0.get_or_insert_default();
+        let oldest = lent.messages.front();
+        if oldest.is_some_and(|(_, at, _)| now.saturating_sub(*at) > SHARING_TIME_MAX) {
+            loan.message = loan.message.detached();
+        }
+        lent.bytes += loan.message.body_bytes();
+        lent.messages.push_back((sequence, now, loan));
+    }
+
+    /// Frees a message that the client has acknowledged.
+    pub(super) fn acknowledged(&mut self, sequence: Sequence) {
+        let Some(Lent { messages, bytes }) = self.0.as_deref_mut() else {
+            return;
+        };
+        let at = match messages.front() {
+            Some((first, ..)) if *first == sequence => Ok(0),
+            Some(_) | None => messages.binary_search_by_key(&sequence, |(lent, ..)| *lent),
+        };
+        if let Some((.., loan)) = at.ok().and_then(|at| messages.remove(at)) {
+            *bytes -= loan.message.body_bytes();
         }
     }
 
     /// Takes the messages that are not acknowledged.
-    pub(super) fn take_open(&mut self, window: &Window) -> Vec<Loan> {
-        let loans = self.0.take().into_iter().flat_map(|lent| lent.0);
-        let is_open =
-            |sequence: &Sequence| window.state(*sequence) == Some(DeliveryState::PubAckDue);
-        let open = loans.filter(|(sequence, _)| is_open(sequence));
-        open.map(|(_, loan)| loan).collect()
+    pub(super) fn take_open(&mut self) -> Vec<Loan> {
+        let loans = self.0.take().into_iter().flat_map(|lent| lent.messages);
+        loans.map(|(.., loan)| loan).collect()
     }
 }

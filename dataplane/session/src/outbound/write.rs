@@ -31,8 +31,8 @@ impl Outbound {
                 .for_each(|sequence| self.pass_over(sequence));
             return Delivery::Expired;
         }
-        let choice = self.aliases.choose(&message.topic);
-        let header = PublishHeader {
+        let mut choice = self.aliases.choose(&message.topic);
+        let mut header = PublishHeader {
             qos: grant.qos,
             retain: grant.retain,
             dup: grant.dup && sequence.is_some(),
@@ -41,7 +41,9 @@ impl Outbound {
             subscription_ids: grant.subscription_ids,
             expiry_seconds: grant.expiry_seconds(now),
         };
-        if !self.fits(message, &header) || self.encode(message, &header, out).is_err() {
+        let fits = self.fits(message, &header)
+            || self.fits_without_alias(message, &mut header, &mut choice);
+        if !fits || self.encode(message, &header, out).is_err() {
             if let Some(sequence) = sequence {
                 self.pass_over(sequence);
             }
@@ -54,6 +56,18 @@ impl Outbound {
             self.window.written(sequence, grant.qos);
         }
         Delivery::Written
+    }
+
+    /// Takes the alias out of the header. It needs three bytes, and the message may fit without them.
+    #[cold]
+    fn fits_without_alias(
+        &self,
+        message: &Message,
+        header: &mut PublishHeader<'_>,
+        choice: &mut Choice,
+    ) -> bool {
+        (*choice, header.topic_alias) = (Choice::Plain, None);
+        self.fits(message, header)
     }
 
     #[inline]
@@ -93,6 +107,7 @@ impl Outbound {
     }
 
     /// Whether the client accepts a packet of this size (MQTT-3.1.2-24).
+    #[inline]
     fn fits(&self, message: &Message, header: &PublishHeader<'_>) -> bool {
         if self.packet_bytes_max >= PACKET_BYTES_MAX {
             return true;

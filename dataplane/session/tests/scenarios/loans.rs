@@ -140,3 +140,20 @@ fn an_inbox_is_told_how_far_its_messages_are_acknowledged_among_others() {
     assert_eq!(below(&mut pair), 9);
     assert!(pair.returned().is_empty(), "the inbox returns them");
 }
+
+#[test]
+fn an_acknowledged_message_is_not_kept() {
+    let (mut pair, terms) = (member(), terms());
+    for number in 1..=100 {
+        pair.with_outbound(|outbound, now, out| {
+            outbound.lend(&message("t", "m"), &grant(QOS1), &terms, now, out)
+        });
+        pair.receive();
+        if number > 1 {
+            pair.acknowledge(puback(number));
+        }
+    }
+    assert_eq!(Arc::strong_count(&terms), 2, "only the first one is lent");
+    pair.acknowledge(puback(1));
+    assert_eq!(Arc::strong_count(&terms), 1);
+}

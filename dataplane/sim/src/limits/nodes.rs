@@ -63,7 +63,15 @@ impl<'a> Nodes<'a> {
     /// A tenant without limits.
     pub(crate) fn new_tenant(&'a self, version: ProtocolVersion) -> Result<Tenant<'a>, Failure> {
         self.last_tenant.set(self.last_tenant.get() + 1);
-        let number = contract::Tenant(self.last_tenant.get());
+        self.add_tenant(contract::Tenant(self.last_tenant.get()), version)
+    }
+
+    /// The same with any number, such as [`tenants::SPREAD`].
+    pub(crate) fn add_tenant(
+        &'a self,
+        number: contract::Tenant,
+        version: ProtocolVersion,
+    ) -> Result<Tenant<'a>, Failure> {
         let tenant = Tenant {
             nodes: self,
             version,

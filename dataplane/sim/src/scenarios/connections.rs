@@ -1,7 +1,7 @@
 //! Connections that begin or end while work of the client is still under way.
 
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce};
-use tessera_mqtt::{Disconnect, PacketId, ReasonCode, Will};
+use tessera_mqtt::{Ack, Disconnect, PacketId, ReasonCode, Will};
 
 use super::*;
 use crate::limits::device::{publish, subscribe};
@@ -137,4 +137,30 @@ fn a_message_waits_for_its_predecessor_when_the_store_is_about_to_fail_that() {
             Ok(())
         });
     }
+}
+
+#[test]
+fn a_takeover_keeps_the_acknowledgements_that_wait_for_a_commit() {
+    /// The acknowledgements of such a long queue are stored at once.
+    const QUEUED: usize = 70;
+    on_nodes(3, async |nodes| {
+        let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+        tenant.store_subscription(0, "reader", TOPIC).await?;
+        let mut writer = tenant.connect(0, "writer").await?;
+        for _ in 0..QUEUED {
+            writer.publish(message(TOPIC, "m", AtLeastOnce)).await?;
+        }
+        let mut old = tenant.stored(0, "reader").await?;
+        let messages = arrived(&mut old, MOMENT).await?;
+        assert_eq!(messages.len(), QUEUED);
+        slow_log(tenant, &[(0, 1), (0, 2)], MOMENT);
+        for publish in messages {
+            let ack = Packet::PubAck(Ack::new(publish.packet_id.unwrap()));
+            old.send([ack, Packet::PingReq]).await?;
+            old.next().await?;
+        }
+        let mut new = tenant.stored(0, "reader").await?;
+        assert_eq!(new.messages_after(SLOW).await?, 0);
+        Ok(())
+    });
 }

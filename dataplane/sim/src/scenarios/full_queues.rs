@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU16;
 
-use tessera_mqtt::Qos::AtLeastOnce;
+use tessera_mqtt::Qos::{AtLeastOnce, ExactlyOnce};
 use tessera_mqtt::{Ack, PacketId, ReasonCode};
 use tessera_tenancy::{QueueOverflow, TenantSettings};
 use tokio::time::Instant;
@@ -73,6 +73,37 @@ fn the_publisher_waits_alone_and_is_refused_if_the_receiver_takes_nothing() {
         assert_eq!(refusal.text.unwrap().as_str(), text);
         Ok(())
     });
+}
+
+#[test]
+fn a_refused_qos_2_message_is_not_acknowledged_when_it_is_sent_again() {
+    // The nodes of both attempts, and the time between them. The receiver is on node 1.
+    for (attempts, pause) in [
+        ([1, 1], STALL),
+        ([0, 0], STALL),
+        ([1, 2], MOMENT),
+        ([0, 1], MOMENT),
+    ] {
+        on_nodes(3, async |nodes| {
+            let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+            let _filled = filled(tenant).await?;
+            let message = Message {
+                qos: ExactlyOnce,
+                ..device::message("slow", BYTES)?
+            };
+            let mut publish = Publish::new(message, Some(PacketId::MIN));
+            let mut first = tenant.stored(attempts[0], "sensor").await?;
+            first.send([Packet::Publish(publish.clone())]).await?;
+            sleep(pause).await;
+            publish.dup = true;
+            let mut second = tenant.stored(attempts[1], "sensor").await?;
+            let answer = second.ask(Packet::Publish(publish)).await?;
+            let is_refused =
+                matches!(&answer, Packet::PubRec(ack) if ack.reason == ReasonCode::QuotaExceeded);
+            assert!(is_refused, "nodes {attempts:?}: {answer:?}");
+            Ok(())
+        });
+    }
 }
 
 /// The last messages wait longer than a store may take.

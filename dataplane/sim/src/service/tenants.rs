@@ -17,7 +17,7 @@ use crate::contract::Tenant;
 /// How many tenants a run has.
 pub(crate) const TENANTS: u16 = 2;
 /// The one that is spread. In some runs it takes the place of the last tenant.
-const SPREAD: Tenant = Tenant(255);
+pub(crate) const SPREAD: Tenant = Tenant(255);
 
 pub(crate) fn server_key() -> ServerKey {
     ServerKey::from_bytes([1; 32])

@@ -25,6 +25,9 @@ const FILTER_END: u8 = 0xff;
 /// So many waiting paths fit on the stack. More need memory from the heap.
 const PATHS_INLINE: usize = 16;
 
+/// Visiting a node takes about as long as comparing so many bytes.
+const NODE_BYTES: usize = 32;
+
 /// Values by topic filter. A filter can have many values, each with a name of its own. No name may
 /// be the beginning of another name of the same filter.
 #[derive(Clone)]
@@ -109,10 +112,21 @@ impl<V> FilterMap<V> {
         topic: &TopicName,
         visit: &mut dyn FnMut(FilterEntry<'_, V>) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
+        self.try_for_each_match_within(topic, usize::MAX, visit)
+    }
+
+    /// The same, but it also breaks when it has compared about `bytes_max` bytes. Many filters may differ from the topic only
+    /// at their end.
+    pub fn try_for_each_match_within(
+        &self,
+        topic: &TopicName,
+        bytes_max: usize,
+        visit: &mut dyn FnMut(FilterEntry<'_, V>) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
         let Some(root) = self.values.root() else {
             return ControlFlow::Continue(());
         };
-        let mut walk = Walk::new(topic, root);
+        let mut walk = Walk::new(topic, root, bytes_max);
         while let Some((node, path_len)) = walk.next_filter() {
             let filter_len = walk.filter_len;
             for_each_leaf(node, path_len, &mut walk.path, &mut |path, value| {
@@ -125,7 +139,10 @@ impl<V> FilterMap<V> {
                 })
             })?;
         }
-        ControlFlow::Continue(())
+        match walk.pending.is_empty() {
+            true => ControlFlow::Continue(()),
+            false => ControlFlow::Break(()),
+        }
     }
 
     /// Calls `visit` with every value.
@@ -181,6 +198,8 @@ struct Walk<'a, V> {
     path: Vec<u8>,
     /// How much of the path is the filter. Set when a filter was found.
     filter_len: usize,
+    /// The walk stops early when it has compared so many more bytes.
+    bytes_left: usize,
     /// Nodes to visit, each with how much of the topic it matches, and with the length of the path
     /// to it.
     pending: SmallVec<[(&'a Node<V>, MatchState, usize); PATHS_INLINE]>,
@@ -197,11 +216,12 @@ enum Step {
 }
 
 impl<'a, V> Walk<'a, V> {
-    fn new(topic: &'a TopicName, root: &'a Node<V>) -> Self {
+    fn new(topic: &'a TopicName, root: &'a Node<V>, bytes_max: usize) -> Self {
         Self {
             topic: topic.as_bytes(),
             path: Vec::new(),
             filter_len: 0,
+            bytes_left: bytes_max,
             pending: smallvec![(root, MatchState::At(0), 0)],
         }
     }
@@ -209,7 +229,12 @@ impl<'a, V> Walk<'a, V> {
     /// The next filter that matches. All values at or below the returned node belong to it. Also
     /// returns the length of the path above the node.
     fn next_filter(&mut self) -> Option<(&'a Node<V>, usize)> {
-        while let Some((node, state, path_len)) = self.pending.pop() {
+        while self.bytes_left > 0
+            && let Some((node, state, path_len)) = self.pending.pop()
+        {
+            self.bytes_left = self
+                .bytes_left
+                .saturating_sub(NODE_BYTES + node.label().len());
             self.path.truncate(path_len);
             match (self.follow(state, node.label()), node.below()) {
                 (Step::Found, _) => return Some((node, path_len)),

@@ -58,9 +58,20 @@ impl Trie {
         topic: &TopicName,
         visit: &mut dyn FnMut(&Route) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
+        self.try_for_each_match_within(topic, usize::MAX, visit)
+    }
+
+    /// See [`FilterMap::try_for_each_match_within`].
+    pub fn try_for_each_match_within(
+        &self,
+        topic: &TopicName,
+        bytes_max: usize,
+        visit: &mut dyn FnMut(&Route) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
         // Many routes can have the same filter, one after the other.
         let mut last: Option<TopicFilter> = None;
-        self.routes.try_for_each_match(topic, &mut |found| {
+        let routes = &self.routes;
+        routes.try_for_each_match_within(topic, bytes_max, &mut |found| {
             let is_same = |last: &TopicFilter| last.as_bytes() == found.filter;
             if !last.as_ref().is_some_and(is_same) {
                 last = parse_filter(found.filter);

@@ -212,6 +212,19 @@ fn without_refused(value: &[u8]) -> Option<ReceivedRow> {
     Some(received)
 }
 
+/// A page without the packet identifiers of unfinished QoS 2 publishes. Their clients have used them for other messages since
+/// the backup, and the next one would be taken for a repetition. `None`: the page cannot be read.
+pub(crate) fn without_received(page: &[u8]) -> Option<Vec<u8>> {
+    let mut kept = Vec::with_capacity(page.len());
+    for (rest, value) in read_page(page)? {
+        let key = [&[0; 16][..], rest].concat();
+        if is_payload_key(&key) || !matches!(Row::parse(&key), Some((_, Row::Received { .. }))) {
+            kept.extend(row_in_page(&(key, value.to_vec())));
+        }
+    }
+    Some(kept)
+}
+
 /// A page of a backup in which sessions and messages expire so much later. `None`: it cannot be read.
 pub fn with_times_shifted(page: &[u8], by_ms: i64) -> Option<Vec<u8>> {
     let mut shifted_page = Vec::with_capacity(page.len());

@@ -63,8 +63,13 @@ pub(crate) const BLOCK_BYTES_MAX: usize = 8 * 1024;
 pub(crate) const SPAN_MAX: u64 = 65_535;
 
 /// Value of a target's `sent_below` if the node that inserts the message does not have the client's
-/// connection.
+/// connection. Then [`SPAN_MAX`] messages count as sent, from the first one in the queue on.
 pub(crate) const SENT_UNKNOWN: u64 = u64::MAX;
+
+/// The same, but from the first one that the client has not acknowledged, which may have been dropped. So the span does not move
+/// along with the dropped messages, each of which would need a mark. It needs
+/// [`ClusterLevel::BOUNDED_RELEASES`](tessera_tenancy::ClusterLevel::BOUNDED_RELEASES).
+pub(crate) const SENT_WITHIN_SPAN: u64 = u64::MAX - 1;
 
 /// Stored wills of one client: one of the present connection, the others still to be published.
 pub(crate) const WILLS_MAX: usize = 16;

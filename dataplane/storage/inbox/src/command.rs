@@ -252,8 +252,8 @@ pub(crate) struct InsertTarget<'a> {
     pub(crate) incarnation: u64,
     pub(crate) delivery: Delivery,
     /// Messages from this sequence number on were not sent to the client, as the sending node
-    /// knows. 0: the client is not connected. [`SENT_UNKNOWN`](crate::bounds::SENT_UNKNOWN): it may
-    /// be connected to another node.
+    /// knows. 0: the client is not connected. [`SENT_UNKNOWN`](crate::bounds::SENT_UNKNOWN) and
+    /// [`SENT_WITHIN_SPAN`](crate::bounds::SENT_WITHIN_SPAN): it may be connected to another node.
     pub(crate) sent_below: u64,
 }
 

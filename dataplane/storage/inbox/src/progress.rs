@@ -143,6 +143,12 @@ impl OwnerProgress {
         !std::mem::replace(&mut acks.is_delayed, true)
     }
 
+    /// The next commit acknowledges all messages with smaller sequence numbers.
+    pub(crate) fn note_requested(&self, below: u64) {
+        let mut acks = self.acks.lock();
+        acks.requested = acks.requested.max(below);
+    }
+
     pub(crate) fn note_urgent(&self, below: u64) {
         let mut acks = self.acks.lock();
         acks.urgent = acks.urgent.max(below);

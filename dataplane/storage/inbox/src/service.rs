@@ -208,7 +208,20 @@ impl Inbox {
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
     pub fn accepts_more(&self, tenant: TenantId) -> bool {
-        self.inner.store.has_room(tenant)
+        !self.is_renewing_figures(tenant) && self.inner.store.has_room(tenant)
+    }
+
+    /// Call it before a bounded command that does not wait until [`accepts_more`](Self::accepts_more). It takes half a second at most.
+    pub async fn renew_outdated_figures(&self, tenant: TenantId) {
+        if self.is_renewing_figures(tenant) {
+            self.inner.spread_figures.until_recent(tenant).await;
+        }
+    }
+
+    fn is_renewing_figures(&self, tenant: TenantId) -> bool {
+        tenant.is_spread()
+            && self.bounds_of(tenant).is_some()
+            && self.inner.spread_figures.is_renewing(tenant)
     }
 
     /// See [`Store::is_failing`].

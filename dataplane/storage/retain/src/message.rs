@@ -118,6 +118,17 @@ pub struct Matches {
     pub(crate) unloaded: Option<PayloadRef>,
 }
 
+impl Matches {
+    /// Leaves all messages but the first to the next page.
+    pub fn keep_first(&mut self) {
+        if let Some(second) = self.messages.get(1) {
+            self.next = Some(MatchCursor(crate::path::path_of(&second.message.topic)));
+            self.messages.truncate(1);
+            self.unloaded = None;
+        }
+    }
+}
+
 /// Where the next page of matches starts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MatchCursor(pub(crate) Vec<u8>);

@@ -158,7 +158,8 @@ impl Search {
             let is_behind = path < &from[..];
             page.found.rows_read += 1;
             let end = if page.bytes_to_read == 0 || !budget.take_row() {
-                Some(Scan::Pauses)
+                // A cursor must be the path of a topic, and the target of a seek may be none.
+                Some(if is_behind { Scan::Seeks } else { Scan::Pauses })
             } else if is_behind {
                 skipped += 1;
                 (skipped >= SKIPS_MAX).then_some(Scan::Seeks)

@@ -16,6 +16,9 @@ use tokio::time::{Instant, timeout};
 /// Older figures are still used, but replaced.
 const AGE_MAX: Duration = Duration::from_millis(500);
 
+/// A command waits for newer figures than these. Otherwise it could drop a message for want of room that is free again.
+const OUTDATED_AFTER: Duration = Duration::from_secs(1);
+
 /// How long a caller waits for newer figures. One partition without a leader must not stop the others.
 const WAIT_MAX: Duration = Duration::from_millis(500);
 
@@ -77,6 +80,10 @@ struct TenantCopy<F> {
     partitions: [Option<F>; PARTITIONS],
     /// When the last round began that has ended.
     read_at: Option<Instant>,
+    /// When that round ended.
+    renewed_at: Option<Instant>,
+    /// When the latest round began.
+    begun_at: Option<Instant>,
     rounds_begun: u64,
     rounds_ended: u64,
 }
@@ -111,6 +118,16 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
                 None => (own, others),
             },
         )
+    }
+
+    /// Whether a command should wait, because the figures are outdated and newer ones are on their way.
+    pub fn is_renewing(&self, tenant: TenantId) -> bool {
+        let copy = self.recent(tenant);
+        let known = copy.known.lock();
+        known
+            .renewed_at
+            .is_none_or(|at| at.elapsed() > OUTDATED_AFTER)
+            && known.begun_at.is_some_and(|at| at.elapsed() < WAIT_MAX)
     }
 
     /// Waits for newer figures, unless the present ones are recent.
@@ -170,6 +187,7 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
         let mut known = copy.known.lock();
         if known.rounds_begun == known.rounds_ended {
             known.rounds_begun += 1;
+            known.begun_at = Some(Instant::now());
             drop(known);
             tokio::spawn(read_all(self.store.clone(), tenant, Arc::clone(copy)));
         }
@@ -205,6 +223,7 @@ async fn read_all<M: StateMachine, F: Figures>(
         *figures = answer.ok().and_then(Result::ok).or(*figures);
     }
     (known.read_at, known.rounds_ended) = (Some(begun_at), known.rounds_begun);
+    known.renewed_at = Some(Instant::now());
     drop(known);
     copy.round_ended.notify_waiters();
 }

@@ -13,7 +13,7 @@ use tessera_session::Delivery;
 use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 
-use crate::outbox::HeldOutcome;
+use crate::outbox::{HeldCopies, HeldOutcome, join_held};
 use crate::peers::{
     Clocks, Copies, Item, WireMessage, WireOrigin, WireOwner, client_id, subscription_ids,
 };
@@ -29,9 +29,6 @@ const WORK_PER_TURN: usize = 2 * RECEIVERS_PER_TURN;
 const RESTING_AGE_MAX: Duration = Duration::from_secs(4);
 /// Pause before it is checked again whether this node hears of the sender's session.
 const UNWATCHED_PAUSE: Duration = Duration::from_millis(50);
-
-/// The outcome of each copy of a message that is held behind a full queue.
-type HeldCopies = Vec<oneshot::Receiver<HeldOutcome>>;
 
 /// The rest of the batch is never delivered: the sender's node session has ended, or this node stops.
 #[derive(Debug, Clone, Copy)]
@@ -65,6 +62,12 @@ struct Received {
     is_in_burst: bool,
 }
 
+/// Whether the transient sessions have had a message before, and its copies that wait behind full queues.
+enum Attempt {
+    First(Option<HeldCopies>),
+    Repeated(Option<HeldCopies>),
+}
+
 /// The transient sessions that get the messages of one topic and publisher.
 struct Match {
     topic: TopicName,
@@ -94,12 +97,12 @@ impl<'a> BatchDelivery<'a> {
         }
     }
 
-    /// Delivers the next item. `has_more`: it is not the last one.
+    /// Delivers the next item, and returns its copies that wait behind full queues. `has_more`: it is not the last one.
     pub(super) async fn deliver(
         &mut self,
         item: Item,
         has_more: bool,
-    ) -> Result<HeldCopies, Interrupted> {
+    ) -> Result<Option<HeldCopies>, Interrupted> {
         let is_refusable = matches!(item, Item::Refusable { .. });
         let (message, origin, owners) = match item {
             Item::Everybody { message, origin } | Item::Refusable { message, origin } => {
@@ -115,10 +118,10 @@ impl<'a> BatchDelivery<'a> {
                 origin,
                 owners,
             } => (message, origin, Some(owners)),
-            Item::Part(_) => return Ok(Vec::new()),
+            Item::Part(_) => return Ok(None),
         };
         let Some(received) = self.read(message, origin.as_ref(), is_refusable) else {
-            return Ok(Vec::new());
+            return Ok(None);
         };
         let Some(owners) = owners else {
             return self.deliver_to_transient(received, has_more).await;
@@ -128,7 +131,7 @@ impl<'a> BatchDelivery<'a> {
             turn.iter()
                 .for_each(|owner| self.give_to_owner(&received, owner));
         }
-        Ok(Vec::new())
+        Ok(None)
     }
 
     /// Wakes the receivers that still sleep. Returns what the sender has to charge.
@@ -158,44 +161,45 @@ impl<'a> BatchDelivery<'a> {
         &mut self,
         mut received: Received,
         has_more: bool,
-    ) -> Result<HeldCopies, Interrupted> {
+    ) -> Result<Option<HeldCopies>, Interrupted> {
         // The match counts like one receiver.
         self.take_turn(1).await?;
         let found = self.find_match(&received).await?;
         let targets = &found.targets;
         received.is_in_burst = has_more && targets.len() >= BURST_RECEIVERS_MIN;
         self.is_in_burst |= received.is_in_burst;
-        let held = match received.origin {
-            None => Some(self.give_in_turns(&received, targets).await?),
+        let attempt = match received.origin {
+            None => Attempt::First(self.give_in_turns(&received, targets).await?),
             Some(_) => self.give_at_once(&received, targets).await?,
         };
-        if held.is_some() {
+        if matches!(attempt, Attempt::First(_)) {
             self.copies.add_further(&received.message, targets.len());
         }
         self.last_match = Some(found);
-        Ok(held.unwrap_or_default())
+        let (Attempt::First(held) | Attempt::Repeated(held)) = attempt;
+        Ok(held)
     }
 
     async fn give_in_turns(
         &mut self,
         received: &Received,
         targets: &[LocalTarget],
-    ) -> Result<HeldCopies, Interrupted> {
+    ) -> Result<Option<HeldCopies>, Interrupted> {
         let mut held = Vec::new();
         for turn in targets.chunks(RECEIVERS_PER_TURN) {
             self.take_turn(turn.len()).await?;
             held.extend(received.give(self.state, self.tenant, turn));
         }
-        Ok(held)
+        Ok(join_held(held))
     }
 
     /// A second attempt must not find a message half delivered. So one that may come again takes no turns. For many receivers
-    /// it runs on a thread that serves no sockets. `None`: they have it already.
+    /// it runs on a thread that serves no sockets.
     async fn give_at_once(
         &mut self,
         received: &Received,
         targets: &Arc<[LocalTarget]>,
-    ) -> Result<Option<HeldCopies>, Interrupted> {
+    ) -> Result<Attempt, Interrupted> {
         self.take_turn(targets.len()).await?;
         if targets.len() <= WORK_PER_TURN {
             return Ok(received.give_once(self.state, self.tenant, targets));
@@ -317,14 +321,27 @@ impl Received {
         state: &FrontendState,
         tenant: &Tenant,
         targets: &[LocalTarget],
-    ) -> Option<HeldCopies> {
+    ) -> Attempt {
         let (publishes, origin) = (&tenant.delivered_publishes, self.origin.as_ref());
         let _delivering = publishes.lock_delivery(origin);
-        let is_first = origin.is_none_or(|origin| publishes.is_first(origin, Receivers::Everybody));
-        is_first.then(|| self.give(state, tenant, targets))
+        let refusable = origin.filter(|_| self.is_refusable);
+        if origin.is_some_and(|origin| !publishes.is_first(origin, Receivers::Everybody)) {
+            return Attempt::Repeated(refusable.and_then(|origin| publishes.held(origin)));
+        }
+        let held = join_held(self.give(state, tenant, targets));
+        if let Some((origin, copies)) = refusable.zip(held.as_ref()) {
+            publishes.note_held(origin, copies);
+        }
+        Attempt::First(held)
     }
 
-    fn give(&self, state: &FrontendState, tenant: &Tenant, targets: &[LocalTarget]) -> HeldCopies {
+    /// Returns the outcome of each copy that waits behind a full queue.
+    fn give(
+        &self,
+        state: &FrontendState,
+        tenant: &Tenant,
+        targets: &[LocalTarget],
+    ) -> Vec<oneshot::Receiver<HeldOutcome>> {
         let (message, expires_at, now) = (&self.message, self.expires_at, state.clock.now());
         let (mut held, mut wakeups) = (Vec::new(), Vec::new());
         for target in targets {

@@ -10,7 +10,7 @@ use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
 use tokio::sync::oneshot;
 
 use super::{Publication, Walk};
-use crate::outbox::{HeldMessage, HeldOutcome, Outbox};
+use crate::outbox::{HeldMessage, HeldOutcome, Outbox, join_held};
 use crate::publish::targets::LocalTarget;
 use crate::state::FrontendState;
 use crate::tenant::store_future::{Refused, StoreFuture, StoreOutcome};
@@ -54,12 +54,30 @@ impl Walk<'_> {
         } = self.publication;
         let limits = &self.tenant.limits;
         let outcome = target.hold(self.state, limits, message, *expires_at, *refusable);
-        if !refusable {
-            return;
+        if *refusable {
+            self.fan_out.held.push(outcome);
         }
-        // An error means that the receiver's connection has ended.
-        let outcome = outcome.map(|outcome| outcome.map_or(Ok(()), answer_for));
-        self.wait_for(StoreFuture::boxed(outcome));
+    }
+
+    /// Lets the publisher wait for the copies that are held, also for those of an earlier attempt.
+    #[cold]
+    pub(super) fn wait_for_held(&mut self) {
+        let (publishes, origin) = (
+            &self.tenant.delivered_publishes,
+            self.publication.origin.as_ref(),
+        );
+        if self.fan_out.is_repeated
+            && self.publication.refusable
+            && let Some(earlier) = origin.and_then(|origin| publishes.held(origin))
+        {
+            self.wait_for(StoreFuture::boxed(earlier.map(answer_for)));
+        }
+        if let Some(copies) = join_held(std::mem::take(&mut self.fan_out.held)) {
+            if let Some(origin) = origin {
+                publishes.note_held(origin, &copies);
+            }
+            self.wait_for(StoreFuture::boxed(copies.map(answer_for)));
+        }
     }
 }
 

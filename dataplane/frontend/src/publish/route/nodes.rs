@@ -160,7 +160,7 @@ impl Walk<'_> {
             .tenant
             .peer_stream(to, begin)
             .ok_or(PeerStreamError::Ended)?;
-        stream.send(item)
+        stream.send(self.publisher, item)
     }
 }
 

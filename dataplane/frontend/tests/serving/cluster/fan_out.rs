@@ -75,7 +75,7 @@ async fn below_level_4_each_copy_of_qos_0_is_delivered_or_counted() {
     assert_eq!(delivered + dropped, RECEIVERS, "{dropped} were dropped");
 }
 
-// One thread: the first batch has all messages of the publisher's first turn.
+// One thread: the first batch is full, and its 32 messages need more than one turn.
 #[tokio::test]
 async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
     const MESSAGES: usize = 100;
@@ -107,6 +107,33 @@ async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
         }
         receiver.expect_nothing().await;
     }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_single_message_does_not_wait_for_the_flood_of_another_client() {
+    const FLOOD: usize = 300;
+    let cluster = Cluster::start().await;
+    let mut receiver = subscribers(&cluster, 1, Hello::new).await.remove(0);
+    let mut flooder = cluster.connected(1, &Hello::new(ACME, "flooder")).await;
+    let mut single = cluster.connected(1, &Hello::new(ACME, "single")).await;
+    let news = |payload: &str| message("news", payload, Qos::AtMostOnce);
+    cluster.block(1, |request| request[0] == DELIVER);
+    for number in 0..FLOOD {
+        flooder.publish_message(news(&number.to_string())).await;
+    }
+    assert!(flooder.is_served().await);
+    single.publish_message(news("single")).await;
+    assert!(single.is_served().await);
+    cluster.heal();
+    let received = receiver.receive_all(FLOOD + 1).await.into_iter();
+    let mut payloads = Vec::from_iter(received.map(|publish| publish.payload));
+    let position = payloads.iter().position(|one| *one == "single").unwrap();
+    // The blocked batch has up to 32 messages, and the flood gets half of the next one, which has up to 128.
+    assert!(position <= 32 + 64, "{position}");
+    payloads.remove(position);
+    let flood = Vec::from_iter((0..FLOOD).map(|number| number.to_string()));
+    assert_eq!(payloads, flood);
     cluster.stop().await;
 }
 

@@ -260,3 +260,29 @@ async fn an_old_copy_of_the_figures_is_not_billed() {
     assert_eq!(stored.max(), Some(0));
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_goes_on_if_a_query_ends_among_topics_that_it_skips() {
+    let cluster = Cluster::with_spread_tenant().await;
+    let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());
+    cluster.change(&set_tenant(WIDE, limits));
+    let mut publisher = cluster.connected(1, &Hello::new(WIDE, "publisher")).await;
+    let topics = (0..1_000).map(|number| format!("/{number}"));
+    let together = topics.filter(|topic| Partition::of(topic.as_bytes()) == Partition::of(b"/0"));
+    for topic in together.take(2) {
+        // One query reads less than this.
+        publisher.retain(&topic, &"x".repeat(140 * 1024)).await;
+    }
+    publisher.retain("top", "m").await;
+    let (filter, from, limit) = ("+".into(), None, 10);
+    let request = StoredRequest::ListRetained {
+        filter,
+        from,
+        limit,
+    };
+    let StoredResponse::Retained { messages, .. } = ask(&cluster, request).await else {
+        panic!("it lists messages")
+    };
+    assert!(messages.iter().map(|one| one.topic.as_str()).eq(["top"]));
+    cluster.stop().await;
+}

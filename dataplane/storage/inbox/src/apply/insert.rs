@@ -8,14 +8,14 @@ use smallvec::SmallVec;
 use tessera_shard::RowError;
 
 use super::change::{BodyLocation, Change};
-use super::overflow::{Room, make_room};
+use super::overflow::{Room, make_room, span_end};
 use super::publish::{advance, follows, progress_of, publisher_of};
 use super::review::{PUBLISHER_GRACE_MS, schedule};
 use super::share::{ensure_queue, shared_queue};
 use super::will::is_forgotten;
 use crate::batch::{Delivery, Reference};
 use crate::body::{has_expired, large_payload_of, queued_len};
-use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SPAN_MAX, TARGETS_MAX};
+use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::handoff::Appended;
@@ -320,15 +320,17 @@ impl Insertion<'_> {
             return Ok(outcome);
         }
         let sent_below = match recipient.sent_below {
-            SENT_UNKNOWN => row.sent_below,
+            SENT_UNKNOWN | SENT_WITHIN_SPAN => row.sent_below,
             known => row.sent_below.max(known.min(row.next)),
         };
-        row.sent_below = sent_below;
-        if recipient.sent_below == SENT_UNKNOWN && row.presence == Presence::Online {
-            // It is not known what was sent. So every message that fits into a receive window
-            // counts as sent.
-            row.sent_below = row.next.min(row.cursor.saturating_add(SPAN_MAX));
-        }
+        let is_online = row.presence == Presence::Online;
+        row.sent_below = match recipient.sent_below {
+            SENT_WITHIN_SPAN if is_online && !room.fits(row) => {
+                sent_below.max(span_end(change, &recipient.name, row)?)
+            }
+            SENT_UNKNOWN if is_online => row.next.min(row.cursor.saturating_add(SPAN_MAX)),
+            _ => sent_below,
+        };
         let dropped = make_room(change, &recipient.name, row, &room, self.rows_left)?;
         row.sent_below = sent_below;
         let stored = room.fits(row);

@@ -6,9 +6,9 @@ use tessera_shard::RowError;
 use super::attach::assume_sent;
 use super::change::{Change, decoded};
 use crate::batch::Batch;
-use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
+use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX, SPAN_MAX};
 use crate::command::DropQueued;
-use crate::keys::{Row, SessionPrefix, queue_from};
+use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
 use crate::query::read_batch;
 use crate::queue::{QueueBound, QueueBounds};
 use crate::reply::Reply;
@@ -116,6 +116,25 @@ pub(super) fn drop_queued(
         cursor: row.cursor,
         next: row.next,
     })
+}
+
+/// Messages from this sequence number on count as unsent, because the shard has no acknowledgement of the one that had their
+/// packet identifier before. The owner may be further while that acknowledgement is being stored.
+pub(super) fn span_end(
+    change: &mut Change<'_>,
+    client: &[u8],
+    row: &SessionRow,
+) -> Result<u64, RowError> {
+    if row.next <= SPAN_MAX {
+        return Ok(row.next);
+    }
+    let marks = marks_from(change.tenant(), row.prefix(client), 0);
+    let page = change.page(&marks, 1, REMOVED_BYTES_MAX)?;
+    let first = match page.rows.first().and_then(|(key, _)| Row::parse(key)) {
+        Some((_, Row::Mark { sequence, .. })) => sequence.min(row.cursor),
+        Some(_) | None => row.cursor,
+    };
+    Ok(row.next.min(first.saturating_add(SPAN_MAX)))
 }
 
 /// Drops the oldest messages until there is room, or until `rows_left` rows were changed. Returns

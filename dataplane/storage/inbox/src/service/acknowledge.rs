@@ -116,6 +116,14 @@ impl Inbox {
         }
     }
 
+    /// The owner will [`acknowledge`](Self::acknowledge) these messages when its last call has returned. If another connection
+    /// on this node takes the session over before that, they are stored first.
+    pub fn note_unstored_ack(&self, session: &SessionRef, below: u64) {
+        if let Ok(progress) = session.progress() {
+            progress.note_requested(below);
+        }
+    }
+
     fn delay_ack(&self, session: &SessionRef, progress: &OwnerProgress, below: u64) {
         if !progress.delay_ack(below) {
             return;

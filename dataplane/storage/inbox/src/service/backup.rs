@@ -9,7 +9,7 @@ use tessera_tenancy::TenantId;
 use tokio::time::timeout;
 
 use super::Inbox;
-use crate::backup::to_backup;
+use crate::backup::{to_backup, without_received};
 use crate::command::{Command, PartitionCommand};
 use crate::error::SessionError;
 use crate::reply::Reply;
@@ -65,6 +65,9 @@ impl Inbox {
     /// [Erase](Self::erase) the tenant before the first page. Other commands of the tenant are refused until
     /// [`finish_load`](Self::finish_load).
     pub async fn load(&self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
+        let kept = without_received(page);
+        // The shard refuses a page that cannot be read.
+        let page = kept.as_deref().unwrap_or(page);
         done(&self.propose(tenant, Command::Load { page }).await?)
     }
 

@@ -15,7 +15,9 @@ use tessera_tenancy::{ClusterLevel, TenantId};
 use super::Inbox;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, FIELDS_LEN, encode_body, encode_large_body, write_body};
-use crate::bounds::{DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_UNKNOWN, TARGETS_MAX};
+use crate::bounds::{
+    DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, TARGETS_MAX,
+};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
@@ -167,16 +169,22 @@ impl Inbox {
         Submission::from(&self.bounded(tenant, Command::Insert(insert)))
     }
 
+    /// The `sent_below` of a target whose connection this node does not have.
+    fn sent_by_other_nodes(&self) -> u64 {
+        let level = self.inner.store.level();
+        match &self.inner.nodes {
+            None => 0,
+            Some(_) if level.allows(ClusterLevel::BOUNDED_RELEASES) => SENT_WITHIN_SPAN,
+            Some(_) => SENT_UNKNOWN,
+        }
+    }
+
     fn target<'a>(
         &self,
         tenant: TenantId,
         request: &InsertRequest,
         target: &'a Target,
     ) -> InsertTarget<'a> {
-        let unowned = match &self.inner.nodes {
-            None => 0,
-            Some(_) => SENT_UNKNOWN,
-        };
         let client = target.client.as_bytes();
         let is_free = |turn: &SharedTarget| turn.has_room && tenant.partition_of(client) == tenant;
         let has_room = target.share.as_ref().is_some_and(is_free);
@@ -223,7 +231,7 @@ impl Inbox {
                 share,
                 will,
             },
-            sent_below: sent_below.unwrap_or(unowned),
+            sent_below: sent_below.unwrap_or_else(|| self.sent_by_other_nodes()),
         }
     }
 }

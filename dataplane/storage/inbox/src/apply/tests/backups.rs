@@ -3,7 +3,7 @@
 use tessera_store_base::row_in_page;
 
 use super::*;
-use crate::backup::{BadSessions, SessionsCheck, to_backup, with_times_shifted};
+use crate::backup::{BadSessions, SessionsCheck, to_backup, with_times_shifted, without_received};
 use crate::rows::Presence;
 
 impl World {
@@ -154,4 +154,32 @@ fn shifted_pages_are_those_of_the_same_commands_at_a_later_time() {
     assert_ne!(early, late);
     assert_eq!(shifted(&early, 8_000), late);
     assert_eq!(shifted(&late, -8_000), early);
+}
+
+#[test]
+fn a_packet_identifier_that_was_in_use_at_the_backup_is_free_after_a_restore() {
+    let (mut world, mut restored) = (World::new(), World::new());
+    let (p, _) = world.attach(tenant(1), "p", false);
+    let (fence, id) = (p.fence(), 1);
+    world.apply(tenant(1), &Command::Publishing { fence, id });
+    world.apply(tenant(1), &Command::PublishReceived { fence, id });
+    for page in world.backup(tenant(1)) {
+        let page = &without_received(&page).unwrap();
+        assert_eq!(
+            restored.apply(tenant(1), &Command::Load { page }),
+            Reply::Done
+        );
+    }
+    restored.apply(tenant(1), &Command::FinishLoad);
+    let (p, is_resumed) = restored.attach(tenant(1), "p", false);
+    assert!(is_resumed);
+    let fence = p.fence();
+    let reply = restored.apply(tenant(1), &Command::Publishing { fence, id });
+    assert_eq!(
+        reply,
+        Reply::Number {
+            number: 1,
+            floor: 1
+        }
+    );
 }

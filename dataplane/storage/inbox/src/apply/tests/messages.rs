@@ -2,7 +2,10 @@
 
 use super::*;
 use crate::batch::BATCH_REFERENCES_MAX;
-use crate::bounds::{OVERFLOW_ROWS_MAX, PACKET_IDS_MAX, REMOVED_BLOCKS_MAX, REMOVED_ROWS_MAX};
+use crate::bounds::{
+    OVERFLOW_ROWS_MAX, PACKET_IDS_MAX, REMOVED_BLOCKS_MAX, REMOVED_ROWS_MAX, SENT_UNKNOWN,
+    SENT_WITHIN_SPAN, SPAN_MAX,
+};
 use crate::command::Acknowledged;
 use crate::rows::Mark;
 
@@ -479,5 +482,38 @@ fn a_publish_of_a_session_that_has_ended_comes_too_late() {
         }
         let again = publish(&mut world, 1, 1, true, &[&a]);
         assert_eq!(again, [InsertOutcome::Duplicate], "{ends}");
+    }
+}
+
+#[test]
+fn a_client_that_acknowledges_nothing_is_owed_pubrels_for_one_span_only() {
+    // Replicas of release 3d58365 apply the first kind of command, so it must keep its effect.
+    for (sent_below, expected) in [(SENT_UNKNOWN, 1 + 18), (SENT_WITHIN_SPAN, 1 + 5)] {
+        let mut world = World::new();
+        let (a, _) = world.attach(tenant(1), "a", false);
+        // The client has not acknowledged the first message, and almost a span has been dropped since.
+        let (of, sequence) = (a.prefix(), 0);
+        let first = Row::Mark { of, sequence }.key(tenant(1));
+        world.rows.0.insert(first, Mark::Released.encode().to_vec());
+        let skip = |row: &mut SessionRow| (row.cursor, row.next) = (SPAN_MAX - 5, SPAN_MAX - 5);
+        world.change_session(tenant(1), b"a", skip);
+        let body = body("m", None);
+        for _ in 0..20 {
+            let insert = Insert {
+                body: &body,
+                bounds: QueueBounds {
+                    messages_max: 2,
+                    ..ROOMY
+                },
+                origin: None,
+                targets: vec![InsertTarget {
+                    sent_below,
+                    ..target("a", a.incarnation, Qos::ExactlyOnce)
+                }],
+            };
+            world.apply(tenant(1), &Command::Insert(insert));
+        }
+        let marks = rows_of(&world, |row| matches!(row, Row::Mark { .. }));
+        assert_eq!(marks, expected);
     }
 }
