@@ -1,5 +1,7 @@
 //! Shared subscriptions: which member gets a message, at which QoS, and what happens if that member leaves.
 
+mod bounds;
+
 use tessera_mqtt::{Ack, Disconnect, Packet, Publish, Qos, ReasonCode};
 
 use crate::client::{Device, Hello, message};
@@ -406,32 +408,6 @@ async fn what_a_member_did_not_acknowledge_goes_to_another_when_it_dies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_does_not_acknowledge_gets_no_more_than_its_window() {
-    for kept in [false, true] {
-        let harness = Harness::start().await.unhurried();
-        let [slow, quick] = match kept {
-            true => ["slow", "quick"].map(|client| Hello::persistent(ACME, client)),
-            false => ["slow", "quick"].map(|client| Hello::new(ACME, client)),
-        };
-        let slow = Hello {
-            receive_maximum: 2,
-            ..slow
-        };
-        let mut slow = member(&harness, &slow, Qos::AtLeastOnce).await;
-        let mut quick = member(&harness, &quick, Qos::AtLeastOnce).await;
-        let mut publisher = publisher(&harness).await;
-        publish_jobs(&mut publisher, 40).await;
-        quick.receive_all(38).await;
-        quick.expect_nothing().await;
-        for _ in 0..2 {
-            next_publish(&mut slow).await;
-        }
-        slow.expect_nothing().await;
-        harness.stop().await;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_group_of_hundreds_shares_evenly() {
     let harness = Harness::start().await.unhurried();
     let lifted = crate::harness::free_but(tessera_tenancy::LimitCode::Connections, 2_000);
@@ -478,66 +454,4 @@ async fn members_of_a_queue_of_emqx_share_its_messages_until_they_unsubscribe() 
         }
         harness.stop().await;
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_busy_shared_subscription_does_not_keep_a_member_from_its_other_one() {
-    let harness = Harness::start().await.unhurried();
-    let hello = Hello {
-        receive_maximum: 1,
-        ..Hello::persistent(ACME, "worker")
-    };
-    let mut worker = harness.connected(&hello).await;
-    for filter in ["$share/g/a", "$share/g/b"] {
-        worker.subscribe(filter, Qos::AtLeastOnce).await;
-    }
-    worker.farewell().await;
-    let mut publisher = publisher(&harness).await;
-    publisher.publish_acknowledged("b", "rare").await;
-    for _ in 0..30 {
-        publisher.publish_acknowledged("a", "busy").await;
-    }
-    let first = payloads(&mut harness.connected(&hello).await, 10).await;
-    assert!(first.contains(&"rare".to_owned()), "{first:?}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_name_of_a_group_is_bounded_like_a_filter() {
-    let harness = Harness::start().await;
-    let mut device = harness.connected(&Hello::persistent(ACME, "member")).await;
-    for (bytes, code) in [
-        (1_024, ReasonCode::GrantedQos1),
-        (1_025, ReasonCode::TopicFilterInvalid),
-    ] {
-        let filter = format!("$share/{}/t", "g".repeat(bytes));
-        assert_eq!(device.subscribe(&filter, Qos::AtLeastOnce).await, [code]);
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_messages_of_a_member_count_as_memory_until_it_acknowledges_them() {
-    let harness = Harness::start().await;
-    let mut publisher = publisher(&harness).await;
-    let mut member = member(&harness, &Hello::new(ACME, "member"), Qos::AtLeastOnce).await;
-    let mut ids = Vec::new();
-    for _ in 0..100 {
-        publisher
-            .publish_acknowledged("jobs/1", &"x".repeat(32_000))
-            .await;
-        ids.extend(next_publish(&mut member).await.packet_id);
-    }
-    let memory = || {
-        harness
-            .frontend
-            .tenant_live(crate::harness::tenant_id(ACME))
-            .unwrap()
-            .memory_bytes
-    };
-    assert!(memory() >= 3_000_000, "{}", memory());
-    for id in ids {
-        member.send(&Packet::PubAck(Ack::new(id))).await;
-    }
-    // The second answer follows everything that the first one's turn has done.
-    assert!(member.is_served().await && member.is_served().await);
-    assert_eq!(memory(), 0);
 }
