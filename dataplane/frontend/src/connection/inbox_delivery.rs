@@ -210,11 +210,11 @@ impl Session {
         });
         self.outbox.note_delivered(delivered);
         self.outbox.note_dropped(DropReason::TooLarge, too_large);
-        self.outbox
-            .note_dropped(DropReason::Expired, fetched.expired + expired);
-        self.outbox
-            .note_dropped(DropReason::NotAuthorized, denied.len() as u64);
         let next_fetch = no_room_for.unwrap_or(fetched.next);
+        for (reason, messages) in dropped_below(next_fetch, fetched, &denied) {
+            self.outbox.note_dropped(reason, messages);
+        }
+        self.outbox.note_dropped(DropReason::Expired, expired);
         let from = std::mem::replace(&mut self.inbox.next_fetch, next_fetch);
         if let Some(replays) = self.replay.open_mut() {
             replays.note_fetched_below(self.inbox.next_fetch);
@@ -387,6 +387,18 @@ impl Connection {
     }
 }
 
+/// How many messages of a fetch are dropped before `end`. The next fetch begins there, and counts the others.
+fn dropped_below(end: u64, fetched: &Fetched, denied: &[u64]) -> [(DropReason, u64); 2] {
+    let skipped = fetched.skipped.iter();
+    let skipped_later = skipped.map(|range| range.end.saturating_sub(range.start.max(end)));
+    let expired = fetched.expired.saturating_sub(skipped_later.sum());
+    let denied = denied.partition_point(|sequence| *sequence < end) as u64;
+    [
+        (DropReason::Expired, expired),
+        (DropReason::NotAuthorized, denied),
+    ]
+}
+
 fn grant_of(queued: &Queued, resumed_below: u64, read_at: Duration) -> Grant<'_> {
     Grant {
         qos: queued.qos,
@@ -403,5 +415,24 @@ const fn unnumbered(grant: Grant<'_>) -> Grant<'_> {
         dup: false,
         sequence: None,
         ..grant
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_fetched_again_is_not_counted_as_dropped_yet() {
+        // The queue has dropped 0 to 2. Messages 4, 7 and 8 have expired, and 3 and 6 are denied.
+        let fetched = Fetched {
+            skipped: vec![0..3, 4..5, 7..9],
+            expired: 3,
+            next: 10,
+            ..Fetched::default()
+        };
+        let dropped = |end| dropped_below(end, &fetched, &[3, 6]).map(|(_, messages)| messages);
+        assert_eq!(dropped(5), [1, 1]);
+        assert_eq!(dropped(10), [3, 2]);
     }
 }
