@@ -214,11 +214,10 @@ impl StateMachine for Machine {
         fences::forget_node(rows, node).map(|()| true)
     }
 
-    /// Called after a start or a snapshot: many rows changed, and no command told what.
-    fn opened(&self, _rows: &dyn Rows) -> Result<(), RowError> {
+    /// Many rows may have changed, and no command told what. Owners whose last fetch has failed wait for this too.
+    fn became_readable(&self) {
         self.full_scan_due.store(true, Ordering::Release);
         wake_all(&self.owners, &self.shared_members, |_| true);
-        Ok(())
     }
 }
 

@@ -45,7 +45,7 @@ use crate::wire::{Refusal, refuse};
 
 /// The engine that stores the data of one node. Cheap to clone.
 #[derive(Clone)]
-pub struct Engine(Arc<OpenEngine>);
+pub struct Engine(pub(crate) Arc<OpenEngine>);
 
 impl fmt::Debug for Engine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

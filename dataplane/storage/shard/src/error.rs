@@ -119,7 +119,7 @@ pub enum ReadError {
     /// The rows could not be read.
     #[error(transparent)]
     Rows(#[from] RowError),
-    /// The replica is installing a snapshot. Try again soon.
+    /// The replica is installing a snapshot, or waits for its first one. Try again soon.
     #[error("the replica is installing a snapshot")]
     Installing,
     /// No leader confirmed the read, or the replica was removed from its group.

@@ -106,11 +106,16 @@ pub trait StateMachine: Send + Sync + 'static {
 
     /// Rebuilds what is kept in memory from the rows. Called after the store was opened (before the
     /// log is replayed), after a snapshot has replaced all rows, and after a split. The new shard
-    /// of a split starts with a state machine of its own and a copy of the local rows.
+    /// of a split starts with a state machine of its own and a copy of the local rows. It is not called for a
+    /// replica that waits for its first snapshot.
     fn opened(&self, rows: &dyn Rows) -> Result<(), RowError> {
         let _ = rows;
         Ok(())
     }
+
+    /// Called once a read through the store finds the rows: after this replica was started, and after a snapshot has replaced
+    /// them. Reads fail before that, also during [`opened`](Self::opened). So this is the time to wake readers.
+    fn became_readable(&self) {}
 
     /// This node has given up its replica, which had the keys `start..end`. It may get them again later, with a new
     /// state machine.

@@ -42,7 +42,7 @@ pub(crate) struct OpenStore {
     make: MakeMachine,
     replicas: Arc<Replicas>,
     /// Locked while a replica is created or removed.
-    creating: tokio::sync::Mutex<()>,
+    pub(crate) creating: tokio::sync::Mutex<()>,
     stripes: Mutex<BTreeMap<u8, Stripe>>,
     tasks: Mutex<Tasks>,
     /// Notified after each checkpoint.
@@ -158,11 +158,14 @@ impl OpenStore {
             return Err(Refusal::Removed);
         }
         let replicas = self.replicas.all();
-        let covers = |replica: &Arc<Replica>| {
-            let extent = replica.state.group.extent();
-            extent.range.overlaps(&record.range)
-        };
-        if replicas.iter().any(covers) {
+        // In this order, because a split lists its child before the range of the parent shrinks.
+        let mut taken = Vec::from_iter(replicas.iter().map(|one| one.state.group.extent()));
+        taken.extend(
+            self.waiting_children()
+                .into_iter()
+                .map(|(_, child)| child.extent),
+        );
+        if taken.iter().any(|one| one.range.overlaps(&record.range)) {
             return Err(Refusal::Overlap);
         }
         let stripes = self.setup.options.stripes.max(1);
@@ -194,21 +197,26 @@ impl OpenStore {
         Ok(unrecorded(&extents, stripe, records, &self.setup.log)?)
     }
 
+    /// The groups that splits have created and that are not started yet, each with its stripe.
+    fn waiting_children(&self) -> Vec<(u8, SplitChild)> {
+        let mut all = Vec::new();
+        for (id, stripe) in &*self.stripes.lock() {
+            all.extend(
+                stripe
+                    .waiting_children()
+                    .into_iter()
+                    .map(|child| (*id, child)),
+            );
+        }
+        all
+    }
+
     /// Starts the replicas that splits have created.
     async fn start_children(&self) {
-        let stripes: Vec<_> = {
-            let stripes = self.stripes.lock();
-            stripes
-                .iter()
-                .map(|(id, stripe)| (*id, stripe.clone()))
-                .collect()
-        };
-        for (id, stripe) in stripes {
-            for split in stripe.take_children() {
-                if let Err(error) = self.start_child(&split, id).await {
-                    let shard = split.extent.shard;
-                    tracing::error!(%shard, %error, "the new shard of a split could not be started");
-                }
+        for (stripe, split) in self.waiting_children() {
+            if let Err(error) = self.start_child(&split, stripe).await {
+                let shard = split.extent.shard;
+                tracing::error!(%shard, %error, "the new shard of a split could not be started");
             }
         }
         self.replicas.note_epochs();
@@ -216,12 +224,14 @@ impl OpenStore {
 
     async fn start_child(&self, split: &SplitChild, stripe: u8) -> Result<(), OpenError> {
         let _creating = self.creating.lock().await;
-        if self.replicas.get(split.extent.shard).is_some() {
+        if let Some(started) = self.replicas.get(split.extent.shard) {
+            self.stripe(stripe).await?.note_started(started.shard());
             return Ok(());
         }
         let record = split.extent.to_record(stripe);
         self.record(&record).await?;
         let child = self.start_replica(&record).await?;
+        child.state.stripe.note_started(record.shard);
         let parent = self.replicas.get(split.parent);
         if let Some(parent) = &parent {
             let lag = parent.lag.lock().for_child();
@@ -301,7 +311,9 @@ impl OpenStore {
     fn add(&self, replica: Arc<Replica>) {
         let run = Arc::clone(&replica.proposer).run(ProposerContext::new(&self.setup.options));
         self.tasks.lock().proposers.push(tokio::spawn(run));
+        let machine = Arc::clone(&replica.state.group.machine);
         self.replicas.add(replica);
+        machine.became_readable();
     }
 
     /// A state file. Opened, and created if necessary, when it is first needed.

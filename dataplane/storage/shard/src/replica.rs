@@ -254,6 +254,9 @@ impl Replica {
         if self.fence.is_tripped() {
             return Err(ReadError::Fenced);
         }
+        if self.state.group.needs_snapshot() {
+            return Ok(None);
+        }
         let state = self.state.clone();
         let read = move || Ok(digest(&state.view(View::new)?)?);
         let read = self.link.node_link.workers.run(read).await;

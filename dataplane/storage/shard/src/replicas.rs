@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 
 use crate::fence::Fence;
 use crate::proposer::Proposer;
@@ -20,8 +20,8 @@ use crate::rerouting::Rerouting;
 pub(crate) struct Replicas {
     by_shard: RwLock<BTreeMap<ShardId, Arc<Replica>>>,
     version: AtomicU64,
-    /// The sum of all epochs when it was last computed.
-    epochs: AtomicU64,
+    /// The epoch of each replica when they were last compared.
+    epochs: Mutex<Vec<(ShardId, u64)>>,
     rerouting: Arc<Rerouting>,
     fence: Fence,
     /// Set if this node uses the store without replicas. Then it never gets any.
@@ -36,7 +36,7 @@ impl Replicas {
         Self {
             by_shard: RwLock::default(),
             version: AtomicU64::new(0),
-            epochs: AtomicU64::new(0),
+            epochs: Mutex::default(),
             rerouting: rerouting.unwrap_or_default(),
             fence,
             remote,
@@ -107,9 +107,11 @@ impl Replicas {
 
     /// Increases `version` if a range has changed.
     pub(crate) fn note_epochs(&self) {
-        let epochs = |replica: &Arc<Replica>| replica.state.group.extent().epoch;
-        let sum = self.by_shard.read().values().map(epochs).sum();
-        if self.epochs.swap(sum, Ordering::AcqRel) != sum {
+        let epoch = |replica: &Arc<Replica>| (replica.shard(), replica.state.group.extent().epoch);
+        let epochs: Vec<_> = self.by_shard.read().values().map(epoch).collect();
+        let mut known = self.epochs.lock();
+        if *known != epochs {
+            *known = epochs;
             self.version.fetch_add(1, Ordering::AcqRel);
         }
     }

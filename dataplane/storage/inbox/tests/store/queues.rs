@@ -1,11 +1,17 @@
 //! Messages in, messages out.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use tessera_inbox::{
-    InsertError, InsertOutcome, OverflowPolicy, QueueBound, QueueBounds, SessionIncarnation, Target,
+    AttachRequest, Inbox, InsertError, InsertOutcome, LiveGrant, OverflowPolicy, Owner, QueueBound,
+    QueueBounds, SessionIncarnation, Target,
 };
 use tessera_mqtt::{ClientId, Message, Qos, TopicName};
+use tokio::sync::watch;
+use tokio::time::timeout;
 
-use crate::node::{HOUR, Node, id, insert_request, target, target_of, tenant};
+use crate::node::{HOUR, Node, OWN, id, insert_request, request, target, target_of, tenant};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_owner_is_woken_once_a_message_is_readable() {
@@ -98,6 +104,50 @@ async fn a_shared_queue_keeps_its_messages_when_its_shard_is_split() {
         assert_eq!(stored.await.unwrap(), [InsertOutcome::Stored]);
     }
     assert_eq!(node.payloads(&owner), expected);
+}
+
+/// An owner that reads at the very moment when it is woken.
+struct EagerReader {
+    inbox: Inbox,
+    could_read: watch::Sender<bool>,
+}
+
+impl Owner for EagerReader {
+    fn taken_over(&self) {}
+
+    fn available(&self) {
+        let queued = self
+            .inbox
+            .queued(tenant(1), &ClientId::try_from("c").unwrap());
+        self.could_read.send_replace(queued.is_ok());
+    }
+
+    fn room(&self) -> usize {
+        0
+    }
+
+    fn notify_shared(&self) -> bool {
+        false
+    }
+
+    fn deliver_live(&self, _: &Message, _: &LiveGrant<'_>) -> bool {
+        false
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_owner_is_woken_once_the_new_shard_of_a_split_can_be_read() {
+    let node = Node::start().await;
+    let (could_read, mut last_read) = watch::channel(false);
+    let inbox = node.inbox().clone();
+    let attach = AttachRequest {
+        owner: Arc::new(EagerReader { inbox, could_read }),
+        ..request(tenant(1), "c", OWN, HOUR, false, &Arc::default())
+    };
+    let _attached = node.inbox().attach(attach).await.unwrap();
+    node.inbox().split_before(tenant(1)).await.unwrap();
+    let woken = timeout(Duration::from_secs(30), last_read.wait_for(|could| *could));
+    assert!(woken.await.is_ok(), "its messages wait until another comes");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use crate::error::RowError;
 use crate::raft_types::Types;
+use crate::state::extent::Extent;
 use crate::state::file::ChangeLock;
 use crate::state::group::Group;
 use crate::state::install::{Installing, clear};
@@ -53,6 +54,10 @@ pub(super) fn apply(
     group: &Group,
     entries: Vec<EntryResponder<Types>>,
 ) -> Result<(), RowError> {
+    // Raft's task for the state outlives its replica. What it wrote now would pass for the state of the next replica.
+    if group.is_removed() {
+        return Ok(());
+    }
     let (replies, children) = lock.change("applying", |tables| {
         let replies = group.apply(tables, entries.iter().map(|(entry, _)| entry))?;
         Ok((replies, std::mem::take(&mut tables.children)))
@@ -141,11 +146,8 @@ impl Applier {
             Job::Checkpoint { done } => {
                 send_result(done, file.guarded("committing state", || file.checkpoint()));
             }
-            Job::Clear { extent, done } => {
-                let others = stripe.other_ranges(extent.shard);
-                let cleared = file.guarded("removing a replica", || clear(file, &extent, &others));
-                send_result(done, cleared);
-            }
+            Job::Clear { extent, done } => send_result(done, self.clear(&extent)),
+            Job::Install { group, done, .. } if group.is_removed() => send_result(done, Ok(())),
             Job::Install {
                 group,
                 meta,
@@ -162,6 +164,22 @@ impl Applier {
         }
     }
 
+    /// Deletes the rows of a shard, and gives up a snapshot that would write further ones.
+    fn clear(&mut self, extent: &Extent) -> Result<(), RowError> {
+        let (stripe, file) = (&*self.stripe, &*self.stripe.file);
+        let is_its = |(installing, _): &mut (Installing, _)| installing.shard() == extent.shard;
+        let given_up: Vec<_> = self.installs.extract_if(.., is_its).collect();
+        let others = stripe.other_ranges(extent.shard);
+        file.guarded("removing a replica", || {
+            clear(file, extent, &others)?;
+            for (installing, done) in given_up {
+                installing.remove_file(&stripe.storage)?;
+                send_result(done, Ok(()));
+            }
+            Ok(())
+        })
+    }
+
     /// Does one step of each snapshot that is being installed.
     fn step_installs(&mut self) {
         let (storage, file) = (&self.stripe.storage, &*self.stripe.file);
@@ -171,8 +189,7 @@ impl Applier {
                 Ok(true) => {
                     let adopted = file.guarded("installing a snapshot", || {
                         installing.adopt(file)?;
-                        let removed = installing.into_file().remove(storage);
-                        removed.map_err(|error| RowError::Storage(error.to_string().into()))
+                        installing.remove_file(storage)
                     });
                     send_result(done, adopted);
                 }

@@ -147,7 +147,8 @@ impl Group {
             return Err(ReadError::NotLeader { leader: None });
         }
         let replacements = self.replacements.load(Ordering::Acquire);
-        if replacements % 2 == 1 {
+        // An empty replica would show tenants without sessions or routes.
+        if replacements % 2 == 1 || (self.applied_index() == 0 && self.needs_snapshot()) {
             return Err(ReadError::Installing);
         }
         Ok(replacements)

@@ -8,11 +8,12 @@
 use std::sync::Arc;
 
 use crate::bytes_io::Reader;
+use crate::disk::Storage;
 use crate::error::RowError;
 use crate::machine::{RowsMut as _, Scope};
 use crate::raft_formats::WireSnapshotMeta;
 use crate::raft_types::SnapshotMeta;
-use crate::range::KeyRange;
+use crate::range::{KeyRange, ShardId};
 use crate::state::extent::{Area, Extent};
 use crate::state::file::StateFile;
 use crate::state::group::Group;
@@ -189,12 +190,19 @@ impl Installing {
         self.group.machine.opened(&view)?;
         self.group.set_installing(false);
         self.group.notices.publish(self.group.applied_index(), None);
+        self.group.machine.became_readable();
         // The rows are durable already, but only a checkpoint tells the group so.
         change_durably(file, |_unchanged| Ok(()))
     }
 
-    pub(super) fn into_file(self) -> SnapshotFile {
-        self.snapshot_file
+    pub(super) fn shard(&self) -> ShardId {
+        self.group.shard()
+    }
+
+    /// Deletes the snapshot's file, which no mark may name any more.
+    pub(super) fn remove_file(self, storage: &Storage) -> Result<(), RowError> {
+        let removed = self.snapshot_file.remove(storage);
+        removed.map_err(|error| RowError::Storage(error.to_string().into()))
     }
 }
 

@@ -56,11 +56,15 @@ impl StripeState {
         self.folder.join(format!("spool-{shard}"))
     }
 
-    /// The ranges of the other groups in this file.
+    /// The ranges of the other groups in this file, also of those that are not started yet.
     pub(super) fn other_ranges(&self, shard: ShardId) -> Vec<Arc<KeyRange>> {
+        // In this order, because a child is among the groups before it leaves the children.
+        let children = self.children.lock().clone();
         let groups = self.file.groups.lock();
-        let others = groups.iter().filter(|group| group.shard() != shard);
-        others.map(|group| group.extent().range).collect()
+        let all = children.into_iter().map(|child| child.extent);
+        let all = all.chain(groups.iter().map(|group| group.extent()));
+        let others = all.filter(|extent| extent.shard != shard);
+        others.map(|extent| extent.range).collect()
     }
 }
 

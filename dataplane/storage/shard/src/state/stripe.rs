@@ -132,6 +132,8 @@ impl Stripe {
         let view = View::new(file.current_open()?, extent);
         let mut group = Arc::new(Group::load(&view, Arc::clone(&machine))?);
         match InstallMark::find(&view)? {
+            // Its tenants have rows, although it has none. So what is known of them in memory must stay.
+            None if group.needs_snapshot() => {}
             None => group
                 .machine
                 .opened(&View::new(view.version, group.extent()))?,
@@ -161,13 +163,18 @@ impl Stripe {
         let mut installing = Installing::new(Arc::clone(group), mark.meta, snapshot_file, &others)?;
         while !installing.step(&self.shared.file)? {}
         installing.adopt(&self.shared.file)?;
-        let removed = installing.into_file().remove(storage);
-        removed.map_err(|source| OpenError::io(path, source))
+        Ok(installing.remove_file(storage)?)
     }
 
-    /// Takes the groups that splits have created since the last call.
-    pub(crate) fn take_children(&self) -> Vec<SplitChild> {
-        std::mem::take(&mut *self.shared.children.lock())
+    /// The groups that splits have created, and that are not started yet. They own their rows already.
+    pub(crate) fn waiting_children(&self) -> Vec<SplitChild> {
+        self.shared.children.lock().clone()
+    }
+
+    /// Such a group is started now.
+    pub(crate) fn note_started(&self, child: ShardId) {
+        let mut children = self.shared.children.lock();
+        children.retain(|waiting| waiting.extent.shard != child);
     }
 
     /// The extents that are stored in the file: those of groups that were split, created by a

@@ -39,9 +39,9 @@ async fn add(cluster: &Cluster, node: u64, name: &[u8]) -> u64 {
 async fn assert_count(cluster: &Cluster, node: u64, name: &[u8], expected: u64) {
     until(|| {
         let shard = find(cluster, node, name)?;
-        let is_installing = shard.replica().state.group.is_installing();
+        let is_readable = shard.read(|_rows| Ok(())).is_ok();
         let store = &cluster.nodes[&node].store;
-        (!is_installing && count(store, tenant(7), name) == expected).then_some(())
+        (is_readable && count(store, tenant(7), name) == expected).then_some(())
     })
     .await;
 }
@@ -332,6 +332,38 @@ fn a_replica_that_missed_a_split_creates_the_new_shard_from_the_log() {
         assert_eq!(find(&cluster, missing, b"z").unwrap().id(), child.id());
         assert_eq!(add(&cluster, missing, b"z").await, 3);
         assert_eq!(add(&cluster, missing, b"a").await, 1);
+        cluster.end().await;
+    });
+}
+
+#[test]
+fn no_empty_replica_is_created_for_the_keys_of_a_new_shard_that_is_not_started_yet() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(23);
+        cluster.begin(&[1], 1).await;
+        add(&cluster, 1, b"z").await;
+        let parent = find(&cluster, 1, b"z").unwrap();
+        let store = Arc::clone(&cluster.nodes[&1].engine.0.stores.lock().open[0]);
+        let record = crate::range::RangeRecord {
+            shard: crate::ShardId::child(parent.id(), 1_000),
+            epoch: 3,
+            stripe: 0,
+            range: crate::KeyRange::new(&middle(), None),
+            initial_members: Vec::new(),
+        };
+        // The request gets the lock before the task that starts the new shard.
+        let held = store.creating.lock().await;
+        let mut creating = Box::pin(store.create_replica(record, 1));
+        assert!(futures_util::poll!(&mut creating).is_pending());
+        let refusing = async {
+            until(|| (parent.status().epoch == 2).then_some(())).await;
+            drop(held);
+            creating.await
+        };
+        let (refused, _) = tokio::join!(biased; refusing, split(&cluster));
+        assert_eq!(refused, Err(crate::wire::Refusal::Overlap));
+        assert_eq!(add(&cluster, 1, b"z").await, 2);
+        drop(store);
         cluster.end().await;
     });
 }

@@ -468,7 +468,7 @@ fn owners_are_woken_and_ends_are_noted_once_readers_see_them() {
     machine.committed();
     assert_eq!(ended.take(0), [tenant(2)], "it left a route");
     // A snapshot brings messages and ends that no command told of.
-    machine.opened(&world.rows).unwrap();
+    machine.became_readable();
     assert_eq!((woken(), full_scan_due.load(Ordering::Relaxed)), (2, true));
 }
 
