@@ -17,6 +17,7 @@ use crate::passwords::{Known, Passwords};
 use crate::provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::scram::ScramProved;
+use crate::work::Work;
 
 /// The login provider that checks a device against the credentials in its tenant's configuration.
 #[derive(Debug)]
@@ -28,9 +29,9 @@ pub(crate) struct Credentials {
 }
 
 impl Credentials {
-    pub(crate) fn new(config: Config, server_key: ServerKey, keys: IssuerKeys) -> Self {
+    pub(crate) fn new(config: Config, server_key: ServerKey, keys: IssuerKeys, work: Work) -> Self {
         Self {
-            issued: Issued::new(config.clone(), keys),
+            issued: Issued::new(config.clone(), keys, work),
             config,
             server_key,
             passwords: Passwords::new(),
@@ -148,7 +149,7 @@ impl Credentials {
 
     /// A certificate that a credential accepts needs no authority, and its dates do not matter: the tenant has named this
     /// one.
-    pub(crate) fn by_certificate(
+    pub(crate) async fn by_certificate(
         &self,
         request: &LoginRequest<'_>,
     ) -> Result<LoggedIn, RefusedCause> {
@@ -156,7 +157,7 @@ impl Credentials {
         let own = chain.first().ok_or(RefusedCause::NothingShown)?;
         let fingerprint = DeviceCertificate::read(own)?.fingerprint;
         match self.config.credential_by_certificate(tenant, &fingerprint) {
-            None => self.issued.by_certificate(request),
+            None => self.issued.by_certificate(request).await,
             Some((id, record)) => {
                 let proof = Proof::Certificate(Mark::of_certificate(&fingerprint));
                 Ok(self.logged_in(tenant, id, &record, proof))
@@ -250,7 +251,7 @@ impl Credentials {
 impl LoginProvider for Credentials {
     fn log_in<'a>(&'a self, request: &'a LoginRequest<'a>) -> LoginFuture<'a> {
         match &request.shown {
-            Shown::Nothing => Box::pin(std::future::ready(self.by_certificate(request))),
+            Shown::Nothing => Box::pin(self.by_certificate(request)),
             Shown::Token { text, issuer } => Box::pin(self.issued.by_token(request, text, issuer)),
             Shown::Secret(secret) => Box::pin(std::future::ready(self.by_secret(request, secret))),
             Shown::Password(password) => Box::pin(self.by_password(request, password)),

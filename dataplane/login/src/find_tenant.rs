@@ -13,7 +13,9 @@ use crate::identity::{Identity, Proof, has_key};
 use crate::issued::{CANDIDATES_MAX, NamedTenants, authority_of};
 use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
+use crate::signatures::SignatureChecks;
 use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
+use crate::work::{Busy, Work};
 
 /// Finds the tenant of a device from its server name, certificate, token, secret or user name.
 #[derive(Debug)]
@@ -62,11 +64,14 @@ impl TenantFinder {
 
     /// Finds the tenant that the device names. `by_token` is the tenant that its token names. If no tenant knows its
     /// secret or token, `shown` becomes a password, because a password may look like either.
-    pub(crate) fn find<'a>(
+    ///
+    /// Without `work` it never waits, and tries only the first few authorities of each tenant.
+    pub(crate) async fn find<'a>(
         &self,
         attempt: &Attempt<'a>,
         shown: &mut Shown<'a>,
         by_token: HintedTenant,
+        work: Option<&Work>,
     ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
         let username = attempt.username.unwrap_or_default();
         let mut names = TenantNames {
@@ -96,19 +101,22 @@ impl TenantFinder {
             Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => names.key_id = by_password,
         }
         let by_certificate = match shown {
-            Shown::Nothing => self.tenant_of_certificate(attempt, shown),
+            Shown::Nothing => self.tenant_of_certificate(attempt, shown, work).await,
             // A certificate must not keep a right password from its tenant.
-            _ if by_password.is_some() || !names.server_names.is_empty() => None,
-            Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => self
-                .tenant_of_certificate(attempt, shown)
-                .filter(|issuing| !self.is_user_elsewhere(&names, issuing)),
+            _ if by_password.is_some() || !names.server_names.is_empty() => Ok(None),
+            Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => {
+                let issuing = self.tenant_of_certificate(attempt, shown, work).await;
+                issuing.map(|found| found.filter(|one| !self.is_user_elsewhere(&names, one)))
+            }
         };
-        names.certificate = by_certificate.as_deref().map(slug_of);
-        let named = names.tenant().map_err(|cause| TenantNotFound {
-            cause: cause.into(),
+        let unnamed = |cause| TenantNotFound {
+            cause,
             slug: String::new(),
             username,
-        })?;
+        };
+        let by_certificate = by_certificate.map_err(|busy| unnamed(busy.into()))?;
+        names.certificate = by_certificate.as_deref().map(slug_of);
+        let named = names.tenant().map_err(|cause| unnamed(cause.into()))?;
         let Named {
             tenant: slug,
             username,
@@ -202,51 +210,65 @@ impl TenantFinder {
     /// Any tenant may register any certificate, and an authority with any name. That must not keep a device from its own
     /// tenant. So if several tenants know the certificate, or the device logs in with a password, an authority counts only
     /// if it has really issued the certificate.
-    fn tenant_of_certificate(
+    async fn tenant_of_certificate(
         &self,
         attempt: &Attempt<'_>,
         shown: &Shown<'_>,
-    ) -> Option<Arc<TenantRecord>> {
-        let certificates = attempt.peer.certificates();
-        let chain = certificates.iter().take(CHAIN_LEN_MAX);
-        let mut chain = chain
-            .map_while(|der| DeviceCertificate::read(der).ok())
-            .peekable();
-        let own = LoginHint::of_certificate(&chain.peek()?.fingerprint);
+        work: Option<&Work>,
+    ) -> Result<Option<Arc<TenantRecord>>, Busy> {
+        let chain = attempt.peer.certificates().iter().take(CHAIN_LEN_MAX);
+        let chain = Vec::from_iter(chain.map_while(|der| DeviceCertificate::read(der).ok()));
+        let Some(own) = chain.first() else {
+            return Ok(None);
+        };
+        let own = LoginHint::of_certificate(&own.fingerprint);
         let has_password = !matches!(shown, Shown::Nothing);
         let own = (!has_password).then_some(own);
-        let issuers = chain.map(|one| LoginHint::of_certificate_issuer(&one.issuer));
+        let issuers = chain
+            .iter()
+            .map(|one| LoginHint::of_certificate_issuer(&one.issuer));
         let issuers: Vec<_> = issuers.collect();
         let of_own = own.map_or(HintedTenant::None, |hint| self.config.tenant_by_hint(hint));
         let of_issuers = issuers.iter().map(|hint| self.config.tenant_by_hint(*hint));
         let owner = of_issuers.fold(of_own, both);
-        if !has_password && owner != HintedTenant::Several {
-            return self.only(owner);
+        // Behind a server name, the device must not wait for the authorities of other tenants.
+        let is_named = || !self.slugs_in_server_names(attempt).is_empty();
+        if !has_password && (owner != HintedTenant::Several || is_named()) {
+            return Ok(self.only(owner));
         }
-        let issued = self.tenant_of_authority(&issuers, certificates, attempt.now_seconds);
-        self.only(both(of_own, issued))
+        let (issued, is_complete) =
+            Box::pin(self.tenant_of_authority(&issuers, attempt, work)).await;
+        // A password still has to prove the tenant that is found.
+        match is_complete || has_password {
+            true => Ok(self.only(both(of_own, issued))),
+            false => Err(Busy),
+        }
     }
 
-    /// The only tenant with an authority that has issued a certificate.
-    fn tenant_of_authority(
+    /// The only tenant with an authority that has issued a certificate, and whether all of them could be tried.
+    async fn tenant_of_authority(
         &self,
         issuers: &[LoginHint],
-        certificates: &[Vec<u8>],
-        now_seconds: u64,
-    ) -> HintedTenant {
+        attempt: &Attempt<'_>,
+        work: Option<&Work>,
+    ) -> (HintedTenant, bool) {
         let named = |hint: &LoginHint| self.config.tenants_by_hint(*hint, CANDIDATES_MAX + 1);
         let candidates: BTreeSet<TenantId> = issuers.iter().flat_map(named).collect();
         if candidates.len() > CANDIDATES_MAX {
-            return HintedTenant::Several;
+            return (HintedTenant::Several, true);
         }
-        let has_issued = |tenant: &TenantId| {
-            let objects = self.config.objects(*tenant);
-            authority_of(&objects, certificates, now_seconds).is_ok()
-        };
-        let signers = candidates.into_iter().filter(has_issued);
-        signers
-            .map(HintedTenant::One)
-            .fold(HintedTenant::None, both)
+        let (mut signer, mut is_complete) = (HintedTenant::None, true);
+        for (at, tenant) in candidates.into_iter().enumerate() {
+            if at > 0 && work.is_some() {
+                tokio::task::yield_now().await;
+            }
+            let objects = self.config.objects(tenant);
+            match authority_of(&objects, attempt, SignatureChecks::new(work, None)).await {
+                Ok(_) => signer = both(signer, HintedTenant::One(tenant)),
+                Err(cause) => is_complete &= cause != RefusedCause::Busy,
+            }
+        }
+        (signer, is_complete)
     }
 
     fn only(&self, owner: HintedTenant) -> Option<Arc<TenantRecord>> {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use tessera_config::{Config, HintedTenant, LoginHint, TenantObjects};
 use tessera_login_methods::certificate::{
-    Authority, CHAIN_LEN_MAX, CertificateError, DeviceCertificate,
+    Authority, CHAIN_LEN_MAX, CertificateError, DeviceCertificate, signatures_to_check,
 };
 use tessera_login_methods::token::{TokenError, VerifiedToken, tenant_of};
 use tessera_tenancy::object::{CertificateAuthority, TokenIssuer};
@@ -17,8 +17,10 @@ use tessera_tenancy::{
 
 use crate::identity::{Identity, LoggedIn, TokenTerms};
 use crate::keys::IssuerKeys;
-use crate::provider::LoginRequest;
+use crate::provider::{Attempt, LoginRequest};
 use crate::refused::RefusedCause;
+use crate::signatures::{PER_JOB, SignatureChecks};
+use crate::work::{Requester, Work};
 
 /// Tenants that may have registered the same issuer so that its keys still tell which one a device belongs to. With more,
 /// the device must name its tenant.
@@ -37,11 +39,12 @@ pub(crate) struct NamedTenants {
 pub(crate) struct Issued {
     config: Config,
     keys: IssuerKeys,
+    work: Work,
 }
 
 impl Issued {
-    pub(crate) const fn new(config: Config, keys: IssuerKeys) -> Self {
-        Self { config, keys }
+    pub(crate) const fn new(config: Config, keys: IssuerKeys, work: Work) -> Self {
+        Self { config, keys, work }
     }
 
     /// The device that a token names. Each issuer with the name in the token verifies it: they may differ in audience and
@@ -55,6 +58,7 @@ impl Issued {
         let (tenant, now) = (request.tenant, request.attempt.now_seconds);
         let objects = self.config.objects(tenant);
         let mut cause = RefusedCause::Token(TokenError::Issuer);
+        let mut checks = SignatureChecks::new(Some(&self.work), Some(tenant));
         for (id, object) in objects.iter() {
             let TenantObject::TokenIssuer(config) = object else {
                 continue;
@@ -62,8 +66,12 @@ impl Issued {
             if config.issuer != issuer {
                 continue;
             }
-            match self.keys.verify(tenant, (id, config), token, now).await {
+            let verified = self
+                .keys
+                .verify(tenant, (id, config), (token, now), &mut checks);
+            match verified.await {
                 Ok(verified) => return self.with_token(request, id, config, verified),
+                Err(RefusedCause::Busy) => return Err(RefusedCause::Busy),
                 Err(refused) => cause = refused,
             }
         }
@@ -101,13 +109,16 @@ impl Issued {
             [..] => {}
         }
         if let Some(tenant) = named.by_username
-            && self.has_issued(tenant, token, now_seconds).await == Some(true)
+            && self
+                .has_issued((tenant, Some(tenant)), token, now_seconds)
+                .await
+                == Some(true)
         {
             return HintedTenant::One(tenant);
         }
         let asked = candidates
             .iter()
-            .map(|tenant| self.has_issued(*tenant, token, now_seconds));
+            .map(|tenant| self.has_issued((*tenant, None), token, now_seconds));
         let mut signers = Vec::new();
         for (tenant, has_issued) in candidates.iter().zip(join_all(asked).await) {
             match has_issued {
@@ -128,14 +139,15 @@ impl Issued {
         )
     }
 
-    /// Whether an issuer of the tenant signed a token. `None`: its keys are not known.
+    /// Whether an issuer of the tenant signed a token. `None`: its keys are not known, or too many of its logins wait.
     async fn has_issued(
         &self,
-        tenant: TenantId,
+        (tenant, requester): (TenantId, Requester),
         (token, issuer): (&str, &str),
         now_seconds: u64,
     ) -> Option<bool> {
         let mut answer = Some(false);
+        let mut checks = SignatureChecks::new(Some(&self.work), requester);
         for (id, object) in self.config.objects(tenant).iter() {
             let TenantObject::TokenIssuer(config) = object else {
                 continue;
@@ -143,9 +155,12 @@ impl Issued {
             if config.issuer != issuer {
                 continue;
             }
-            let verified = self.keys.verify(tenant, (id, config), token, now_seconds);
+            let verified =
+                self.keys
+                    .verify(tenant, (id, config), (token, now_seconds), &mut checks);
             match verified.await {
                 Ok(_) => return Some(true),
+                Err(RefusedCause::Busy) => return None,
                 Err(RefusedCause::NoKeys) => answer = None,
                 Err(_) => {}
             }
@@ -173,13 +188,13 @@ impl Issued {
     }
 
     /// The device that a certificate names, if an authority of the tenant issued it.
-    pub(crate) fn by_certificate(
+    pub(crate) async fn by_certificate(
         &self,
         request: &LoginRequest<'_>,
     ) -> Result<LoggedIn, RefusedCause> {
-        let chain = request.attempt.peer.certificates();
         let objects = self.config.objects(request.tenant);
-        let (id, config, username) = authority_of(&objects, chain, request.attempt.now_seconds)?;
+        let checks = SignatureChecks::new(Some(&self.work), Some(request.tenant));
+        let (id, config, username) = authority_of(&objects, request.attempt, checks).await?;
         Ok(self.logged_in(request, id, &config.policy, username, None))
     }
 
@@ -200,37 +215,57 @@ impl Issued {
 }
 
 /// The tenant's authority that issued a device's certificate, and the user name in this.
-pub(crate) fn authority_of<'a>(
+pub(crate) async fn authority_of<'a>(
+    objects: &'a TenantObjects,
+    attempt: &Attempt<'_>,
+    mut checks: SignatureChecks<'_>,
+) -> Result<(ObjectId, &'a CertificateAuthority, DeviceUsername), RefusedCause> {
+    let (chain, now_seconds) = (attempt.peer.certificates(), attempt.now_seconds);
+    let each = signatures_to_check(chain).map_or(PER_JOB, |count| count.clamp(1, PER_JOB));
+    let mut refused = CertificateError::Issuer;
+    for some in named_authorities(objects, chain).chunks(PER_JOB / each) {
+        let configs = Vec::from_iter(some.iter().map(|(_, config)| (*config).clone()));
+        let chain = chain.to_vec();
+        let verify = move || first_issuing(&configs, &chain, now_seconds);
+        match checks.run(each * some.len(), verify).await? {
+            Ok((at, username)) => return Ok((some[at].0, some[at].1, username)),
+            Err(error) => refused = error,
+        }
+    }
+    Err(refused.into())
+}
+
+/// The authorities whose name stands in a chain.
+fn named_authorities<'a>(
     objects: &'a TenantObjects,
     chain: &[Vec<u8>],
-    now_seconds: u64,
-) -> Result<(ObjectId, &'a CertificateAuthority, DeviceUsername), CertificateError> {
-    let issuers = issuers(chain);
-    let mut refused = CertificateError::Issuer;
+) -> Vec<(ObjectId, &'a CertificateAuthority)> {
+    let (issuers, mut named) = (issuers(chain), Vec::new());
     for (id, object) in objects.iter() {
-        let TenantObject::CertificateAuthority(config) = object else {
-            continue;
-        };
-        if !issuers.contains(&config.subject) {
-            continue;
+        if let TenantObject::CertificateAuthority(config) = object
+            && issuers.contains(&config.subject)
+        {
+            named.push((id, config));
         }
-        match username(config, chain, now_seconds) {
-            Ok(username) => return Ok((id, config, username)),
+    }
+    named
+}
+
+/// The position of the first authority that has issued a chain, and the device's user name. Otherwise why the last one has not.
+fn first_issuing(
+    authorities: &[CertificateAuthority],
+    chain: &[Vec<u8>],
+    now_seconds: u64,
+) -> Result<(usize, DeviceUsername), CertificateError> {
+    let mut refused = CertificateError::Issuer;
+    for (at, config) in authorities.iter().enumerate() {
+        let authority = Authority::read(&config.certificate).or(Err(CertificateError::Authority));
+        match authority.and_then(|one| one.verify(chain, config.username_from, now_seconds)) {
+            Ok(username) => return Ok((at, username)),
             Err(error) => refused = error,
         }
     }
     Err(refused)
-}
-
-fn username(
-    authority: &CertificateAuthority,
-    chain: &[Vec<u8>],
-    now_seconds: u64,
-) -> Result<DeviceUsername, CertificateError> {
-    let field = authority.username_from;
-    let authority = Authority::read(&authority.certificate);
-    let authority = authority.map_err(|_invalid| CertificateError::Authority)?;
-    authority.verify(chain, field, now_seconds)
 }
 
 /// Who issued the device's certificate, and the ones that it sent with it.

@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::refused::RefusedCause;
+use crate::signatures::SignatureChecks;
 
 /// Keys are read again when they are this old and a device shows a token.
 const FRESH_FOR: Duration = Duration::from_secs(600);
@@ -98,8 +99,8 @@ impl IssuerKeys {
         &self,
         tenant: TenantId,
         (id, config): (ObjectId, &TokenIssuer),
-        token: &str,
-        now_seconds: u64,
+        (token, now_seconds): (&str, u64),
+        checks: &mut SignatureChecks<'_>,
     ) -> Result<VerifiedToken, RefusedCause> {
         let issuer = self.issuer(tenant, id, config);
         self.read((tenant, id), &issuer, FRESH_FOR);
@@ -111,10 +112,14 @@ impl IssuerKeys {
             .config
             .tenant(tenant)
             .ok_or(RefusedCause::UnknownTenant)?;
-        let slug = record.slug.as_str();
-        let verified = verifier.verify(token, slug, now_seconds);
+        let with_keys = |verifier: Arc<TokenVerifier>| {
+            let (record, token) = (Arc::clone(&record), token.to_owned());
+            move || verifier.verify(&token, record.slug.as_str(), now_seconds)
+        };
+        let count = verifier.keys_to_try(token);
+        let verified = checks.run(count, with_keys(Arc::clone(&verifier))).await?;
         if verified.is_err() {
-            // The caller may try many more issuers of this name, each with many keys.
+            // The caller may try many more issuers of this name, in several tenants.
             tokio::task::yield_now().await;
         }
         if verified != Err(TokenError::UnknownKey) {
@@ -124,7 +129,8 @@ impl IssuerKeys {
         self.read((tenant, id), &issuer, BETWEEN_READS);
         issuer.until_read().await;
         let verifier = issuer.verifier().unwrap_or(verifier);
-        Ok(verifier.verify(token, slug, now_seconds)?)
+        let count = verifier.keys_to_try(token);
+        Ok(checks.run(count, with_keys(verifier)).await??)
     }
 
     /// The issuer as it is configured now. If only other things than its keys have changed, these stay.

@@ -7,7 +7,8 @@
 //! - [`LoginProvider`]: who decides. `credentials` is the one that is always there.
 //! - `issued`: devices with a token or certificate. [`KeySource`]: reads the keys of token issuers, for `keys`.
 //! - `passwords`: computes password hashes, within bounds. `work` and `scheduler` share the threads fairly among
-//!   tenants, `remembered` saves most hashes, and `failures` refuses those who guess.
+//!   tenants, `remembered` saves most hashes, and `failures` refuses those who guess. `signatures` has long checks of
+//!   tokens and certificates done in the same way, on threads of their own.
 //! - `handover`: whether a session may pass between two logins.
 //! - [`ScramLogin`]: logins in which the device does not send its secret.
 //! - [`LoggedIn`], [`Identity`]: the result of a login. [`Refused`]: why it failed.
@@ -37,6 +38,7 @@ mod refused;
 mod remembered;
 mod scheduler;
 mod scram;
+mod signatures;
 mod tenant_names;
 mod webhook;
 mod work;

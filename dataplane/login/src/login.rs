@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_config::{Config, HintedTenant};
+use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_login_methods::certificate::CertificateError;
 use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
-use crate::find_tenant::TenantFinder;
+use crate::find_tenant::{FoundTenant, TenantFinder, TenantNotFound};
 use crate::handover;
 use crate::identity::{Identity, LoggedIn, Proof};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
@@ -19,6 +19,7 @@ use crate::provider::{Attempt, LoginProvider as _, LoginRequest, Shown};
 use crate::refused::{DisclosedCause, Refused, RefusedCause};
 use crate::scram::ScramLogin;
 use crate::webhook::Webhooks;
+use crate::work::Work;
 
 /// Devices that showed something wrong are answered at a multiple of this after their CONNECT. So the time does not tell
 /// what was wrong.
@@ -67,14 +68,18 @@ pub struct Login {
     tenant_finder: TenantFinder,
     credentials: Credentials,
     webhooks: Option<Webhooks>,
+    /// Checks signatures. Password hashes have their own threads, because one of them takes as long as hundreds of these.
+    pub(crate) work: Work,
 }
 
 impl Login {
     /// Logs in by what the configuration says.
     pub fn new(config: Config, server_key: ServerKey, options: LoginOptions) -> Self {
         let keys = IssuerKeys::new(config.clone(), options.key_source);
+        let work = Work::for_this_machine();
         Self {
-            credentials: Credentials::new(config.clone(), server_key, keys),
+            credentials: Credentials::new(config.clone(), server_key, keys, work.clone()),
+            work,
             tenant_finder: TenantFinder::new(config.clone(), options.device_domain),
             webhooks: options
                 .webhooks
@@ -193,9 +198,9 @@ impl Login {
         }
         let shown = Shown::read(attempt.password);
         let device = match (&shown, attempt.peer.certificates()) {
-            (Shown::Nothing, _) => self.by_certificate(attempt),
+            (Shown::Nothing, _) => self.by_certificate(attempt).await,
             (_, []) => self.by_password(attempt, shown).await,
-            (_, [_, ..]) => match self.by_certificate(attempt) {
+            (_, [_, ..]) => match self.by_certificate(attempt).await {
                 Ok(certified) => self.by_password_or(certified, attempt, shown).await,
                 Err(of_certificate) => {
                     let outcome = self.by_password(attempt, shown).await;
@@ -230,17 +235,31 @@ impl Login {
         })
     }
 
-    fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
+    /// Finds the tenant that a device names. See [`TenantFinder::find`].
+    async fn find_tenant<'a>(
+        &self,
+        attempt: &Attempt<'a>,
+        shown: &mut Shown<'a>,
+    ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
+        let finder = &self.tenant_finder;
+        let by_token = self
+            .credentials
+            .tenant_of_token(shown, attempt, finder)
+            .await;
+        finder
+            .find(attempt, shown, by_token, Some(&self.work))
+            .await
+    }
+
+    async fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
         let mut shown = Shown::Nothing;
-        let found = self
-            .tenant_finder
-            .find(attempt, &mut shown, HintedTenant::None);
+        let found = self.find_tenant(attempt, &mut shown).await;
         let found = found.map_err(|not_found| Refused {
             tenant: None,
             cause: not_found.cause,
         })?;
         let request = found.request(shown, attempt);
-        let device = self.credentials.by_certificate(&request);
+        let device = self.credentials.by_certificate(&request).await;
         device.map_err(refused_in(request.tenant))
     }
 
@@ -249,11 +268,7 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
-        let by_token = self
-            .credentials
-            .tenant_of_token(&shown, attempt, &self.tenant_finder)
-            .await;
-        match self.tenant_finder.find(attempt, &mut shown, by_token) {
+        match self.find_tenant(attempt, &mut shown).await {
             Ok(found) => {
                 let request = found.request(shown, attempt);
                 let device = self.ask_providers(&request).await;
@@ -281,11 +296,7 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
-        let by_token = self
-            .credentials
-            .tenant_of_token(&shown, attempt, &self.tenant_finder)
-            .await;
-        let Ok(found) = self.tenant_finder.find(attempt, &mut shown, by_token) else {
+        let Ok(found) = self.find_tenant(attempt, &mut shown).await else {
             return Ok(certified);
         };
         let request = found.request(shown, attempt);
@@ -334,6 +345,10 @@ fn refused_in(tenant: TenantId) -> impl FnOnce(RefusedCause) -> Refused {
 /// Which refusal the tenant is told of, if password and certificate both fail. A user name that nobody has is likely a
 /// placeholder, if the certificate is meant for the tenant.
 fn likelier(of_password: Refused, of_certificate: Refused) -> Refused {
+    if of_certificate.cause == RefusedCause::Busy {
+        // The certificate may well be valid.
+        return of_certificate;
+    }
     let RefusedCause::Certificate(error) = &of_certificate.cause else {
         return of_password;
     };

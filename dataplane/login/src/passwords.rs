@@ -12,13 +12,7 @@ use tokio::time::Instant;
 use crate::failures::{Failures, Guesser};
 use crate::refused::RefusedCause;
 use crate::remembered::Remembered;
-use crate::scheduler::SchedulerBounds;
 use crate::work::Work;
-
-/// Logins that wait for a password hash. Above this, devices are told that the server is busy.
-const WAITING_MAX: usize = 4_096;
-/// Of one tenant: as many as are computed before their devices give up.
-const WAITING_OF_TENANT_MAX: usize = 256;
 
 /// Hashed for users that do not exist, so that their answer takes as much work. No password is known to fit.
 const NOBODY: &str = "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5bm9ib2R5bm8$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
@@ -47,7 +41,7 @@ pub(crate) struct Known<'a> {
 impl Passwords {
     pub(crate) fn new() -> Self {
         Self {
-            work: Work::new(bounds()),
+            work: Work::for_this_machine(),
             remembered: Remembered::new(),
             failures: Arc::new(Failures::new()),
             nobody: NOBODY.parse().ok(),
@@ -170,20 +164,7 @@ impl Passwords {
             }
             found.ok_or(RefusedCause::WrongPassword)
         };
-        let outcome = self.work.run(tenant, work).await;
-        outcome.unwrap_or(Err(RefusedCause::Busy))
-    }
-}
-
-/// Half of the processors compute hashes at most, so that messages flow while all devices of a site come back.
-fn bounds() -> SchedulerBounds {
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    let running = (processors / 2).max(1);
-    SchedulerBounds {
-        running,
-        running_of_tenant: (running / 2).max(1),
-        waiting: WAITING_MAX,
-        waiting_of_tenant: WAITING_OF_TENANT_MAX,
+        self.work.run(tenant, work).await?
     }
 }
 

@@ -1,5 +1,6 @@
 //! Logins by SCRAM-SHA-256 with a generated secret, which the device does not send.
 
+use futures_util::FutureExt as _;
 use tessera_config::{Config, HintedTenant};
 use tessera_login_methods::scram::{
     ClientFirst, Exchange, ScramError, scram_salt, scram_salt_of_nobody,
@@ -56,9 +57,8 @@ impl ScramLogin {
         };
         // As beside a password, a certificate must not keep the device from its tenant. It names one if nothing else does.
         let find = |mut shown| {
-            tenant_finder
-                .find(&attempt, &mut shown, HintedTenant::None)
-                .ok()
+            let finding = tenant_finder.find(&attempt, &mut shown, HintedTenant::None, None);
+            finding.now_or_never()?.ok()
         };
         let named = find(Shown::Password(&[])).or_else(|| find(Shown::Nothing));
         let key = key_of_nobody.as_bytes();

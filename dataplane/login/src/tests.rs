@@ -155,6 +155,29 @@ impl Node {
         self.login.log_in(&attempt).await
     }
 
+    /// Whether a right login has signatures checked on other threads, in the queue of `requester`. It finds that full then.
+    pub(crate) async fn is_queued_for(&self, requester: Option<&str>, sent: &Sent) -> bool {
+        self.log_in(sent).await.unwrap();
+        let (mut releases, mut jobs) = (Vec::new(), Vec::new());
+        loop {
+            let (release, held) = std::sync::mpsc::channel::<()>();
+            let job = self
+                .login
+                .work
+                .run(requester.map(tenant), move || held.recv());
+            let mut job = Box::pin(job);
+            if futures_util::poll!(&mut job).is_ready() {
+                break;
+            }
+            releases.push(release);
+            jobs.push(job);
+        }
+        let refused = self.log_in(sent).await.err();
+        drop(releases);
+        futures_util::future::join_all(jobs).await;
+        refused.is_some_and(|refused| refused.cause == RefusedCause::Busy)
+    }
+
     /// Why a device is refused, how many password hashes that takes, and how long.
     async fn refusal(&self, sent: &Sent) -> (RefusedCause, u64, Duration) {
         let (hashes, begun) = (self.login.hashes_computed(), Instant::now());

@@ -7,16 +7,29 @@ use parking_lot::Mutex;
 use tessera_tenancy::TenantId;
 use tokio::sync::oneshot;
 
+use crate::refused::RefusedCause;
 use crate::scheduler::{Scheduler, SchedulerBounds};
 
-/// Whose work it is. `None`: a device named a tenant that does not exist.
+/// Logins that wait for their turn. Above this, devices are told that the server is busy.
+const WAITING_MAX: usize = 4_096;
+/// Of one tenant: as many as are computed before their devices give up.
+const WAITING_OF_TENANT_MAX: usize = 256;
+
+/// Whose work it is. `None`: the device's tenant does not exist, or is not known yet.
 pub(crate) type Requester = Option<TenantId>;
 
 /// The work did not run: too much waits already.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Busy;
 
+impl From<Busy> for RefusedCause {
+    fn from(Busy: Busy) -> Self {
+        Self::Busy
+    }
+}
+
 /// Runs expensive work on blocking threads, with a bounded queue in which tenants take turns.
+#[derive(Clone)]
 pub(crate) struct Work {
     scheduler: Arc<Mutex<PermitScheduler>>,
 }
@@ -32,7 +45,19 @@ struct Permit {
 }
 
 impl Work {
-    pub(crate) fn new(bounds: SchedulerBounds) -> Self {
+    /// Uses half of the processors at most, so that messages flow while all devices of a site come back.
+    pub(crate) fn for_this_machine() -> Self {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from);
+        let running = (processors / 2).max(1);
+        Self::new(SchedulerBounds {
+            running,
+            running_of_tenant: (running / 2).max(1),
+            waiting: WAITING_MAX,
+            waiting_of_tenant: WAITING_OF_TENANT_MAX,
+        })
+    }
+
+    fn new(bounds: SchedulerBounds) -> Self {
         Self {
             scheduler: Arc::new(Mutex::new(Scheduler::new(bounds))),
         }

@@ -10,6 +10,7 @@ mod key;
 mod names;
 mod path;
 mod revocation;
+mod search;
 
 #[cfg(test)]
 mod tests;
@@ -29,6 +30,9 @@ pub use revocation::{InvalidList, NextUpdate, PortAuthorities, TrustError};
 pub const PEM_BYTES_MAX: usize = 8_192;
 /// Certificates that a device may show: its own and those between it and the authority.
 pub const CHAIN_LEN_MAX: usize = 8;
+
+/// A chain with more bytes can have enough names and name constraints to take long.
+const USUAL_CHAIN_BYTES_MAX: usize = 8_192;
 
 /// What a device's certificate says before anybody has verified it: enough to find its tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -134,6 +138,18 @@ impl DeviceCertificate {
     pub fn read_pem(pem: &str) -> Result<Self, InvalidPem> {
         Self::read(&end_entity(pem)?).map_err(|_form| InvalidPem::Form)
     }
+}
+
+/// About how many signatures [`Authority::verify`] checks for a chain. `None`: the chain is so large that other work
+/// can take longer.
+pub fn signatures_to_check(chain: &[Vec<u8>]) -> Option<usize> {
+    let Some((device, between)) = chain.split_first() else {
+        return Some(0);
+    };
+    let is_usual = chain.iter().map(Vec::len).sum::<usize>() <= USUAL_CHAIN_BYTES_MAX;
+    // A chain with too many paths is refused at once.
+    let steps = || search::Search::plan(device, between).map_or(0, |search| search.steps);
+    is_usual.then(|| 1 + steps())
 }
 
 /// The certificates of a text. There is at least one.

@@ -212,6 +212,12 @@ impl TokenVerifier {
         })
     }
 
+    /// How many signatures [`verify`](Self::verify) checks at most for this token.
+    pub fn keys_to_try(&self, token: &str) -> usize {
+        let fitting = Parts::split(token).and_then(|parts| self.keys.fitting(&parts));
+        fitting.map_or(0, |(_, keys)| keys.len())
+    }
+
     /// A token with these claims, signed with HS256. `None`: the issuer has no shared key for that algorithm.
     pub fn sign(&self, claims: &serde_json::Value) -> Option<String> {
         self.keys.sign(claims)

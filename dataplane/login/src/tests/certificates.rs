@@ -15,6 +15,7 @@ use super::{
     with_secrets,
 };
 use crate::failures::FAILURES_MAX;
+use crate::signatures::IN_PLACE_MAX;
 use crate::{RefusedCause, is_device_of};
 
 const OBJECT: ObjectId = ObjectId::from_bytes([5; 16]);
@@ -36,6 +37,10 @@ fn authority(common_name: &str) -> AuthorityKey {
 }
 
 fn set_authority(node: &mut Node, slug: &str, issuer: &AuthorityKey) {
+    set_authority_as(node, slug, OBJECT, issuer);
+}
+
+fn set_authority_as(node: &mut Node, slug: &str, id: ObjectId, issuer: &AuthorityKey) {
     let object = TenantObject::CertificateAuthority(CertificateAuthority {
         name: "main".parse().unwrap(),
         subject: Authority::read(&issuer.pem()).unwrap().subject(),
@@ -43,7 +48,7 @@ fn set_authority(node: &mut Node, slug: &str, issuer: &AuthorityKey) {
         username_from: CertificateField::CommonName,
         policy: Policy::AllowAll,
     });
-    node.change(slug, ChangeBody::Object { id: OBJECT, object });
+    node.change(slug, ChangeBody::Object { id, object });
 }
 
 fn with_certificate(issuer: &AuthorityKey, common_name: &str) -> Sent {
@@ -312,5 +317,53 @@ async fn a_certificate_takes_over_sessions_of_its_user_name_also_from_deleted_lo
             let is_allowed = node.login.may_take_over(&device.identity, owner);
             assert_eq!(is_allowed, expected, "{name} as {owner}");
         }
+    }
+}
+
+/// Registers a further authority with the name `devices`. It comes before the one of [`set_authority`].
+fn add_namesake(node: &mut Node, slug: &str, number: usize) {
+    let id = ObjectId::from_bytes((number as u128).to_be_bytes());
+    set_authority_as(node, slug, id, &authority("devices"));
+}
+
+#[tokio::test]
+async fn many_authorities_of_one_name_are_not_tried_on_a_thread_that_serves_sockets() {
+    let mut node = Node::new();
+    let own = authority("devices");
+    set_authority(&mut node, ACME, &own);
+    let device = with_certificate(&own, "x");
+    for number in 1..=IN_PLACE_MAX {
+        assert!(!node.is_queued_for(Some(ACME), &device).await, "{number}");
+        add_namesake(&mut node, ACME, number);
+    }
+    assert!(node.is_queued_for(Some(ACME), &device).await);
+}
+
+#[tokio::test]
+async fn a_device_behind_its_server_name_does_not_wait_for_the_authorities_of_another_tenant() {
+    let mut node = Node::new();
+    let own = authority("devices");
+    set_authority(&mut node, ACME, &own);
+    (0..=IN_PLACE_MAX).for_each(|number| add_namesake(&mut node, BETA, number));
+    let unnamed = with_certificate(&own, "x");
+    assert!(node.is_queued_for(None, &unnamed).await);
+    let named = behind("acme.mqtt.example.com", unnamed);
+    assert!(!node.is_queued_for(None, &named).await);
+}
+
+#[tokio::test]
+async fn a_chain_with_many_paths_or_bytes_is_not_checked_on_a_thread_that_serves_sockets() {
+    let mut node = Node::new();
+    let own = authority("devices");
+    set_authority(&mut node, ACME, &own);
+    let namesake = || authority("devices").der().to_vec();
+    for (between, is_queued) in [
+        (vec![own.der().to_vec()], false),
+        (vec![vec![0], namesake(), namesake(), namesake()], true),
+        (vec![vec![0; 8_192]], true),
+    ] {
+        let mut device = with_certificate(&own, "x");
+        device.certificates.extend(between);
+        assert_eq!(node.is_queued_for(Some(ACME), &device).await, is_queued);
     }
 }

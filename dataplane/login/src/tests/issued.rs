@@ -14,6 +14,7 @@ use tessera_tenancy::{Action, ChangeBody, ObjectId, Policy, TenantObject, Tenant
 use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant, with_password};
 use crate::issued::CANDIDATES_MAX;
 use crate::keys::BETWEEN_READS;
+use crate::signatures::IN_PLACE_MAX;
 use crate::{KeySource, KeysFuture, RefusedCause, is_device_of};
 
 const ISSUER: &str = "https://login.example.com";
@@ -409,4 +410,26 @@ async fn new_keys_end_no_connection_but_deleting_the_issuer_does() {
     assert!(node.login.current_policy(&device.identity).is_ok());
     node.change(ACME, ChangeBody::ObjectRemoved { id: OBJECT });
     assert!(node.login.current_policy(&device.identity).is_err());
+}
+
+#[tokio::test]
+async fn many_keys_that_fit_a_token_are_not_tried_on_a_thread_that_serves_sockets() {
+    let mut node = Node::new();
+    let signers = ["1", "2", "3", "4", "5", "6", "7"].map(Signer::new);
+    assert!(signers.len() > IN_PLACE_MAX);
+    let key_of =
+        |signer: &Signer| serde_json::from_str::<Value>(&signer.keys()).unwrap()["keys"][0].take();
+    let keys = json!({ "keys": Vec::from_iter(signers.iter().map(key_of)) });
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(keys.to_string())));
+    let claims = json!({"iss": ISSUER, "sub": "x", "exp": NOW + 60});
+    let without_key_id = encode(&Header::new(Algorithm::ES256), &claims, &signers[6].key).unwrap();
+    assert!(
+        !node
+            .is_queued_for(Some(ACME), &sent("", &signers[6].token("x")))
+            .await
+    );
+    assert!(
+        node.is_queued_for(Some(ACME), &sent("", &without_key_id))
+            .await
+    );
 }

@@ -56,12 +56,26 @@ impl<'a> Signed<'a> {
 
     /// The `SubjectPublicKeyInfo` of a certificate of any version.
     pub(super) fn public_key(&self) -> Option<Element<'a>> {
+        self.field(5)
+    }
+
+    /// The name of its issuer.
+    pub(super) fn issuer(&self) -> Option<Element<'a>> {
+        self.field(2)
+    }
+
+    /// Its own name.
+    pub(super) fn subject(&self) -> Option<Element<'a>> {
+        self.field(4)
+    }
+
+    /// Serial number, signature algorithm, issuer, validity, subject and public key have the numbers from 0.
+    fn field(&self, number: usize) -> Option<Element<'a>> {
         let mut rest = self.body.content;
         if rest.starts_with(&[VERSION]) {
             next(&mut rest)?;
         }
-        // Serial number, signature algorithm, issuer, validity and subject come before it.
-        std::iter::from_fn(|| next(&mut rest)).nth(5)
+        std::iter::from_fn(|| next(&mut rest)).nth(number)
     }
 }
 

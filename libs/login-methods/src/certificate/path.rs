@@ -17,6 +17,7 @@ use webpki::{EndEntityCert, Error, KeyUsage, VerifiedPath};
 
 use super::CertificateError;
 use super::der::{Signed, sequence};
+use super::search::Search;
 
 /// The field that says "version 3".
 const VERSION_3: &[u8] = &[0xA0, 3, 2, 1, 2];
@@ -31,6 +32,7 @@ pub(super) fn verify(
     now_seconds: u64,
     accepts: &dyn Fn(&VerifiedPath<'_>) -> Result<(), Error>,
 ) -> Result<(), Error> {
+    let search = Search::plan(device, between).or(Err(Error::MaximumPathBuildCallsExceeded))?;
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now_seconds));
     let verify = |device: &[u8], algorithms: &[&dyn SignatureVerificationAlgorithm]| {
         let (device, usage) = (CertificateDer::from(device), KeyUsage::client_auth());
@@ -38,7 +40,7 @@ pub(super) fn verify(
         let path = device.verify_for_usage(
             algorithms,
             anchors,
-            between,
+            &search.reachable,
             now,
             usage,
             None,
@@ -92,6 +94,9 @@ pub(super) fn explain(error: Error) -> CertificateError {
         Error::PathLenConstraintViolated => {
             invalid("its chain is longer than an authority in it allows (`pathlen`)")
         }
+        Error::MaximumPathBuildCallsExceeded => invalid(
+            "its chain has too many certificates of one name; send only those that lead to the authority",
+        ),
         Error::InvalidCertValidity => invalid("its validity ends before it begins"),
         other => CertificateError::Invalid(format!("{other:?}")),
     }

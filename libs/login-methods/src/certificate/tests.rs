@@ -219,6 +219,28 @@ fn a_revocation_list_counts_for_the_key_that_signed_it() {
 }
 
 #[test]
+fn a_chain_with_many_paths_is_refused_before_they_are_searched_but_a_long_one_is_not() {
+    let root = authority("Acme");
+    let port = PortAuthorities::new(&[root.der().clone()]).unwrap();
+    let key = KeyPair::generate().unwrap();
+    let between = Issuer::signed_by(authority_params("devices"), key, &root).unwrap();
+    let device = issue(&between, &params("sensor"));
+    let verify = |name: &str, count| {
+        let others = (0..count).map(|_| authority(name).der().clone());
+        let mut chain = Vec::from_iter(others);
+        chain.extend([&between, &between, &root].map(|one| one.der().clone()));
+        port.verify(&device, &chain, NOW)
+    };
+    assert_eq!(verify("unrelated", 20), Ok(()));
+    assert_eq!(verify("devices", 1), Ok(()));
+    let refused = verify("devices", 4).unwrap_err().to_string();
+    assert!(
+        refused.contains("too many certificates of one name"),
+        "{refused}"
+    );
+}
+
+#[test]
 fn a_text_may_hold_a_chain_in_any_order() {
     let root = authority("Acme");
     let key = KeyPair::generate().unwrap();

@@ -19,7 +19,7 @@ pub(super) struct KeySet {
     keys: Vec<Key>,
 }
 
-struct Key {
+pub(super) struct Key {
     id: Option<String>,
     /// Those of the issuer's that work with it.
     algorithms: Vec<Algorithm>,
@@ -81,8 +81,8 @@ impl KeySet {
         }
     }
 
-    /// Whether one of the keys signed the token, with an algorithm that fits the key.
-    pub(super) fn verify(&self, token: &Parts<'_>) -> Result<(), TokenError> {
+    /// The token's algorithm, and the keys that may have signed it with that.
+    pub(super) fn fitting(&self, token: &Parts<'_>) -> Result<(Algorithm, Vec<&Key>), TokenError> {
         let header = token.header()?;
         if header.value("crit").is_some() {
             return Err(TokenError::Extension);
@@ -96,11 +96,16 @@ impl KeySet {
             Some(value) => Some(value.as_str().ok_or(TokenError::UnknownKey)?),
         };
         let fits = |key: &&Key| key.algorithms.contains(&algorithm) && key.may_have(id);
-        let mut fitting = self.keys.iter().filter(fits).peekable();
-        if fitting.peek().is_none() {
+        Ok((algorithm, self.keys.iter().filter(fits).collect()))
+    }
+
+    /// Whether one of the keys signed the token, with an algorithm that fits the key.
+    pub(super) fn verify(&self, token: &Parts<'_>) -> Result<(), TokenError> {
+        let (algorithm, fitting) = self.fitting(token)?;
+        if fitting.is_empty() {
             return Err(TokenError::UnknownKey);
         }
-        let is_signed = fitting.any(|key| {
+        let is_signed = fitting.iter().any(|key| {
             crypto::verify(
                 token.signature,
                 token.signed.as_bytes(),

@@ -1,0 +1,78 @@
+//! Bounds the search for a path through the certificates that a device shows.
+//!
+//! webpki tries every order that their names allow, and parses all of them again at each step. For a dozen certificates of
+//! one name that takes seconds. So the names are followed here first, which needs no signature.
+
+use rustls_pki_types::CertificateDer;
+
+use super::der::Signed;
+
+/// Steps of a search at most. A chain with cross-signed roots has fewer than ten.
+const STEPS_MAX: usize = 24;
+
+/// The search for a path would be too long.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct TooManyPaths;
+
+/// What a search for a path will do.
+#[derive(Debug, Default)]
+pub(super) struct Search<'a> {
+    /// The certificates to which names lead from the device's. No other one can be part of a path.
+    pub(super) reachable: Vec<CertificateDer<'a>>,
+    /// How often it makes a path longer by one of them.
+    pub(super) steps: usize,
+}
+
+/// A certificate with its names.
+#[derive(Debug, Clone, Copy)]
+struct Link<'a> {
+    der: &'a [u8],
+    subject: &'a [u8],
+    issuer: &'a [u8],
+}
+
+impl<'a> Link<'a> {
+    fn read(der: &'a [u8]) -> Option<Self> {
+        let signed = Signed::read(der)?;
+        Some(Self {
+            der,
+            subject: signed.subject()?.content,
+            issuer: signed.issuer()?.content,
+        })
+    }
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn plan(
+        device: &[u8],
+        between: &'a [impl AsRef<[u8]>],
+    ) -> Result<Self, TooManyPaths> {
+        let mut links = Vec::<Link<'a>>::new();
+        for link in between.iter().filter_map(|der| Link::read(der.as_ref())) {
+            if links.iter().all(|known| known.der != link.der) {
+                links.push(link);
+            }
+        }
+        let mut search = Self::default();
+        if let Some(device) = Link::read(device) {
+            search.follow(device.issuer, &links)?;
+        }
+        Ok(search)
+    }
+
+    /// Makes a path that has come to `issuer` longer by each of the `unused` certificates that has this name.
+    fn follow(&mut self, issuer: &[u8], unused: &[Link<'a>]) -> Result<(), TooManyPaths> {
+        for link in unused.iter().filter(|link| link.subject == issuer) {
+            self.steps += 1;
+            if self.steps > STEPS_MAX {
+                return Err(TooManyPaths);
+            }
+            if !self.reachable.contains(&link.der.into()) {
+                self.reachable.push(link.der.into());
+            }
+            let others = unused.iter().filter(|other| other.der != link.der);
+            self.follow(link.issuer, &Vec::from_iter(others.copied()))?;
+        }
+        Ok(())
+    }
+}
