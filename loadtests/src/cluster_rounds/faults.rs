@@ -80,6 +80,14 @@ pub(super) enum Fault {
 }
 
 impl Fault {
+    /// Whether nodes give up tenants, and end their connections.
+    pub(super) const fn moves_tenants(self) -> bool {
+        matches!(
+            self,
+            Self::Upgrade | Self::Grow | Self::Dedicated | Self::Zone
+        )
+    }
+
     /// How long any publisher may wait. `None`: the wait is only measured.
     pub(super) fn wait_max(self) -> Option<Duration> {
         matches!(self, Self::RollingUpdate | Self::CutPair).then_some(WAIT_MAX)

@@ -128,16 +128,36 @@ impl Probes {
                 (0..count).map(|number| payload(self.round, *first, number))
             });
             let mut missing: BTreeSet<_> = acknowledged.collect();
-            let taken = persist(async || take_messages(tenant, &mut missing).await).await;
-            taken.with_context(|| format!("acknowledged messages are lost: {missing:?}"))?;
+            let taken = persist(async || take_messages(tenant, 0, &mut missing).await).await;
+            if let Err(error) = taken {
+                return Err(error.context(explain_missing(tenant, publishers.len(), missing).await));
+            }
         }
         Ok(())
     }
 }
 
+/// Tells a loss from a delivery that stands still, by connecting to each node once more.
+async fn explain_missing(tenant: &Access, nodes: usize, mut missing: BTreeSet<String>) -> String {
+    let (slug, count) = (tenant.slug(), missing.len());
+    for node in 0..nodes {
+        let taken = timeout(SILENCE_MAX, take_messages(tenant, node, &mut missing)).await;
+        if matches!(taken, Ok(Ok(()))) {
+            return format!(
+                "{count} messages of {slug} came only to a new connection, on node {node}"
+            );
+        }
+    }
+    format!("acknowledged messages of {slug} are lost: {missing:?}")
+}
+
 /// Takes messages from the stored session until none is missing.
-async fn take_messages(tenant: &Access, missing: &mut BTreeSet<String>) -> anyhow::Result<()> {
-    let (mut keeper, _is_present) = Client::resume(&tenant.at(mqtt_address(0)), KEEPER).await?;
+async fn take_messages(
+    tenant: &Access,
+    node: usize,
+    missing: &mut BTreeSet<String>,
+) -> anyhow::Result<()> {
+    let (mut keeper, _is_present) = Client::resume(&tenant.at(mqtt_address(node)), KEEPER).await?;
     while !missing.is_empty() {
         let publish = keeper.take_publish().await?;
         missing.remove(&*String::from_utf8_lossy(&publish.payload));

@@ -200,6 +200,8 @@ pub(crate) struct Analysis<'a> {
     pub(crate) node_ends: Vec<(Moment, Option<Node>)>,
     /// When nodes were cut off from each other: begin and end.
     pub(crate) cut_offs: Vec<(Micros, Micros)>,
+    /// When tenants may have moved to other nodes: begin and end.
+    pub(crate) moves: Vec<(Micros, Micros)>,
     /// Each change of the service's health.
     pub(crate) health: Vec<(Micros, Health)>,
     pub(crate) dropped: BTreeMap<Key, u64>,

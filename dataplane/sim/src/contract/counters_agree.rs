@@ -33,6 +33,7 @@ fn seen(entries: &[Entry], tenant: Tenant, figure: Figure) -> u64 {
         (
             Event::NodeEnded { .. }
             | Event::CutOff { .. }
+            | Event::TenantsMoved { .. }
             | Event::Health(_)
             | Event::Quiet
             | Event::Counted(_),

@@ -91,6 +91,8 @@ pub enum Event {
     /// Nodes are cut off from each other until then. Other nodes may assume that such a node is dead, and that its
     /// connections have ended.
     CutOff { until: Micros },
+    /// From then until now, tenants may have moved to other nodes. Their former nodes have ended their old connections.
+    TenantsMoved { since: Micros },
     /// The service has this health until the next such entry. It is healthy before the first one.
     Health(Health),
     /// Every client that is connected now has had enough time to receive all messages that are due to it.

@@ -16,6 +16,7 @@ impl fmt::Display for Entry {
             }
             Event::NodeEnded { node: None } => f.write_str("the processes of all nodes end"),
             Event::CutOff { until } => write!(f, "nodes are cut off until {} us", until.0),
+            Event::TenantsMoved { since } => write!(f, "tenants have moved since {} us", since.0),
             Event::Health(health) => write!(f, "the service is {health:?} from now on"),
             Event::Quiet => f.write_str("quiet moment: everything due was delivered"),
             Event::Counted(counted) => write!(f, "the server counted {counted:?}"),

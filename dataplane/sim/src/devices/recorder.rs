@@ -88,6 +88,12 @@ impl Recorder {
         self.event(Event::CutOff { until });
     }
 
+    /// Records that tenants may have moved to other nodes since this time.
+    pub fn tenants_moved_since(&self, since: Instant) {
+        let since = Micros(micros(since.duration_since(self.0.begun)));
+        self.event(Event::TenantsMoved { since });
+    }
+
     /// Says what clients may expect from now on.
     pub(crate) fn set_condition(&self, condition: Condition) {
         self.event(Event::Health(match condition {
