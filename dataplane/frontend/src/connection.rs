@@ -251,6 +251,8 @@ impl Connection {
             }
             if self.has_mailbox_requests() {
                 Box::pin(self.handle_mailbox_requests()).await?;
+                // A request may have handled the completions for which packets were left unread.
+                may_have_packets = true;
                 continue;
             }
             let wake = match self.turn.end() {

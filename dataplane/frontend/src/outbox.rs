@@ -7,8 +7,8 @@
 //! nothing more is written to this client, not even what was taken from the outbox before: [`Outbox::write_if_owner`]
 //! refuses it.
 //!
-//! - `take` and `own_task` are the calls of the connection's task, and `owner` those of the inbox. `end_reason` lists why
-//!   the server ends a connection.
+//! - `deliver` has the calls of publishers, `take` and `own_task` those of the connection's task, and `owner` those of the inbox.
+//! - `phase` opens, ends and closes a connection, and `end_reason` lists why the server ends one. `ids` names connections.
 //! - `wake` wakes the task, and `burst` defers that while a publisher has more messages.
 //! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
 //!   tenant's limit, and `pace` limits how fast it is sent.
@@ -21,9 +21,11 @@
 pub(crate) mod bounds;
 pub(crate) mod buffers;
 mod burst;
+mod deliver;
 mod end_reason;
 mod filter;
 mod held;
+mod ids;
 pub(crate) mod keep_alive;
 mod large;
 mod live_topics;
@@ -31,6 +33,7 @@ mod memory;
 mod own_task;
 mod owner;
 mod pace;
+mod phase;
 mod replay;
 mod take;
 mod wake;
@@ -41,15 +44,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Context;
-use std::time::Duration;
 
 use bytes::BytesMut;
 use parking_lot::{Mutex, MutexGuard};
 use tessera_limits::PermitRef;
 use tessera_login::Identity;
-use tessera_mqtt::{ClientId, Message};
-use tessera_session::{Delivery, Grant, Loan, LoanTerms, Outbound};
-use tessera_tenancy::PrincipalId;
+use tessera_mqtt::ClientId;
+use tessera_session::Outbound;
 use tokio::sync::Notify;
 
 use self::filter::PolicyFilter;
@@ -57,66 +58,21 @@ use self::held::HeldPublishers;
 use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
+use self::phase::Phase;
 use self::wake::Wake;
 use self::wills::RecentWills;
 use crate::counts::TenantCounts;
-use crate::diagnostics::{Affected, Loss, Trace};
+use crate::diagnostics::{Affected, Trace};
 use crate::metrics::DropReason;
 use crate::outbox::keep_alive::{KeepAlive, Watched};
 
 pub(crate) use burst::DeferredWakeups;
 pub(crate) use end_reason::EndReason;
 pub(crate) use held::{HeldCopies, HeldMessage, HeldOutcome, STALL_MAX, join_held};
+pub(crate) use ids::{ConnectionId, ConnectionKey, ListedClient};
 pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;
 pub(crate) use wills::WillPath;
-
-/// The number of a connection. A process uses each number once. Its first half is the time of CONNECT, so that this takes
-/// no further memory.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct ConnectionId(pub(crate) u64);
-
-impl ConnectionId {
-    /// `count`: how many connections the process had before.
-    pub(crate) const fn new(unix_seconds: u64, count: u64) -> Self {
-        Self(unix_seconds << 32 | count & 0xFFFF_FFFF)
-    }
-
-    /// When CONNECT was accepted.
-    pub(crate) const fn unix_seconds(self) -> u64 {
-        self.0 >> 32
-    }
-}
-
-/// A client identifier in the order of lists: shorter ones first, as the stores have them.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ListedClient(Arc<ClientId>);
-
-impl Ord for ListedClient {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        let (own, other) = (self.0.as_bytes(), other.0.as_bytes());
-        (own.len(), own).cmp(&(other.len(), other))
-    }
-}
-
-impl PartialOrd for ListedClient {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl From<ClientId> for ListedClient {
-    fn from(client: ClientId) -> Self {
-        Self(Arc::new(client))
-    }
-}
-
-/// A connection and its principal, whose connections stand together in this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ConnectionKey {
-    pub(crate) principal: PrincipalId,
-    pub(crate) connection: ConnectionId,
-}
 
 /// The client that an outbox is for.
 #[derive(Debug)]
@@ -162,18 +118,6 @@ struct State {
     /// How many subscriptions the client has.
     subscriptions: u32,
     extras: Option<Box<Extras>>,
-}
-
-/// How far the connection's task has come, from CONNECT to its end.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Phase {
-    /// CONNACK is not ready, which can take seconds. A message that was encoded now could expire before it is written.
-    Connecting,
-    Open,
-    /// It handles no more packets of the client.
-    Closed,
-    /// Also, none of its commands and messages can take effect later.
-    Flushed,
 }
 
 /// What most connections do not need most of the time.
@@ -308,106 +252,6 @@ impl Outbox {
         self.state.lock().identity = identity;
     }
 
-    /// Encodes a message for the client, or queues it. After [`Delivery::WouldOverflow`] the caller must call
-    /// [`hold`](Self::hold).
-    pub(crate) fn deliver(
-        &self,
-        message: &Message,
-        grant: &Grant<'_>,
-        loan: Option<&Arc<LoanTerms>>,
-        now: Duration,
-    ) -> Delivery {
-        self.deliver_locked(self.state.lock(), (message, grant), loan, now)
-    }
-
-    #[inline]
-    fn deliver_locked(
-        &self,
-        mut state: MutexGuard<'_, State>,
-        (message, grant): (&Message, &Grant<'_>),
-        loan: Option<&Arc<LoanTerms>>,
-        now: Duration,
-    ) -> Delivery {
-        let delivery = self.encode_live(&mut state, (message, grant), loan, now);
-        if delivery == Delivery::Written {
-            self.wake_once(state);
-        }
-        delivery
-    }
-
-    #[inline]
-    fn encode_live(
-        &self,
-        state: &mut State,
-        (message, grant): (&Message, &Grant<'_>),
-        loan: Option<&Arc<LoanTerms>>,
-        now: Duration,
-    ) -> Delivery {
-        // A loan belongs to a shared subscription, which is never filtered and gets no retained messages.
-        let is_checked = state.extras.is_some() && loan.is_none();
-        if is_checked && !self.passes_filter(state, &message.topic) {
-            let affected = Affected::new(self.client(), &message.topic);
-            self.counts
-                .diagnostics
-                .trace_loss(Loss::Filtered, 1, affected);
-            // The publisher has nothing to do about it.
-            return Delivery::Known;
-        }
-        let delivery = self.encode(state, (message, grant), loan, now);
-        if is_checked
-            && matches!(
-                delivery,
-                Delivery::Written | Delivery::Queued | Delivery::WouldOverflow
-            )
-        {
-            self.record(state, message, None);
-        }
-        delivery
-    }
-
-    #[inline]
-    fn encode(
-        &self,
-        state: &mut State,
-        (message, grant): (&Message, &Grant<'_>),
-        loan: Option<&Arc<LoanTerms>>,
-        now: Duration,
-    ) -> Delivery {
-        if state.ended {
-            return Delivery::Closed;
-        }
-        self.check_memory(state);
-        let State {
-            outbound, buffer, ..
-        } = state;
-        if buffer.capacity() == 0 {
-            *buffer = buffers::take_small();
-        }
-        let delivery = match loan {
-            None => outbound.deliver(message, grant, now, buffer),
-            Some(terms) => outbound.lend(message, grant, terms, now, buffer),
-        };
-        self.count_memory(state);
-        match delivery {
-            Delivery::Written => {
-                if state.delivered == 0 {
-                    self.wake.note_cause(now);
-                }
-                state.delivered += 1;
-            }
-            Delivery::DroppedTooLarge => self.note_dropped_message(DropReason::TooLarge, message),
-            Delivery::DroppedFull => {
-                self.note_dropped_message(DropReason::OutboxFull, message);
-                self.note_no_room(state);
-            }
-            Delivery::WouldOverflow => self.note_no_room(state),
-            Delivery::Expired => self.note_dropped_message(DropReason::Expired, message),
-            // Counted when it leaves the queue.
-            Delivery::Queued | Delivery::Known | Delivery::Closed => {}
-        }
-        delivery
-    }
-
     /// Bytes were written to the client. If they had to wait for it, the client is still reading.
     pub(crate) fn note_sent(&self, bytes: u64, had_to_wait: bool) {
         self.counts.add_bytes_sent(bytes);
@@ -426,12 +270,6 @@ impl Outbox {
     pub(crate) fn note_dropped(&self, reason: DropReason, messages: u64) {
         let affected = Affected::client(self.client());
         self.counts.add_dropped(reason, messages, affected);
-    }
-
-    #[cold]
-    fn note_dropped_message(&self, reason: DropReason, message: &Message) {
-        let affected = Affected::new(self.client(), &message.topic);
-        self.counts.add_dropped(reason, 1, affected);
     }
 
     /// Whether the tenant has a trace.
@@ -483,96 +321,6 @@ impl Outbox {
         self.wake_once(state);
     }
 
-    /// Ends the connection. The outbox accepts no more messages. The first reason counts. If the session was taken over,
-    /// nothing is written to this client either after this returns.
-    pub(crate) fn end(&self, reason: EndReason) {
-        if reason.fences() {
-            self.fence.lock().get_or_insert(reason);
-        }
-        let mut state = self.state.lock();
-        if state.ended {
-            return;
-        }
-        state.ended = true;
-        state.signals.end = Some(reason);
-        if reason.fences() || reason == EndReason::SubscriptionDenied {
-            // The client must not get the messages that are still here: another connection has the session, or the
-            // policy does not allow them any more.
-            buffers::give_back(std::mem::take(&mut state.buffer));
-        }
-        state.held.release();
-        drop(state);
-        // Also if the task was woken before: it may be waiting for the network.
-        self.wake.set();
-    }
-
-    /// Runs `write`, which writes to the client without waiting. Refuses if another connection has, or may have, the
-    /// session.
-    pub(crate) fn write_if_owner<R>(&self, write: impl FnOnce() -> R) -> Result<R, EndReason> {
-        let fence = self.fence.lock();
-        match *fence {
-            None => Ok(write()),
-            Some(reason) => Err(reason),
-        }
-    }
-
-    /// Why [`write_if_owner`](Self::write_if_owner) refuses, or `None` if it does not.
-    pub(crate) fn fenced(&self) -> Option<EndReason> {
-        *self.fence.lock()
-    }
-
-    /// Messages of shared subscriptions that the client did not acknowledge. The outbox accepts no more messages.
-    pub(crate) fn take_loans(&self) -> Vec<Loan> {
-        let mut state = self.state.lock();
-        state.ended = true;
-        state.outbound.take_loans()
-    }
-
-    /// CONNACK is about to be written. From now on, a stored session gets messages of QoS 0.
-    pub(crate) fn open(&self) {
-        self.state.lock().phase = Phase::Open;
-    }
-
-    /// The connection's task handles no more packets. The outbox accepts no more messages.
-    pub(crate) fn close(&self) {
-        let mut state = self.state.lock();
-        state.ended = true;
-        state.outbound.close();
-        state.held.release();
-        buffers::give_back(std::mem::take(&mut state.buffer));
-        self.enter(state, Phase::Closed);
-    }
-
-    /// After [`close`](Self::close): none of the connection's commands and messages can take effect later.
-    pub(crate) fn note_flushed(&self) {
-        self.enter(self.state.lock(), Phase::Flushed);
-    }
-
-    fn enter(&self, mut state: MutexGuard<'_, State>, phase: Phase) {
-        state.phase = phase;
-        let extras = self.free_memory(&mut state);
-        drop(state);
-        if let Some(closed) = extras.and_then(|extras| extras.closed) {
-            closed.notify_waiters();
-        }
-    }
-
-    /// Waits until the connection's task has come so far. Cancel safe.
-    async fn wait_for(&self, phase: Phase) {
-        loop {
-            let changed = {
-                let mut state = self.state.lock();
-                if state.phase >= phase {
-                    return;
-                }
-                // Made under the lock, so that no change is missed.
-                let closed = &mut state.extras.get_or_insert_default().closed;
-                Arc::clone(closed.get_or_insert_default()).notified_owned()
-            };
-            changed.await;
-        }
-    }
-
     /// The client's credential has changed. The connection's task checks the new policy before it writes more.
     pub(crate) fn credential_changed(&self) {
         let mut state = self.state.lock();
@@ -581,11 +329,6 @@ impl Outbox {
             state.invalidate_filter();
             self.wake_once(state);
         }
-    }
-
-    /// The reason if the connection must end. Changes nothing.
-    pub(crate) fn end_reason(&self) -> Option<EndReason> {
-        self.state.lock().signals.end
     }
 
     /// Waits for a signal. Cancel safe.

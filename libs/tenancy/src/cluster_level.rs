@@ -61,6 +61,8 @@ impl ClusterLevel {
     pub const BOUNDED_RELEASES: Self = Self(4);
     /// Members tell each other which ones they have replaced, because those are down for long.
     pub const REPLACED_MEMBERS: Self = Self(4);
+    /// The store of retained messages remembers all wills of a client in one row.
+    pub const WILLS_BY_CLIENT: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -52,6 +52,11 @@ impl Connection {
         session.needs_flush |= matches!(end, End::Error(_))
             || self.inbound.has_unanswered_publishes()
             || session.pending_qos0 > 0;
+        if acknowledged_below > session.inbox.acknowledged_below {
+            // The read that has ended the connection had these acknowledgements too.
+            let inbox = &self.state.inbox;
+            inbox.note_unstored_ack(&session.inbox.session, acknowledged_below);
+        }
         // Another node attaches the session once this connection is flushed. Then its acknowledgements would be refused.
         if !session.needs_flush && !self.state.inbox.has_unstored_acks(&session.inbox.session) {
             session.outbox.note_flushed();

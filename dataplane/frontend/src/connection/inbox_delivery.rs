@@ -90,12 +90,18 @@ impl Session {
         (self.inbox.available, self.inbox.is_caught_up) = (false, true);
     }
 
+    /// A read fails during a split or a snapshot. The inbox wakes the connection when that is over. A damaged row ends the
+    /// connection, because its client could not tell that it gets nothing any more.
     fn note_not_fetched(&mut self, error: &SessionError) {
         tracing::debug!(tenant = %self.tenant.id, %error, "messages not fetched from the inbox");
         self.inbox.available = false;
         if *error == SessionError::Stale {
             // Another connection has the session. If its attach was given up, nobody else ends this one.
             self.outbox.end(EndReason::TakenOver);
+        } else if matches!(error, SessionError::Read(read @ ReadError::Rows(_)) if !read.is_temporary())
+        {
+            tracing::warn!(tenant = %self.tenant.id, %error, "the queue of a session cannot be read");
+            self.outbox.end(EndReason::QueueUnreadable);
         }
     }
 

@@ -41,6 +41,7 @@ impl Connection {
             }
             let Some(packet) = self.decoder.decode(&mut self.unread)? else {
                 if self.unread.len() > SMALL_PAYLOAD_BYTES_MAX {
+                    self.pass_on_acknowledgements();
                     return Ok(Some(Box::new(Step::ReadLargePacket)));
                 }
                 break;
@@ -51,13 +52,22 @@ impl Connection {
             }
             let event = self.handle_packet(packet, &traces)?;
             if let Some(step) = self.handle_event(event, qos2)? {
+                if !step.is_next_turn() {
+                    // The step can take long, and another connection may take the session over meanwhile.
+                    self.pass_on_acknowledgements();
+                }
                 return Ok(Some(step));
             }
         }
         self.release_unread();
+        self.pass_on_acknowledgements();
+        Ok(None)
+    }
+
+    /// Gives the client the acknowledgements that are ready for it, and the inbox those of the client.
+    fn pass_on_acknowledgements(&mut self) {
         self.inbound.write_acknowledgements(&mut self.unwritten);
         self.store_acknowledged();
-        Ok(None)
     }
 
     /// Submits the tenant's open batches to the stores, and charges the tenant for all messages.
@@ -205,8 +215,7 @@ impl Connection {
                 .as_mut()
                 .and_then(|session| session.completions.take_ready());
         }
-        self.inbound.write_acknowledgements(&mut self.unwritten);
-        self.store_acknowledged();
+        self.pass_on_acknowledgements();
         Ok(())
     }
 

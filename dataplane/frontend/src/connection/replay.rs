@@ -1,7 +1,7 @@
 //! Which retained messages are still to be sent for new subscriptions. They are read from the store page by page. The
 //! current values of `$SYS` topics are sent at once.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -190,10 +190,11 @@ impl Replay {
         system
     }
 
-    pub(super) fn forget(&mut self, filter: &FilterSpec) {
+    /// These subscriptions have ended. They come together, because thousands of replays may wait.
+    pub(super) fn forget<'a>(&mut self, ended: impl Iterator<Item = &'a FilterSpec>) {
         if let Some(replays) = &mut self.0 {
-            let pending = &mut replays.pending;
-            pending.retain(|replay| replay.subscription != *filter);
+            let (ended, pending) = (BTreeSet::from_iter(ended), &mut replays.pending);
+            pending.retain(|replay| !ended.contains(&replay.subscription));
             self.free_if_done();
         }
     }

@@ -101,6 +101,7 @@ impl Connection {
         match step {
             Step::Pause { publish, wait } => {
                 self.write_during(tokio::time::sleep(wait)).await;
+                self.complete_ready()?;
                 self.now = self.state.clock.now();
                 return self.handle_publish(publish);
             }

@@ -23,6 +23,9 @@ use super::{Connection, End};
 use crate::publish::system_topics::{is_system_filter, is_unknown_system_filter, refresh_figures};
 use crate::state::FrontendState;
 
+/// Filters that are compared with a policy before other tasks run. With a long policy, each can take 0.1 ms.
+const JUDGED_PER_TURN: usize = 32;
+
 /// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
 #[derive(Debug, Default)]
 pub(super) struct SubscribeResults {
@@ -164,6 +167,9 @@ impl Session {
             let id = request.subscription_id;
             let outcome = self.check(state, (at, entry), id, &mut accepted, &mut results)?;
             results.outcomes.push(outcome);
+            if (at + 1) % JUDGED_PER_TURN == 0 && !self.device.may_do_all() {
+                tokio::task::yield_now().await;
+            }
         }
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_node.into_iter().unzip();
         let added = self.add_transient(state, &new).await;
@@ -254,7 +260,6 @@ impl Session {
                     continue;
                 }
             };
-            self.replay.forget(filter);
             self.shared_memberships.leave(filter);
             let known = self.subscriptions.remove(filter);
             match known {
@@ -267,6 +272,7 @@ impl Session {
                 Some(_) => ReasonCode::Success,
             });
         }
+        self.replay.forget(of_node.iter().chain(&of_inbox));
         self.remove_transient(state, of_node).await?;
         self.remove_stored(state, of_inbox).await?;
         state.until_unsuback_may_leave(self.tenant.id).await?;

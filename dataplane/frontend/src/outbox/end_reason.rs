@@ -30,6 +30,8 @@ pub(crate) enum EndReason {
     LeaseLost,
     /// The node cannot read whether a stored message may be delivered. The message stays for the next connection.
     RightsUnreadable,
+    /// The node cannot read the session's queue. Another node may.
+    QueueUnreadable,
 }
 
 impl EndReason {
@@ -46,6 +48,7 @@ impl EndReason {
             | Self::Banned
             | Self::SubscriptionDenied
             | Self::RightsUnreadable
+            | Self::QueueUnreadable
             | Self::ShuttingDown => false,
         }
     }
@@ -63,7 +66,9 @@ impl EndReason {
                 ReasonCode::AdministrativeAction
             }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
-            Self::LeaseLost | Self::RightsUnreadable => ReasonCode::ServerBusy,
+            Self::LeaseLost | Self::RightsUnreadable | Self::QueueUnreadable => {
+                ReasonCode::ServerBusy
+            }
         }
     }
 
@@ -79,7 +84,9 @@ impl EndReason {
             Self::EndedByOperator => "ended_by_operator",
             Self::Banned => "banned",
             Self::ShuttingDown => "server_shutdown",
-            Self::LeaseLost | Self::RightsUnreadable => ConnectionEnd::SERVER_FAILED,
+            Self::LeaseLost | Self::RightsUnreadable | Self::QueueUnreadable => {
+                ConnectionEnd::SERVER_FAILED
+            }
         }
     }
 
@@ -98,6 +105,7 @@ impl EndReason {
             Self::ShuttingDown => "the server is shutting down",
             Self::LeaseLost => "this node was cut off from the others",
             Self::RightsUnreadable => "this node cannot read the rights of a message's publisher",
+            Self::QueueUnreadable => "this node cannot read the queue of the session",
         }
     }
 }

@@ -67,7 +67,7 @@ impl KeepAlive {
         if since != NOT_PAUSED {
             self.last_tick
                 .fetch_add(tick.saturating_sub(since), Ordering::Relaxed);
-            self.paused_since.store(NOT_PAUSED, Ordering::Relaxed);
+            self.paused_since.store(NOT_PAUSED, Ordering::Release);
         }
     }
 
@@ -75,12 +75,14 @@ impl KeepAlive {
     /// nearly over. `None`: it never is.
     fn due(&self, now: u32) -> Option<u32> {
         let timeout_ticks = self.timeout_ticks?.get();
+        // This first: whoever finds the pause over must find the time that it has added.
+        let paused_since = self.paused_since.load(Ordering::Acquire);
         let due = self
             .last_tick
             .load(Ordering::Relaxed)
             .saturating_add(timeout_ticks)
             .saturating_add(1);
-        Some(match self.paused_since.load(Ordering::Relaxed) {
+        Some(match paused_since {
             NOT_PAUSED => due,
             since => due
                 .saturating_add(now.saturating_sub(since))

@@ -244,7 +244,7 @@ impl FanOut {
         if self.done == 0 && !state.dist.holds_lease(tenant.id) {
             self.is_blocked = self.can_wait;
             if !self.can_wait {
-                self.routed = without_lease(publication.message.qos);
+                self.routed = without_lease(publication);
             }
             return !self.can_wait;
         }
@@ -302,10 +302,11 @@ fn needs_inbox(message: &Message, targets: &Targets) -> bool {
             || targets.groups.iter().any(|group| !group.stored.is_empty()))
 }
 
-/// Without its lease this node may not know all receivers, so none of them gets the message.
-fn without_lease(qos: Qos) -> Routed {
+/// Without its lease this node may not know all receivers, so none of them gets the message. A will fails at QoS 0 too,
+/// because it would be forgotten otherwise.
+fn without_lease(publication: &Publication) -> Routed {
     let mut routed = Routed::default();
-    if qos > Qos::AtMostOnce {
+    if publication.message.qos > Qos::AtMostOnce || publication.will().is_some() {
         let failed = StoreFuture::failed(Transient::NoLease);
         routed.store_futures.push(failed);
     }

@@ -117,7 +117,7 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
 
 fn check_again(state: &FrontendState, tenant: TenantId, earliest_ms: u64) {
     if let Err(error) = state.inbox.note_next_will(tenant, earliest_ms) {
-        tracing::warn!(%tenant, %error, "due wills are published after the next start");
+        tracing::debug!(%tenant, %error, "due wills are left to the next leader of the range");
     }
 }
 

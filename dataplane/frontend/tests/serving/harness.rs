@@ -133,6 +133,11 @@ impl Harness {
 
     /// The same folder and configuration under a new incarnation.
     pub(crate) async fn restart(self) -> Self {
+        self.restart_after(|_folder| {}).await
+    }
+
+    /// The same, but `change` gets the data folder while nothing runs.
+    pub(crate) async fn restart_after(self, change: impl FnOnce(&std::path::Path)) -> Self {
         self.removing.abort();
         self.frontend.shutdown().await;
         self.engine.shutdown().await;
@@ -155,6 +160,7 @@ impl Harness {
         removing.await.unwrap_or_default();
         port.close().await;
         drop((frontend, engine, dist, inbox, retain, push));
+        change(folder.path());
         let restarted = Self::open(folder, disk, incarnation + 1, None).await;
         restarted.snapshot();
         // The first round of background work finds what the former process left.

@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use bytes::BytesMut;
 use tessera_mqtt::{Ack, Packet, ProtocolVersion, Publish, Qos, ReasonCode, encode};
+use tessera_tenancy::LimitCode;
 
 use crate::client::{Device, Hello, id, message};
-use crate::harness::{ACME, Harness};
+use crate::harness::{ACME, Harness, free_but, set_tenant};
 use crate::held_disk::HeldDisk;
+use crate::replay::subscribe_over_rest;
 
 const QOS1: Qos = Qos::AtLeastOnce;
 const QOS2: Qos = Qos::ExactlyOnce;
@@ -190,4 +192,109 @@ async fn a_client_that_sends_all_it_has_at_once_gets_all_of_it_acknowledged() {
     let mut reader = harness.connected(&Hello::persistent(ACME, "away")).await;
     assert_eq!(reader.receive_all(2_400).await.len(), 2_400);
     reader.expect_nothing().await;
+}
+
+/// Sends these packets and a PUBLISH that waits for ever for its rate, with one write. Returns when that wait has begun.
+async fn send_before_paused_publish(harness: &Harness, device: &mut Device, first: Option<Packet>) {
+    harness.change(set_tenant(ACME, free_but(LimitCode::PublishesPerSecond, 0)));
+    let paused = Packet::Publish(Publish::new(message("queued", "", QOS1), Some(id(2))));
+    let mut bytes = BytesMut::new();
+    for packet in first.into_iter().chain([Packet::PingReq, paused]) {
+        encode(&packet, ProtocolVersion::V311, &mut bytes).unwrap();
+    }
+    device.send_bytes(&bytes).await;
+    assert!(matches!(device.next().await, Packet::PingResp));
+}
+
+/// MQTT 3 cannot refuse a publish, so it waits for as long as its rate says.
+const fn of_version_3(mut hello: Hello) -> Hello {
+    hello.version = ProtocolVersion::V311;
+    hello
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stored_publish_is_acknowledged_while_the_next_one_waits_for_its_rate() {
+    let disk = HeldDisk::new();
+    let harness = Harness::start_on(Arc::new(disk.clone())).await.unhurried();
+    away(&harness).await;
+    let hello = of_version_3(Hello::new(ACME, "publisher"));
+    let mut device = harness.connected(&hello).await;
+    disk.hold();
+    device.send_bytes(&burst(&hello, "queued", QOS1, 1)).await;
+    device.expect_nothing().await;
+    send_before_paused_publish(&harness, &mut device, None).await;
+    disk.release();
+    expect_acknowledgements(&mut device, 1).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_acknowledgement_in_front_of_a_waiting_publish_counts_for_the_next_connection() {
+    let harness = Harness::start().await.unhurried();
+    let hello = of_version_3(Hello::persistent(ACME, "receiver"));
+    let mut device = harness.connected(&hello).await;
+    device.subscribe("news", QOS1).await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    publisher.publish_acknowledged("news", "once").await;
+    let Packet::Publish(publish) = device.next().await else {
+        panic!("the message comes next")
+    };
+    let ack = Packet::PubAck(Ack::new(publish.packet_id.unwrap()));
+    send_before_paused_publish(&harness, &mut device, Some(ack)).await;
+    harness.connected(&hello).await.expect_nothing().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn publishes_beyond_the_window_go_on_after_a_subscription_over_rest() {
+    const COUNT: u16 = 101;
+    let disk = HeldDisk::new();
+    let harness = Harness::start_on(Arc::new(disk.clone())).await.unhurried();
+    let hello = Hello::new(ACME, "reader");
+    let mut device = harness.connected(&hello).await;
+    let mut bytes = BytesMut::new();
+    for number in 1..=COUNT {
+        let mut retained = message("state", "on", QOS1);
+        retained.retain = true;
+        let publish = Packet::Publish(Publish::new(retained, Some(id(number))));
+        encode(&publish, hello.version, &mut bytes).unwrap();
+    }
+    disk.hold();
+    device.send_bytes(&bytes).await;
+    disk.until_held().await;
+    subscribe_over_rest(&harness.frontend, "reader", "other", Qos::AtMostOnce).await;
+    disk.release();
+    expect_acknowledgements(&mut device, COUNT).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_damaged_queue_ends_the_connection_of_its_client() {
+    const MARK: &str = "0123456789-marked-for-damage-9876543210";
+    let harness = Harness::start().await;
+    away(&harness).await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    publisher.publish_acknowledged("queued", MARK).await;
+    let damage = |folder: &std::path::Path| {
+        for path in std::fs::read_dir(folder)
+            .unwrap()
+            .map(|file| file.unwrap().path())
+        {
+            if path
+                .file_name()
+                .unwrap()
+                .to_string_lossy()
+                .starts_with("state-inbox")
+            {
+                let mut bytes = std::fs::read(&path).unwrap();
+                while let Some(at) = bytes
+                    .windows(MARK.len())
+                    .position(|part| part == MARK.as_bytes())
+                {
+                    bytes[at] ^= 1;
+                }
+                std::fs::write(path, bytes).unwrap();
+            }
+        }
+    };
+    let harness = harness.restart_after(damage).await;
+    let mut device = harness.connected(&Hello::persistent(ACME, "away")).await;
+    assert_eq!(device.ended_with().await, ReasonCode::ServerBusy);
 }

@@ -2,10 +2,11 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, encode};
-use tessera_mqtt::{SubscriptionOptions, Unsubscribe, UnsubscribeFilter};
+use tessera_mqtt::{ReasonCode, SubscriptionOptions, Unsubscribe, UnsubscribeFilter};
+use tessera_tenancy::{Action, Effect};
 
 use crate::client::{Hello, id, message, text};
-use crate::harness::{ACME, Harness};
+use crate::harness::{ACME, Harness, set_policy};
 
 // One thread: the node finds the bytes of both clients at the same moment.
 #[tokio::test]
@@ -96,4 +97,25 @@ async fn a_single_message_does_not_wait_for_filters_that_almost_match() {
         .send_publish(message("order", "quiet", Qos::AtMostOnce))
         .await;
     assert_eq!(reader.receive_payload().await, "quiet");
+}
+
+// One thread, as above.
+#[tokio::test]
+async fn a_single_message_does_not_wait_until_a_thousand_filters_are_compared_with_a_policy() {
+    let harness = Harness::start().await;
+    harness.change(set_policy(
+        ACME,
+        "one",
+        &[(Effect::Allow, Action::Subscribe, "order")],
+    ));
+    let mut busy = harness.connected(&Hello::new(ACME, "busy")).await;
+    let mut quiet = harness
+        .connected(&Hello::new(ACME, "quiet").by("two"))
+        .await;
+    let filter = |name| SubscribeFilter::new(text(name), SubscriptionOptions::new(Qos::AtMostOnce));
+    let filters = std::iter::repeat_n("denied", 999).chain(["order"]);
+    let subscribe = Subscribe::new(id(1), filters.map(filter).collect());
+    busy.send(&Packet::Subscribe(subscribe)).await;
+    let answer = quiet.publish_acknowledged("order", "quiet").await;
+    assert_eq!(answer.reason, ReasonCode::NoMatchingSubscribers);
 }

@@ -7,7 +7,7 @@ use tessera_mqtt::{
 use tessera_tenancy::LimitValues;
 
 use crate::client::{Device, Hello, message, overlapping_filters};
-use crate::harness::{ACME, BETA, Harness, free, revoke, set_tenant, suspend};
+use crate::harness::{ACME, BETA, Harness, free, revoke, set_tenant, suspend, tenant_id};
 
 const QOS0: Qos = Qos::AtMostOnce;
 const QOS1: Qos = Qos::AtLeastOnce;
@@ -68,6 +68,26 @@ async fn v5_mqtt_3_1_2_14_and_15_and_v3_mqtt_3_1_2_16_and_17_a_will_is_retained_
             }
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_retained_wills_of_a_client_leave_no_more_rows_than_its_first_one() {
+    let harness = Harness::start().await;
+    let mut rows = Vec::new();
+    for (tenant, lost_connections) in [(ACME, 1), (BETA, 5)] {
+        let hello = Hello::new(tenant, "client");
+        for number in 1..=lost_connections {
+            let will = will(&number.to_string(), QOS1, true, 0);
+            with_will(&harness, &hello, will).await.hang_up().await;
+        }
+        // It is answered only when the earlier wills are stored.
+        let mut client = harness.connected(&hello).await;
+        client.subscribe("gone/#", QOS0).await;
+        assert_eq!(client.receive_payload().await, lost_connections.to_string());
+        rows.push(harness.retain.erase(tenant_id(tenant)).await.unwrap().rows);
+    }
+    assert_eq!(rows[0], rows[1]);
+    harness.stop().await;
 }
 
 /// Subscribes again and again until the retained will is stored. Nobody is told when that happens.

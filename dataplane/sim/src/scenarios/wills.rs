@@ -2,6 +2,7 @@
 
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce, ExactlyOnce};
 use tessera_mqtt::{Connect, PacketId, Will};
+use tessera_shard::ShardStatus;
 
 use super::*;
 use crate::limits::nodes::store_for;
@@ -170,6 +171,49 @@ fn a_qos_2_message_with_dup_gets_a_copy_of_qos_0_only_if_it_is_new() {
             .send([publish("read", 1, true), publish("lost", 2, true)])
             .await?;
         assert_eq!(payloads(&mut watcher, LONG).await?, ["lost"]);
+        Ok(())
+    });
+}
+
+/// Lets a node lead the tenant's range in one store.
+async fn lead(tenant: Tenant<'_>, shards: Vec<ShardStatus>, leader: usize) -> Outcome {
+    let shard = shards.iter().find(|shard| shard.has(tenant.id()));
+    let shard = shard.ok_or("the tenant has no range")?.id;
+    let leader = tenant.nodes.world.nodes[leader].id;
+    for node in 0..tenant.nodes.count() {
+        let engine = tenant.nodes.process(node)?.engine;
+        engine.choose_leader(shard, leader).await.unwrap();
+    }
+    Ok(())
+}
+
+#[test]
+fn a_will_of_qos_0_waits_until_the_node_that_publishes_it_has_its_lease() {
+    /// Longer than a lease.
+    const DELAY_SECONDS: u32 = 4;
+    on_nodes(3, async |nodes| {
+        let (tenant, world) = (nodes.new_tenant(ProtocolVersion::V5)?, nodes.world);
+        let stores = nodes.process(0)?.stores;
+        lead(tenant, stores.dist.shards(), 0).await?;
+        lead(tenant, stores.inbox.shards(), 1).await?;
+        let mut watcher = tenant.subscriber(0, "watcher", TOPIC).await?;
+        let with_will = |connect: &mut Connect| {
+            store_for(connect, 60);
+            connect.will = Some(Will {
+                message: message(TOPIC, "offline", AtMostOnce),
+                delay_seconds: DELAY_SECONDS,
+            });
+        };
+        drop(tenant.connect_with(0, "client", with_will).await?);
+        // The renewals of the inbox's leader are lost, but it goes on leading.
+        let nets = [&world.env.peers, &world.env.relays];
+        for (net, other) in nets.into_iter().flat_map(|net| [(net, 0), (net, 2)]) {
+            net.cut(world.nodes[1].id, world.nodes[other].id);
+        }
+        sleep(Duration::from_secs(DELAY_SECONDS.into()) + MOMENT).await;
+        assert!(!nodes.process(1)?.stores.dist.holds_lease(tenant.id()));
+        nets.into_iter().for_each(SimNet::mend_all);
+        assert_eq!(payloads(&mut watcher, LONG).await?, ["offline"]);
         Ok(())
     });
 }

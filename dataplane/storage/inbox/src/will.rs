@@ -31,6 +31,17 @@ impl WillNumber {
     pub fn of(origin: &PublishOrigin) -> Option<Self> {
         (origin.number == WILL_PUBLISH).then_some(Self(origin.incarnation.0))
     }
+
+    /// Identifies this will as one more publish of a session that all wills of its client share. No real session has that
+    /// incarnation.
+    pub const fn in_shared_session(self, client: ClientId) -> PublishOrigin {
+        PublishOrigin {
+            client,
+            incarnation: SessionIncarnation(u64::MAX),
+            number: self.0,
+            floor: 0,
+        }
+    }
 }
 
 /// A will that is due. [Claim it](crate::Inbox::claim_will), publish it, then [remove it](crate::Inbox::forget_will).

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use tessera_dist::Receiver;
 use tessera_events::{Event, Sampled};
-use tessera_inbox::{InsertOutcome, InsertRequest, SHARED_TARGETS_MAX, Target};
+use tessera_inbox::{
+    InsertOutcome, InsertRequest, PublishOrigin, SHARED_TARGETS_MAX, Target, WillNumber,
+};
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
-use tessera_tenancy::LimitCode;
+use tessera_tenancy::{ClusterLevel, LimitCode};
 use tokio::sync::oneshot;
 
 use super::Walk;
@@ -114,7 +116,7 @@ impl Walk<'_> {
             sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
             writer: publication.writer,
             bounds: retain_bounds(&tenant.limits),
-            origin: publication.origin.clone(),
+            origin: (publication.origin.as_ref()).map(|origin| origin_for_retain(state, origin)),
         };
         let size = Size {
             parts: 1,
@@ -159,6 +161,15 @@ fn send_inserts(
         });
         stored.collect()
     })
+}
+
+/// The store of retained messages keeps rows for each publishing session, for days. So a will must not count as a session of
+/// its own there, or each lost connection of a device would leave such rows.
+fn origin_for_retain(state: &FrontendState, origin: &PublishOrigin) -> PublishOrigin {
+    match WillNumber::of(origin).filter(|_| state.level.allows(ClusterLevel::WILLS_BY_CLIENT)) {
+        Some(will) => will.in_shared_session(origin.client.clone()),
+        None => origin.clone(),
+    }
 }
 
 /// Stores retained messages with one command.
