@@ -113,8 +113,8 @@ pub trait StateMachine: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Called once a read through the store finds the rows: after this replica was started, and after a snapshot has replaced
-    /// them. Reads fail before that, also during [`opened`](Self::opened). So this is the time to wake readers.
+    /// Called when reads through the store may have begun to work: after this replica was started, and after a snapshot has
+    /// replaced its rows. They fail before that, also during [`opened`](Self::opened). So this is the time to wake readers.
     fn became_readable(&self) {}
 
     /// This node has given up its replica, which had the keys `start..end`. It may get them again later, with a new

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
+use crate::disk::Storage;
 use crate::error::{OpenError, ProposeError, RowError};
 use crate::frozen_views::FrozenViews;
 use crate::log::{self, NodeLog};
@@ -21,7 +22,7 @@ use crate::measure::MeasuredFile;
 use crate::options::EngineOptions;
 use crate::proposer::ProposerContext;
 use crate::raft_types::LogId;
-use crate::range::{RangeRecord, ShardId, StoreKind};
+use crate::range::{RangeRecord, STRIPES_MAX, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::{Replica, ReplicaSetup};
 use crate::replicas::Replicas;
@@ -118,12 +119,13 @@ impl OpenStore {
     }
 
     async fn start(&self, mut records: Vec<RangeRecord>) -> Result<(), OpenError> {
-        let used: BTreeSet<u8> = records.iter().map(|record| record.stripe).collect();
-        for stripe in used {
-            let children = self.unrecorded_children(stripe, &records).await?;
-            records.extend(children);
-        }
         let folder = &self.setup.options.folder;
+        for stripe in stripes_in(&self.setup.storage, folder, self.kind, &records)? {
+            for child in self.unrecorded_children(stripe, &records).await? {
+                self.record(&child).await?;
+                records.push(child);
+            }
+        }
         let synced = self.setup.storage.sync_names(folder);
         synced.map_err(|source| OpenError::io(folder, source))?;
         // Each one replays its log, so the state files do that side by side.
@@ -296,7 +298,10 @@ impl OpenStore {
         recorded_removal.map_err(|_failed| Refusal::Unavailable)?;
         let extent = replica.state.group.extent();
         let cleared = replica.state.stripe.clear(extent).await;
-        cleared.map_err(|_failed| Refusal::Unavailable)
+        cleared.map_err(|_failed| Refusal::Unavailable)?;
+        // Only now, because no restart can need it any more.
+        let removed = replica.state.stripe.remove_snapshot_file(shard);
+        removed.map_err(|_failed| Refusal::Unavailable)
     }
 
     async fn start_replica(&self, record: &RangeRecord) -> Result<Arc<Replica>, OpenError> {
@@ -422,11 +427,35 @@ pub(crate) fn unrecorded(
         let is_recorded = records.iter().any(|record| record.shard == extent.shard);
         // Rows of a removed replica, if the process ended before they were deleted.
         let is_removed = log::read_removal(&database, extent.shard)?.is_some();
-        if !is_recorded && !is_removed {
+        // An earlier version could overlook a shard, and then take a replica of one that was split from it.
+        let is_superseded = |record: &RangeRecord| {
+            record.epoch > extent.epoch && record.range.overlaps(&extent.range)
+        };
+        if !is_recorded && !is_removed && !records.iter().any(is_superseded) {
             found.push(extent.to_record(stripe));
         }
     }
     Ok(found)
+}
+
+/// The stripes that have a record or a file. A file may have nothing but the new shard of a split, whose parent is gone.
+pub(crate) fn stripes_in(
+    storage: &Storage,
+    folder: &Path,
+    kind: StoreKind,
+    records: &[RangeRecord],
+) -> Result<BTreeSet<u8>, OpenError> {
+    let mut stripes = BTreeSet::from_iter(records.iter().map(|record| record.stripe));
+    for stripe in (0..).take(STRIPES_MAX) {
+        let path = stripe_path(folder, kind, stripe);
+        if storage
+            .exists(&path)
+            .map_err(|source| OpenError::io(&path, source))?
+        {
+            stripes.insert(stripe);
+        }
+    }
+    Ok(stripes)
 }
 
 /// The path of a state file. The file of stripe 0 exists as soon as the store was opened once.

@@ -29,7 +29,7 @@ use crate::log::{
     GroupLog, LogEnd, LogOptions, NodeLog, read_owner, read_ranges, read_removal, write_alone,
 };
 use crate::machine::{ApplyContext, RowsMut, Scope, StateMachine};
-use crate::open_store::{stripe_path, unrecorded};
+use crate::open_store::{stripe_path, stripes_in, unrecorded};
 use crate::raft_types::Membership;
 use crate::range::{RangeRecord, ShardId, StoreKind, is_partition};
 use crate::replica::check_log_reaches_state;
@@ -214,7 +214,7 @@ impl ClosedEngine {
         kind: StoreKind,
     ) -> Result<Vec<StoredRange>, RecoverError> {
         let records = read_ranges(&*log.database().get_open()?, kind)?;
-        let stripes: BTreeSet<u8> = records.iter().map(|record| record.stripe).collect();
+        let stripes = stripes_in(&self.storage, &self.folder, kind, &records)?;
         let mut ranges = Vec::new();
         for id in stripes {
             let stripe = self.open_stripe(kind, id)?;

@@ -315,12 +315,16 @@ impl RaftLogStorage<Types> for LogHandle {
             state.truncate_after(last);
             (state.next_index(), old_last)
         };
+        let (done, answer) = oneshot::channel();
         self.0.node_log.push(Op::Truncate {
             shard: self.0.shard,
             from,
             last: old_last,
+            done,
         });
-        Ok(())
+        // Raft applies the entries that replace these before they are durable. A checkpoint of that state beside the
+        // former entries could not be opened.
+        answer.await.map_err(io::Error::other)?
     }
 
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {

@@ -27,6 +27,7 @@ pub(crate) enum Op {
         shard: ShardId,
         from: u64,
         last: u64,
+        done: oneshot::Sender<io::Result<()>>,
     },
     Purge {
         shard: ShardId,
@@ -103,10 +104,13 @@ impl Op {
                 done.io_completed(Ok(()));
             }
             // If this fails, nobody waits for the answer any more.
-            Self::Vote { done, .. } | Self::Meta { done, .. } | Self::DeleteGroup { done, .. } => {
+            Self::Truncate { done, .. }
+            | Self::Vote { done, .. }
+            | Self::Meta { done, .. }
+            | Self::DeleteGroup { done, .. } => {
                 drop(done.send(Ok(())));
             }
-            Self::Truncate { .. } | Self::Purge { .. } | Self::Committed { .. } => {}
+            Self::Purge { .. } | Self::Committed { .. } => {}
         }
     }
 
@@ -114,10 +118,13 @@ impl Op {
         let error = io::Error::other(text.to_owned());
         match self {
             Self::Append { done, .. } => done.io_completed(Err(error)),
-            Self::Vote { done, .. } | Self::Meta { done, .. } | Self::DeleteGroup { done, .. } => {
+            Self::Truncate { done, .. }
+            | Self::Vote { done, .. }
+            | Self::Meta { done, .. }
+            | Self::DeleteGroup { done, .. } => {
                 drop(done.send(Err(error)));
             }
-            Self::Truncate { .. } | Self::Purge { .. } | Self::Committed { .. } => {}
+            Self::Purge { .. } | Self::Committed { .. } => {}
         }
     }
 }

@@ -260,7 +260,10 @@ impl Writer {
         archiving: Archiving,
     ) -> Result<Vec<Archived>, RowError> {
         for op in ops {
-            if let Op::Truncate { shard, from, last } = op {
+            if let Op::Truncate {
+                shard, from, last, ..
+            } = op
+            {
                 remove_entries(table, *shard, *from, *last)?;
             } else if let Op::DeleteGroup { shard, .. } = op {
                 remove_entries(table, *shard, 0, u64::MAX)?;

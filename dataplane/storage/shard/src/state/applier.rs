@@ -12,7 +12,6 @@ use tokio::time::Instant;
 
 use crate::error::RowError;
 use crate::raft_types::Types;
-use crate::state::extent::Extent;
 use crate::state::file::ChangeLock;
 use crate::state::group::Group;
 use crate::state::install::{Installing, clear};
@@ -146,8 +145,18 @@ impl Applier {
             Job::Checkpoint { done } => {
                 send_result(done, file.guarded("committing state", || file.checkpoint()));
             }
-            Job::Clear { extent, done } => send_result(done, self.clear(&extent)),
-            Job::Install { group, done, .. } if group.is_removed() => send_result(done, Ok(())),
+            Job::Clear { extent, done } => {
+                // A snapshot that is half installed would write further rows.
+                self.installs
+                    .retain(|(installing, _)| installing.shard() != extent.shard);
+                let others = stripe.other_ranges(extent.shard);
+                let cleared = file.guarded("removing a replica", || clear(file, &extent, &others));
+                send_result(done, cleared);
+            }
+            // After a success, Raft would purge its log up to the snapshot.
+            Job::Install { ref group, .. } if group.is_removed() => {
+                job.fail("the replica was removed");
+            }
             Job::Install {
                 group,
                 meta,
@@ -162,22 +171,6 @@ impl Applier {
                 }
             }
         }
-    }
-
-    /// Deletes the rows of a shard, and gives up a snapshot that would write further ones.
-    fn clear(&mut self, extent: &Extent) -> Result<(), RowError> {
-        let (stripe, file) = (&*self.stripe, &*self.stripe.file);
-        let is_its = |(installing, _): &mut (Installing, _)| installing.shard() == extent.shard;
-        let given_up: Vec<_> = self.installs.extract_if(.., is_its).collect();
-        let others = stripe.other_ranges(extent.shard);
-        file.guarded("removing a replica", || {
-            clear(file, extent, &others)?;
-            for (installing, done) in given_up {
-                installing.remove_file(&stripe.storage)?;
-                send_result(done, Ok(()));
-            }
-            Ok(())
-        })
     }
 
     /// Does one step of each snapshot that is being installed.

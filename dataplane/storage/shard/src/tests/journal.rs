@@ -129,6 +129,22 @@ async fn next_index(log: &mut LogHandle) -> u64 {
     last.map_or(0, |id| id.index + 1)
 }
 
+#[tokio::test]
+async fn a_truncation_is_durable_before_the_entries_that_replace_it_can_be_applied() {
+    let disk = TestDisk::new();
+    let mut logs = Logs::open(&disk);
+    for _ in 0..2 {
+        logs.take(0, Step::Append { bytes: 10 }).await;
+    }
+    let (log, entries) = &mut logs.groups[0];
+    log.truncate_after(Some(entries[0].log_id)).await.unwrap();
+    let mut reopened = Logs::open(&disk.after_power_cut());
+    assert_eq!(next_index(&mut reopened.groups[0].0).await, 1);
+    for logs in [logs, reopened] {
+        logs.log.close().await;
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 

@@ -369,6 +369,34 @@ fn no_empty_replica_is_created_for_the_keys_of_a_new_shard_that_is_not_started_y
 }
 
 #[test]
+fn a_new_shard_that_is_started_only_after_a_restart_gets_its_record() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(23);
+        cluster.begin(&[1], 1).await;
+        add(&cluster, 1, b"z").await;
+        let (parent, disk) = (find(&cluster, 1, b"z").unwrap(), cluster.disk(1));
+        let store = Arc::clone(&cluster.nodes[&1].engine.0.stores.lock().open[0]);
+        let held = store.creating.lock().await;
+        let cutting = async {
+            until(|| (parent.status().epoch == 2).then_some(())).await;
+            let cut = disk.after_power_cut();
+            drop(held);
+            cut
+        };
+        let (cut, _) = tokio::join!(biased; cutting, split(&cluster));
+        drop((store, parent));
+        cluster.stop(1).await;
+        cluster.set_disk(1, cut);
+        cluster.start(1).await;
+        let setup = &cluster.nodes[&1].engine.0.setup;
+        let records = crate::open_store::recorded(setup, crate::StoreKind::Inbox).unwrap();
+        assert_eq!(records.len(), 2);
+        assert_count(&cluster, 1, b"z", 1).await;
+        cluster.end().await;
+    });
+}
+
+#[test]
 fn a_replica_that_gets_a_later_snapshot_gets_the_new_shard_from_its_leader() {
     simulate(async {
         let mut cluster = Cluster::simulated(24);

@@ -242,6 +242,14 @@ async fn removing_a_replica_ends_the_installation_of_its_snapshot() {
         applier.work(Vec::new());
     }
     assert_eq!(load(&stripe, &whole).applied().0, None);
-    assert!(!has(&stripe, b"a") && !stripe.shared.snapshot_path(whole.shard).exists());
+    assert!(!has(&stripe, b"a"));
+    let (done, answer) = oneshot::channel();
+    applier.work(vec![Job::Install {
+        group,
+        meta: snapshot_meta(),
+        snapshot_file: snapshot_of(&stripe, &whole),
+        done,
+    }]);
+    assert!(answer.await.unwrap().is_err(), "a late one is refused");
     stripe.close().await;
 }
