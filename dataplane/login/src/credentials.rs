@@ -17,7 +17,7 @@ use crate::passwords::{Known, Passwords};
 use crate::provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::scram::ScramProved;
-use crate::work::Work;
+use crate::work::{Busy, Work};
 
 /// The login provider that checks a device against the credentials in its tenant's configuration.
 #[derive(Debug)]
@@ -72,7 +72,7 @@ impl Credentials {
         shown: &Shown<'_>,
         attempt: &Attempt<'_>,
         finder: &TenantFinder,
-    ) -> HintedTenant {
+    ) -> Result<HintedTenant, Busy> {
         match shown {
             Shown::Token { text, issuer } => {
                 let token = (*text, issuer.as_str());
@@ -80,7 +80,7 @@ impl Credentials {
                     .tenant_of_token(token, finder.named_tenants(attempt), attempt.now_seconds)
                     .await
             }
-            Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => HintedTenant::None,
+            Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => Ok(HintedTenant::None),
         }
     }
 

@@ -15,7 +15,7 @@ use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::signatures::SignatureChecks;
 use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
-use crate::work::{Busy, Work};
+use crate::work::Work;
 
 /// Finds the tenant of a device from its server name, certificate, token, secret or user name.
 #[derive(Debug)]
@@ -54,6 +54,16 @@ impl<'a> FoundTenant<'a> {
     }
 }
 
+impl TenantNotFound<'_> {
+    /// If not all signatures could be checked, the device's tenant may well exist.
+    pub(crate) fn or_busy(mut self, is_complete: bool) -> Self {
+        if !is_complete {
+            self.cause = RefusedCause::Busy;
+        }
+        self
+    }
+}
+
 impl TenantFinder {
     pub(crate) const fn new(config: Config, device_domain: Option<String>) -> Self {
         Self {
@@ -65,7 +75,7 @@ impl TenantFinder {
     /// Finds the tenant that the device names. `by_token` is the tenant that its token names. If no tenant knows its
     /// secret or token, `shown` becomes a password, because a password may look like either.
     ///
-    /// Without `work` it never waits, and tries only the first few authorities of each tenant.
+    /// Without `work` it never waits, and leaves out the authorities of tenants that need many checks of signatures.
     pub(crate) async fn find<'a>(
         &self,
         attempt: &Attempt<'a>,
@@ -100,23 +110,32 @@ impl TenantFinder {
             Shown::Token { .. } => names.token_issuer = by_password,
             Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => names.key_id = by_password,
         }
-        let by_certificate = match shown {
+        let (by_certificate, is_complete) = match shown {
             Shown::Nothing => self.tenant_of_certificate(attempt, shown, work).await,
             // A certificate must not keep a right password from its tenant.
-            _ if by_password.is_some() || !names.server_names.is_empty() => Ok(None),
+            _ if by_password.is_some() || !names.server_names.is_empty() => (None, true),
             Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => {
-                let issuing = self.tenant_of_certificate(attempt, shown, work).await;
-                issuing.map(|found| found.filter(|one| !self.is_user_elsewhere(&names, one)))
+                let (issuing, is_complete) = self.tenant_of_certificate(attempt, shown, work).await;
+                (
+                    issuing.filter(|one| !self.is_user_elsewhere(&names, one)),
+                    is_complete,
+                )
             }
         };
-        let unnamed = |cause| TenantNotFound {
-            cause,
-            slug: String::new(),
-            username,
-        };
-        let by_certificate = by_certificate.map_err(|busy| unnamed(busy.into()))?;
         names.certificate = by_certificate.as_deref().map(slug_of);
-        let named = names.tenant().map_err(|cause| unnamed(cause.into()))?;
+        let found = self.look_up(&names);
+        found.map_err(|not_found| not_found.or_busy(is_complete))
+    }
+
+    fn look_up<'a>(
+        &self,
+        names: &TenantNames<'_, 'a>,
+    ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
+        let named = names.tenant().map_err(|cause| TenantNotFound {
+            cause: cause.into(),
+            slug: String::new(),
+            username: names.username,
+        })?;
         let Named {
             tenant: slug,
             username,
@@ -209,17 +228,17 @@ impl TenantFinder {
     ///
     /// Any tenant may register any certificate, and an authority with any name. That must not keep a device from its own
     /// tenant. So if several tenants know the certificate, or the device logs in with a password, an authority counts only
-    /// if it has really issued the certificate.
+    /// if it has really issued the certificate. `false`: some authorities could not be tried now.
     async fn tenant_of_certificate(
         &self,
         attempt: &Attempt<'_>,
         shown: &Shown<'_>,
         work: Option<&Work>,
-    ) -> Result<Option<Arc<TenantRecord>>, Busy> {
+    ) -> (Option<Arc<TenantRecord>>, bool) {
         let chain = attempt.peer.certificates().iter().take(CHAIN_LEN_MAX);
         let chain = Vec::from_iter(chain.map_while(|der| DeviceCertificate::read(der).ok()));
         let Some(own) = chain.first() else {
-            return Ok(None);
+            return (None, true);
         };
         let own = LoginHint::of_certificate(&own.fingerprint);
         let has_password = !matches!(shown, Shown::Nothing);
@@ -234,15 +253,13 @@ impl TenantFinder {
         // Behind a server name, the device must not wait for the authorities of other tenants.
         let is_named = || !self.slugs_in_server_names(attempt).is_empty();
         if !has_password && (owner != HintedTenant::Several || is_named()) {
-            return Ok(self.only(owner));
+            return (self.only(owner), true);
         }
         let (issued, is_complete) =
             Box::pin(self.tenant_of_authority(&issuers, attempt, work)).await;
-        // A password still has to prove the tenant that is found.
-        match is_complete || has_password {
-            true => Ok(self.only(both(of_own, issued))),
-            false => Err(Busy),
-        }
+        // A tenant that was not tried may have issued it too. Then only the user name decides, unless a password proves the tenant.
+        let found = self.only(both(of_own, issued));
+        (found.filter(|_| is_complete || has_password), is_complete)
     }
 
     /// The only tenant with an authority that has issued a certificate, and whether all of them could be tried.

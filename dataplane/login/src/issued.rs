@@ -20,7 +20,7 @@ use crate::keys::IssuerKeys;
 use crate::provider::{Attempt, LoginRequest};
 use crate::refused::RefusedCause;
 use crate::signatures::{PER_JOB, SignatureChecks};
-use crate::work::{Requester, Work};
+use crate::work::{Busy, Requester, Work};
 
 /// Tenants that may have registered the same issuer so that its keys still tell which one a device belongs to. With more,
 /// the device must name its tenant.
@@ -89,48 +89,48 @@ impl Issued {
         token: (&str, &str),
         named: NamedTenants,
         now_seconds: u64,
-    ) -> HintedTenant {
+    ) -> Result<HintedTenant, Busy> {
         let audience = tenant_of(token.0).and_then(|slug| slug.parse().ok());
         if let Some((tenant, _)) = audience.and_then(|slug| self.config.tenant_by_slug(&slug)) {
-            return HintedTenant::One(tenant);
+            return Ok(HintedTenant::One(tenant));
         }
         if let Some(tenant) = named.by_server_name {
-            return match self.knows_issuer(tenant, token.1) {
+            return Ok(match self.knows_issuer(tenant, token.1) {
                 true => HintedTenant::One(tenant),
                 false => HintedTenant::None,
-            };
+            });
         }
         let hint = LoginHint::of_token_issuer(token.1);
         let candidates = self.config.tenants_by_hint(hint, CANDIDATES_MAX + 1);
         match candidates[..] {
-            [] => return HintedTenant::None,
-            [tenant] => return HintedTenant::One(tenant),
-            [..] if candidates.len() > CANDIDATES_MAX => return HintedTenant::Several,
+            [] => return Ok(HintedTenant::None),
+            [tenant] => return Ok(HintedTenant::One(tenant)),
+            [..] if candidates.len() > CANDIDATES_MAX => return Ok(HintedTenant::Several),
             [..] => {}
         }
         if let Some(tenant) = named.by_username
             && self
                 .has_issued((tenant, Some(tenant)), token, now_seconds)
                 .await
-                == Some(true)
+                == Ok(Some(true))
         {
-            return HintedTenant::One(tenant);
+            return Ok(HintedTenant::One(tenant));
         }
         let asked = candidates
             .iter()
             .map(|tenant| self.has_issued((*tenant, None), token, now_seconds));
         let mut signers = Vec::new();
         for (tenant, has_issued) in candidates.iter().zip(join_all(asked).await) {
-            match has_issued {
+            match has_issued? {
                 Some(true) => signers.push(*tenant),
                 Some(false) => {}
-                None => return HintedTenant::Several,
+                None => return Ok(HintedTenant::Several),
             }
         }
-        match signers[..] {
+        Ok(match signers[..] {
             [tenant] => HintedTenant::One(tenant),
             [] | [_, _, ..] => HintedTenant::Several,
-        }
+        })
     }
 
     fn knows_issuer(&self, tenant: TenantId, issuer: &str) -> bool {
@@ -139,13 +139,13 @@ impl Issued {
         )
     }
 
-    /// Whether an issuer of the tenant signed a token. `None`: its keys are not known, or too many of its logins wait.
+    /// Whether an issuer of the tenant signed a token. `None`: its keys are not known.
     async fn has_issued(
         &self,
         (tenant, requester): (TenantId, Requester),
         (token, issuer): (&str, &str),
         now_seconds: u64,
-    ) -> Option<bool> {
+    ) -> Result<Option<bool>, Busy> {
         let mut answer = Some(false);
         let mut checks = SignatureChecks::new(Some(&self.work), requester);
         for (id, object) in self.config.objects(tenant).iter() {
@@ -159,13 +159,13 @@ impl Issued {
                 self.keys
                     .verify(tenant, (id, config), (token, now_seconds), &mut checks);
             match verified.await {
-                Ok(_) => return Some(true),
-                Err(RefusedCause::Busy) => return None,
+                Ok(_) => return Ok(Some(true)),
+                Err(RefusedCause::Busy) => return Err(Busy),
                 Err(RefusedCause::NoKeys) => answer = None,
                 Err(_) => {}
             }
         }
-        answer
+        Ok(answer)
     }
 
     fn with_token(

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_config::Config;
+use tessera_config::{Config, HintedTenant};
 use tessera_egress::HttpsClient;
 use tessera_login_methods::certificate::CertificateError;
 use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
@@ -246,9 +246,9 @@ impl Login {
             .credentials
             .tenant_of_token(shown, attempt, finder)
             .await;
-        finder
-            .find(attempt, shown, by_token, Some(&self.work))
-            .await
+        let hinted = by_token.unwrap_or(HintedTenant::Several);
+        let found = finder.find(attempt, shown, hinted, Some(&self.work)).await;
+        found.map_err(|not_found| not_found.or_busy(by_token.is_ok()))
     }
 
     async fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
@@ -296,8 +296,19 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
-        let Ok(found) = self.find_tenant(attempt, &mut shown).await else {
-            return Ok(certified);
+        let found = match self.find_tenant(attempt, &mut shown).await {
+            Ok(found) => found,
+            // The password may well be right.
+            Err(TenantNotFound {
+                cause: cause @ RefusedCause::Busy,
+                ..
+            }) => {
+                return Err(Refused {
+                    tenant: None,
+                    cause,
+                });
+            }
+            Err(_) => return Ok(certified),
         };
         let request = found.request(shown, attempt);
         let outcome = match self.webhooks_for(&request) {

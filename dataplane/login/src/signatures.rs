@@ -1,7 +1,7 @@
 //! Keeps long checks of signatures off the threads that serve sockets.
 //!
 //! A tenant decides how many keys and authorities a login has to try, and a device how many paths its chain has. One check
-//! can take a millisecond, and one login thousands of them. So only the first few are done in place.
+//! can take a millisecond, and one login thousands of them. So only a few are done in place.
 
 use crate::work::{Busy, Requester, Work};
 

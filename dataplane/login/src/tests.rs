@@ -175,7 +175,12 @@ impl Node {
         let refused = self.log_in(sent).await.err();
         drop(releases);
         futures_util::future::join_all(jobs).await;
-        refused.is_some_and(|refused| refused.cause == RefusedCause::Busy)
+        let cause = refused.map(|refused| refused.cause);
+        assert!(
+            matches!(cause, None | Some(RefusedCause::Busy)),
+            "{cause:?}"
+        );
+        cause.is_some()
     }
 
     /// Why a device is refused, how many password hashes that takes, and how long.

@@ -340,15 +340,24 @@ async fn many_authorities_of_one_name_are_not_tried_on_a_thread_that_serves_sock
 }
 
 #[tokio::test]
-async fn a_device_behind_its_server_name_does_not_wait_for_the_authorities_of_another_tenant() {
+async fn a_device_that_names_its_tenant_is_not_refused_for_the_authorities_of_another() {
     let mut node = Node::new();
     let own = authority("devices");
     set_authority(&mut node, ACME, &own);
     (0..=IN_PLACE_MAX).for_each(|number| add_namesake(&mut node, BETA, number));
     let unnamed = with_certificate(&own, "x");
     assert!(node.is_queued_for(None, &unnamed).await);
-    let named = behind("acme.mqtt.example.com", unnamed);
-    assert!(!node.is_queued_for(None, &named).await);
+    let by_username = Sent {
+        username: "acme.x".into(),
+        ..unnamed.clone()
+    };
+    for named in [by_username, behind("acme.mqtt.example.com", unnamed)] {
+        assert!(
+            !node.is_queued_for(None, &named).await,
+            "{}",
+            named.username
+        );
+    }
 }
 
 #[tokio::test]

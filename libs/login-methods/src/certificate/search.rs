@@ -3,11 +3,13 @@
 //! webpki tries every order that their names allow, and parses all of them again at each step. For a dozen certificates of
 //! one name that takes seconds. So the names are followed here first, which needs no signature.
 
+use std::collections::BTreeSet;
+
 use rustls_pki_types::CertificateDer;
 
 use super::der::Signed;
 
-/// Steps of a search at most. A chain with cross-signed roots has fewer than ten.
+/// Steps of a search at most. The four certificates with which a root changes its key take twelve.
 const STEPS_MAX: usize = 24;
 
 /// The search for a path would be too long.
@@ -28,6 +30,7 @@ pub(super) struct Search<'a> {
 struct Link<'a> {
     der: &'a [u8],
     subject: &'a [u8],
+    key: &'a [u8],
     issuer: &'a [u8],
 }
 
@@ -37,6 +40,7 @@ impl<'a> Link<'a> {
         Some(Self {
             der,
             subject: signed.subject()?.content,
+            key: signed.public_key()?.content,
             issuer: signed.issuer()?.content,
         })
     }
@@ -47,12 +51,12 @@ impl<'a> Search<'a> {
         device: &[u8],
         between: &'a [impl AsRef<[u8]>],
     ) -> Result<Self, TooManyPaths> {
-        let mut links = Vec::<Link<'a>>::new();
-        for link in between.iter().filter_map(|der| Link::read(der.as_ref())) {
-            if links.iter().all(|known| known.der != link.der) {
-                links.push(link);
-            }
-        }
+        let mut seen = BTreeSet::new();
+        let different = between
+            .iter()
+            .map(AsRef::as_ref)
+            .filter(|der| seen.insert(*der));
+        let links = Vec::from_iter(different.filter_map(Link::read));
         let mut search = Self::default();
         if let Some(device) = Link::read(device) {
             search.follow(device.issuer, &links)?;
@@ -70,7 +74,10 @@ impl<'a> Search<'a> {
             if !self.reachable.contains(&link.der.into()) {
                 self.reachable.push(link.der.into());
             }
-            let others = unused.iter().filter(|other| other.der != link.der);
+            // No path has the same name with the same key twice.
+            let others = unused
+                .iter()
+                .filter(|other| (other.subject, other.key) != (link.subject, link.key));
             self.follow(link.issuer, &Vec::from_iter(others.copied()))?;
         }
         Ok(())

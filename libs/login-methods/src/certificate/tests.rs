@@ -241,6 +241,19 @@ fn a_chain_with_many_paths_is_refused_before_they_are_searched_but_a_long_one_is
 }
 
 #[test]
+fn a_chain_may_have_all_certificates_with_which_its_root_changes_its_key() {
+    let roots = ["Acme"; 2].map(authority);
+    let mut chain = vec![issue(&roots[1], &params("sensor"))];
+    for (holder, signer) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
+        let signed = authority_params("Acme").signed_by(roots[holder].key(), &roots[signer]);
+        chain.push(signed.unwrap().der().to_vec());
+    }
+    for root in &roots {
+        assert_eq!(verify(root, &chain, CommonName), Ok("sensor".to_owned()));
+    }
+}
+
+#[test]
 fn a_text_may_hold_a_chain_in_any_order() {
     let root = authority("Acme");
     let key = KeyPair::generate().unwrap();
