@@ -372,6 +372,8 @@ impl Session {
             return;
         }
         self.inbox.acknowledging = true;
+        // A takeover can come before the future below is polled.
+        state.inbox.note_unstored_ack(&self.inbox.session, below);
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         self.completions.push(async move {
             let outcome = inbox.acknowledge(&session, below).await;

@@ -301,6 +301,7 @@ impl Connection {
             return Err(End::unknown_outcome(&Transient::Timeout));
         }
         self.submit_batches();
+        self.pass_on_acknowledgements();
         self.turn_permit = None;
         let pause = waited.clamp(BLOCKED_PAUSE_MIN, BLOCKED_PAUSE_MAX);
         self.write_during(tokio::time::sleep(pause)).await;

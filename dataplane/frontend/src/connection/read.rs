@@ -65,7 +65,7 @@ impl Connection {
     }
 
     /// Gives the client the acknowledgements that are ready for it, and the inbox those of the client.
-    fn pass_on_acknowledgements(&mut self) {
+    pub(super) fn pass_on_acknowledgements(&mut self) {
         self.inbound.write_acknowledgements(&mut self.unwritten);
         self.store_acknowledged();
     }

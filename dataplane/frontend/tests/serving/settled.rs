@@ -229,18 +229,25 @@ async fn a_stored_publish_is_acknowledged_while_the_next_one_waits_for_its_rate(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_acknowledgement_in_front_of_a_waiting_publish_counts_for_the_next_connection() {
-    let harness = Harness::start().await.unhurried();
-    let hello = of_version_3(Hello::persistent(ACME, "receiver"));
-    let mut device = harness.connected(&hello).await;
-    device.subscribe("news", QOS1).await;
-    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
-    publisher.publish_acknowledged("news", "once").await;
-    let Packet::Publish(publish) = device.next().await else {
-        panic!("the message comes next")
-    };
-    let ack = Packet::PubAck(Ack::new(publish.packet_id.unwrap()));
-    send_before_paused_publish(&harness, &mut device, Some(ack)).await;
-    harness.connected(&hello).await.expect_nothing().await;
+    // In a queue that is nearly full, it is stored at once. Otherwise it is delayed.
+    for queue_messages in [1, 1_000] {
+        let harness = Harness::start().await.unhurried();
+        harness.change(set_tenant(
+            ACME,
+            free_but(LimitCode::QueueMessages, queue_messages),
+        ));
+        let hello = of_version_3(Hello::persistent(ACME, "receiver"));
+        let mut device = harness.connected(&hello).await;
+        device.subscribe("news", QOS1).await;
+        let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+        publisher.publish_acknowledged("news", "once").await;
+        let Packet::Publish(publish) = device.next().await else {
+            panic!("the message comes next")
+        };
+        let ack = Packet::PubAck(Ack::new(publish.packet_id.unwrap()));
+        send_before_paused_publish(&harness, &mut device, Some(ack)).await;
+        harness.connected(&hello).await.expect_nothing().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
