@@ -242,6 +242,7 @@ impl Config {
         let records = self.memory().write().apply(changes, position);
         writer.unknown_names.warn_of_records(&records);
         writer.notify_changes(changes, records);
+        self.memory().write().note_notified();
         Ok(Some(position.at.revision))
     }
 

@@ -14,6 +14,7 @@
 //! - [`PushRefused`], [`InvalidChange`]: why a push was refused.
 //! - [`Config::erasures`]: deleted tenants whose data the node has still to remove.
 //! - [`Config::kept_keys`]: the last good keys of token issuers.
+//! - [`LastChange`]: tells whether another node has changes of a tenant that this one lacks.
 //! - [`ProvidedValues`]: limits and settings that the node's own provider gives a tenant instead of the pushed ones.
 //! - [`Disk`]: what it is kept on, a trait that the node implements; [`MemoryDisk`] for tests.
 //! - [`Listener`]: is notified of each applied change.
@@ -70,6 +71,7 @@ mod erasures;
 mod hint;
 mod issuer_keys;
 mod keys;
+mod last_change;
 mod listener;
 mod memory;
 mod objects;
@@ -89,6 +91,7 @@ pub use disk::{Disk, DiskError, MemoryDisk, RowWrites, Visit};
 pub use draft::InvalidChange;
 pub use hint::{HintedTenant, LoginHint};
 pub use issuer_keys::KEPT_KEYS_BYTES_MAX;
+pub use last_change::LastChange;
 pub use listener::{ConfigChange, Listener};
 pub use options::{ConfigOptions, OpenError};
 pub use provided::{NotValues, ProvidedValues};

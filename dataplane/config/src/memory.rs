@@ -18,6 +18,8 @@ use crate::rows::{self, Position};
 #[derive(Debug, Default)]
 pub(crate) struct Memory {
     position: Option<Position>,
+    /// The position whose changes all listeners have received.
+    pub(crate) notified: Option<Position>,
     tenants: HashMap<TenantId, KnownTenant>,
     slugs: HashMap<TenantSlug, TenantId>,
     /// The newest epoch of any tenant. No epoch is used twice, so an outdated cache entry never becomes valid.
@@ -40,6 +42,8 @@ pub(crate) struct KnownTenant {
     pub(crate) objects_epoch: u64,
     /// Another one after every change of the tenant's or of its credentials.
     pub(crate) epoch: u64,
+    /// No change of the tenant, its credentials or its objects has a later revision. The disk does not have the exact one.
+    pub(crate) last_change: Revision,
 }
 
 /// Which rows a reader of the disk looks at.
@@ -58,19 +62,20 @@ impl Memory {
         };
         let mut memory = Self::load(disk, position)?;
         memory.erasures = load_erasures(disk)?;
+        memory.notified = position;
         Ok(memory)
     }
 
     /// What is in force at `position`, read from the disk.
     pub(crate) fn load(disk: &dyn Disk, position: Option<Position>) -> Result<Self, DiskError> {
         let mut memory = Self {
+            position,
             provided: load_provided(disk)?,
             ..Self::default()
         };
         if let Some(position) = position {
             memory.load_tenants(disk, position.bank)?;
         }
-        memory.position = position;
         Ok(memory)
     }
 
@@ -120,9 +125,17 @@ impl Memory {
                     }
                 }
             }
+            if let Some(tenant) = self.tenants.get_mut(&change.tenant) {
+                tenant.last_change = change.revision;
+            }
         }
         self.position = Some(position);
         records
+    }
+
+    /// All listeners have received the changes that are in force.
+    pub(crate) const fn note_notified(&mut self) {
+        self.notified = self.position;
     }
 
     pub(crate) const fn position(&self) -> Option<Position> {
@@ -242,6 +255,7 @@ impl Memory {
             pushed,
             objects_epoch: former.map_or(epoch, |former| former.objects_epoch),
             epoch,
+            last_change: self.revision(),
         };
         if let Some(former) = self.tenants.insert(tenant, known)
             && former.record.slug != slug

@@ -123,6 +123,7 @@ impl Staging {
         if writer.has_listeners() {
             self.notify_differences(&mut writer, &memory)?;
         }
+        config.memory().write().note_notified();
         // Dropping `self` looks at the writer.
         drop(writer);
         Ok(())

@@ -80,6 +80,9 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
                 false => Response::Unavailable,
             }
         }
+        Request::LastChange { tenant } => {
+            Response::LastChange(state.config.last_change(tenant.into()))
+        }
         Request::Deliver(batch) => receive::deliver_batch(state, batch).await,
         Request::Spent {
             node,

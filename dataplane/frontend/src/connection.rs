@@ -38,6 +38,7 @@ mod scram;
 mod session;
 mod shared_memberships;
 mod shared_subscriptions;
+mod skipping;
 mod steps;
 mod storing;
 mod subscribe;

@@ -20,6 +20,7 @@
 //! Other nodes:
 //! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
 //! - `cluster` handles their calls, and renews this node's leases.
+//! - `config_lag` makes sure that nothing is dropped because another node has a newer configuration.
 //! - `served_slots` gives up the tenants that have moved to other nodes ([`ServedSlots`]).
 //!
 //! Operating:
@@ -60,6 +61,7 @@ mod background;
 mod bans;
 mod clock;
 mod cluster;
+mod config_lag;
 mod connected;
 mod connection;
 mod counts;

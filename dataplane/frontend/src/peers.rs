@@ -28,6 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use tessera_config::LastChange;
 use tessera_dist::{Dist, NodeSession};
 use tessera_shard::{ReadError, Transport};
 use tessera_tenancy::{NodeId, TenantId};
@@ -48,13 +49,15 @@ pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause before a front end that has not caught up is asked again.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
 
-/// The rounds of requests that SUBACKs and UNSUBACKs wait for (`cluster::catch_up`).
+/// The rounds of requests that SUBACKs, UNSUBACKs (`cluster::catch_up`) and denials wait for.
 #[derive(Debug, Default)]
 pub(crate) struct CatchUpRounds {
     pub(crate) for_suback: SharedRounds<Result<(), ReadError>>,
     pub(crate) for_unsuback: SharedRounds<()>,
     /// Those in which this node asks all others, also for their subscribers.
     pub(crate) to_all_nodes: SharedRounds<()>,
+    /// Those that ask for the tenant's last changes (`config_lag`).
+    pub(crate) for_config: SharedRounds<Arc<[LastChange]>>,
 }
 
 /// Calls to other front ends.
@@ -108,5 +111,32 @@ impl Peers {
         let own = dist.node_session(tenant);
         let others = sessions.into_iter().filter(|session| *session != own);
         join_all(others.map(ask)).await;
+    }
+
+    /// The last changes of the tenant's configuration that the other front ends have. It waits for each until its session ends.
+    pub(crate) async fn last_changes(&self, dist: &Dist, tenant: TenantId) -> Arc<[LastChange]> {
+        let sessions = loop {
+            match dist.live_sessions(tenant) {
+                Some(sessions) => break sessions,
+                None => tokio::time::sleep(CATCH_UP_PAUSE).await,
+            }
+        };
+        let request = Request::LastChange {
+            tenant: tenant.into(),
+        };
+        let ask = async |session: NodeSession| {
+            while dist.is_live(tenant, session) {
+                if let Some(Response::LastChange(last)) = self.call(session.node, &request).await {
+                    return last;
+                }
+                tokio::time::sleep(CATCH_UP_PAUSE).await;
+            }
+            None
+        };
+        let others = sessions
+            .into_iter()
+            .filter(|other| other.node != dist.node());
+        let changes = join_all(others.map(ask)).await;
+        changes.into_iter().flatten().collect()
     }
 }

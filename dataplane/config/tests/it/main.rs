@@ -7,6 +7,7 @@
 
 mod crash;
 mod full;
+mod last_change;
 mod listeners;
 mod model;
 mod objects;

@@ -11,6 +11,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 
 use super::completions::Completions;
 use super::session::Session;
+use super::skipping::Skipping;
 use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
 use crate::cluster::FlushOutcome;
 use crate::outbox::EndReason;
@@ -245,7 +246,7 @@ impl Session {
             End::Client(disconnect) => disconnect.session_expiry_seconds,
             End::Lost | End::Error(_) | End::Server(_) | End::Refused | End::WriteTimeout => None,
         };
-        if let Some(mut marks) = self.pending_marks.take() {
+        if let Some(Skipping { marks, .. }) = self.skipping.take().as_deref_mut() {
             while marks.join_next().await.is_some() {}
         }
         let session = self.inbox.session.clone();

@@ -17,6 +17,7 @@ use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
 use super::replay::{Page, TopicReplay};
+use crate::config_lag::ConfigLag;
 use crate::tenant::store_batch::{Added, Outcomes};
 use crate::tenant::store_future::{DeliveryError, StoreOutcome, or_never_submitted};
 
@@ -47,8 +48,10 @@ pub(crate) enum Completion {
     TookShared { may_have_more: bool },
     /// Another node has read the session's queue.
     Fetched(Box<RemoteFetch>),
-    /// The large payload of the next message in the session's queue is in memory. `None`: it could not be read.
+    /// The session's queue can be fetched from again. `Some`: the large payload of its next message, which is now in memory.
     Loaded(Option<Bytes>),
+    /// Denied messages of the queue may be dropped below this sequence number.
+    DenialsFinal(Result<u64, ConfigLag>),
     /// Retained messages for a new subscription.
     Retained(Page),
     /// A retained message is in the session's queue. `Some`: it is not, and has to be read again.

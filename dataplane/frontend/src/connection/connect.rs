@@ -322,7 +322,7 @@ impl Connection {
             charges: PendingCharges::default(),
             rate_limit: RateLimit::default(),
             completions: Completions::default(),
-            pending_marks: None,
+            skipping: None,
             pending_qos0: 0,
             needs_flush,
             waiting_bytes: 0,

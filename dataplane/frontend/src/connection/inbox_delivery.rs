@@ -13,8 +13,8 @@ use super::completions::{Completion, RemoteFetch};
 use super::inbox_session::RETRY_PAUSE;
 use super::session::Session;
 use crate::metrics::DropReason;
+use crate::outbox::EndReason;
 use crate::outbox::bounds::{MEMORY_STEP_BYTES, is_far_from_full};
-use crate::outbox::{EndReason, WillPath};
 use crate::publish::system_topics::send_current_values;
 use crate::state::FrontendState;
 use crate::tenant::publisher_rights::RightsUnreadable;
@@ -23,8 +23,6 @@ use crate::tenant::publisher_rights::RightsUnreadable;
 const FETCH_BYTES_MAX: usize = 256 * 1024;
 /// Messages of one fetch from the inbox.
 const FETCH_MESSAGES_MAX: usize = 128;
-/// Skipped messages of one fetch that the inbox is told of. More than that count as sent.
-const SKIPPED_MAX: usize = 1024;
 
 impl Session {
     /// Gives a transient session a queue for its shared subscriptions, if it has none.
@@ -170,14 +168,39 @@ impl Session {
         fetched: &Fetched,
         read_at: Duration,
     ) -> bool {
+        let is_taken = match self.denied(state, fetched) {
+            Ok(denied) if self.are_denials_final(state, &denied) => {
+                self.deliver_allowed(state, fetched, &denied, read_at)
+            }
+            Ok(_) => {
+                self.confirm_denials(state, fetched);
+                false
+            }
+            Err(RightsUnreadable) => {
+                self.outbox.end(EndReason::RightsUnreadable);
+                false
+            }
+        };
+        if !is_taken {
+            state
+                .inbox
+                .note_withheld(&self.inbox.session, self.inbox.next_fetch);
+        }
+        is_taken
+    }
+
+    /// The same once it is known which of the messages are denied.
+    fn deliver_allowed(
+        &mut self,
+        state: &Arc<FrontendState>,
+        fetched: &Fetched,
+        denied: &[u64],
+        read_at: Duration,
+    ) -> bool {
         let now = state.clock.now();
         let resumed_below = self.inbox.resumed_below;
         let is_transient = self.inbox.has_shared_queue;
-        let Ok(denied) = self.denied(state, fetched) else {
-            self.outbox.end(EndReason::RightsUnreadable);
-            return false;
-        };
-        let mut superseded = self.superseded(&fetched.messages, &denied);
+        let mut superseded = self.superseded(&fetched.messages, denied);
         self.add_repeated_wills(&fetched.messages, &mut superseded);
         let (mut delivered, mut too_large, mut expired) = (0, 0, 0);
         let no_room_for = self.outbox.with(|outbound, out| {
@@ -189,7 +212,7 @@ impl Session {
             }
             for queued in &fetched.messages {
                 let is_among = |skipped: &[u64]| skipped.binary_search(&queued.sequence).is_ok();
-                if is_among(&denied) || is_among(&superseded) {
+                if is_among(denied) || is_among(&superseded) {
                     continue;
                 }
                 let grant = grant_of(queued, resumed_below, read_at);
@@ -217,7 +240,7 @@ impl Session {
         self.outbox.note_delivered(delivered);
         self.outbox.note_dropped(DropReason::TooLarge, too_large);
         let next_fetch = no_room_for.unwrap_or(fetched.next);
-        for (reason, messages) in dropped_below(next_fetch, fetched, &denied) {
+        for (reason, messages) in dropped_below(next_fetch, fetched, denied) {
             self.outbox.note_dropped(reason, messages);
         }
         self.outbox.note_dropped(DropReason::Expired, expired);
@@ -239,7 +262,8 @@ impl Session {
         if !(is_all_sent && self.may_delay_acks(from, fetched)) {
             state.inbox.note_urgent(&self.inbox.session, fetched.next);
         }
-        self.mark_skipped(state, fetched, &denied, superseded);
+        self.note_skipped(fetched.expired + denied.len() as u64 + too_large);
+        self.mark_skipped(state, fetched, denied, superseded);
         self.store_acknowledged(state);
         no_room_for.is_none()
     }
@@ -251,93 +275,6 @@ impl Session {
         fetched.next - from == fetched.messages.len() as u64
             && fetched.messages.iter().all(is_qos1)
             && is_far_from_full(&self.tenant.limits, fetched.queue_use)
-    }
-
-    /// Adds the sequence numbers of wills that the client has got at QoS 0 already, and keeps the list in order.
-    fn add_repeated_wills(&self, messages: &[Queued], superseded: &mut Vec<u64>) {
-        for queued in messages {
-            if let Some(will) = queued.will
-                && !self.outbox.admit_will(will, WillPath::Queue)
-                && !self.may_be_in_handshake(queued)
-            {
-                superseded.push(queued.sequence);
-                superseded.sort_unstable();
-            }
-        }
-    }
-
-    /// Whether an earlier connection may have sent this QoS 2 message. Then its handshake must be finished.
-    fn may_be_in_handshake(&self, queued: &Queued) -> bool {
-        queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below
-    }
-
-    /// Has the inbox mark QoS 2 messages that were skipped while an earlier message is not acknowledged. Without the
-    /// mark, the session's next owner would think that they were sent, and would continue their handshake. Superseded
-    /// messages are marked at every QoS, because the next owner would send them.
-    fn mark_skipped(
-        &mut self,
-        state: &Arc<FrontendState>,
-        fetched: &Fetched,
-        denied: &[u64],
-        superseded: Vec<u64>,
-    ) {
-        if self.inbox.has_shared_queue {
-            return;
-        }
-        let acknowledged = self
-            .outbox
-            .inspect(|outbound, _bytes| outbound.acknowledged_below())
-            .0;
-        let denied = fetched.messages.iter().filter(|queued| {
-            queued.qos == Qos::ExactlyOnce && denied.binary_search(&queued.sequence).is_ok()
-        });
-        let denied = denied.map(|queued| queued.sequence);
-        let skipped = fetched
-            .unsent
-            .iter()
-            .copied()
-            .chain(denied)
-            .chain(superseded);
-        let skipped: Vec<u64> = skipped
-            .filter(|sequence| *sequence >= acknowledged)
-            .take(SKIPPED_MAX)
-            .collect();
-        if skipped.is_empty() {
-            return;
-        }
-        let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
-        let pending = self.pending_marks.get_or_insert_default();
-        while pending.try_join_next().is_some() {}
-        pending.spawn(async move {
-            let marks = skipped
-                .iter()
-                .map(|sequence| inbox.completed(&session, *sequence));
-            for marked in futures_util::future::join_all(marks).await {
-                if let Err(error) = marked {
-                    tracing::debug!(%error, "a message that was not sent counts as sent");
-                }
-            }
-        });
-    }
-
-    /// The sequence numbers of messages that the client may not receive, or whose writers may not publish them any more,
-    /// in order. A QoS 2 message that an earlier connection may have sent is not among them: its handshake must be
-    /// finished.
-    fn denied(
-        &self,
-        state: &FrontendState,
-        fetched: &Fetched,
-    ) -> Result<Vec<u64>, RightsUnreadable> {
-        let (mut rights, mut denied) = (state.publisher_rights.of(self.tenant.id), Vec::new());
-        for queued in &fetched.messages {
-            let is_allowed = self.may_be_in_handshake(queued)
-                || (self.may_receive(queued)
-                    && rights.may_deliver(queued.writer, &queued.message.topic)?);
-            if !is_allowed {
-                denied.push(queued.sequence);
-            }
-        }
-        Ok(denied)
     }
 
     pub(crate) fn write_pubrel(&self, sequence: u64) {

@@ -266,6 +266,12 @@ impl Connection {
                 }
                 Ok(())
             }
+            Completion::DenialsFinal(below) => {
+                if let Some(session) = &mut self.session {
+                    session.note_denials_final(below);
+                }
+                Ok(())
+            }
             Completion::Retained(page) => {
                 self.note_retained_page(page);
                 Ok(())

@@ -23,6 +23,7 @@ use tessera_tenancy::TenantId;
 
 use super::completions::Completion;
 use super::replay::{Page, QueuedRetained, Replays, TopicReplay};
+use super::rights::end_behind;
 use super::session::Session;
 use super::{Connection, End};
 use crate::clock::waited;
@@ -200,6 +201,9 @@ impl Session {
             replays.at_once = None;
             return false;
         };
+        if has_unconfirmed_denial(state, self.tenant.id, &found) {
+            return false;
+        }
         let page = Page {
             number: replay.number,
             read_at,
@@ -227,7 +231,7 @@ impl Session {
             Arc::clone(state),
             Mark::now(&self.tenant.retained_in_flight),
         );
-        let tenant = self.tenant.id;
+        let (tenant, outbox) = (self.tenant.id, Arc::clone(&self.outbox));
         replays.is_reading = true;
         self.completions.push(async move {
             if let Some(work) = rests {
@@ -236,6 +240,12 @@ impl Session {
             }
             mark.settled().await;
             let (read_at, found) = read_page(&state, tenant, &filter, after).await;
+            let is_denied = |found| has_unconfirmed_denial(&state, tenant, found);
+            if found.as_ref().is_ok_and(is_denied)
+                && let Err(lag) = state.catch_up_config(tenant).await
+            {
+                end_behind(&outbox, lag);
+            }
             Completion::Retained(Page {
                 number,
                 read_at,
@@ -417,6 +427,16 @@ async fn read_page(
         }
         tokio::time::sleep(READ_PAUSE).await;
     }
+}
+
+/// Whether this node denies the publisher of one of these messages, and another node may know better.
+fn has_unconfirmed_denial(state: &FrontendState, tenant: TenantId, found: &Matches) -> bool {
+    if !state.confirms_denials() {
+        return false;
+    }
+    let mut rights = state.publisher_rights.of(tenant);
+    let mut messages = found.messages.iter();
+    messages.any(|one| rights.may_deliver_retained(one.writer, &one.message.topic) == Ok(false))
 }
 
 /// Whether a queued message is a retained one for a new subscription. Only that is delivered with RETAIN and stored

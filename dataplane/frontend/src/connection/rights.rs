@@ -10,7 +10,8 @@ use tessera_mqtt::Message;
 use tessera_tenancy::Action;
 
 use super::session::{CachedDecision, Session};
-use crate::outbox::EndReason;
+use crate::config_lag::ConfigLag;
+use crate::outbox::{EndReason, Outbox};
 
 impl Session {
     /// The policy is evaluated only if the topic or the policy has changed since the last call.
@@ -66,6 +67,12 @@ impl Session {
         let client_id = self.outbox.client().as_bytes();
         self.device.may(action, client_id, topics)
     }
+}
+
+/// Ends a connection whose denials this node cannot confirm. What was denied stays stored for its next connection.
+pub(super) fn end_behind(outbox: &Outbox, lag: ConfigLag) {
+    tracing::debug!(%lag, "a connection ends instead of dropping what is denied");
+    outbox.end(EndReason::ConfigBehind);
 }
 
 /// Why a connection ends whose device could not log in any more.

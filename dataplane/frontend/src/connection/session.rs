@@ -8,7 +8,6 @@ use bytes::BytesMut;
 use tessera_limits::ConnectionPermit;
 use tessera_login::LoggedIn;
 use tessera_tenancy::Action;
-use tokio::task::JoinSet;
 
 use super::completions::Completions;
 use super::inbox_session::InboxSession;
@@ -16,6 +15,7 @@ use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::scram::Scram;
 use super::shared_memberships::SharedMemberships;
+use super::skipping::Skipping;
 use super::subscription_state::Subscriptions;
 use crate::outbox::keep_alive::Watched as _;
 use crate::outbox::{EndReason, Outbox};
@@ -46,8 +46,7 @@ pub(crate) struct Session {
     pub(crate) charges: PendingCharges,
     pub(crate) rate_limit: RateLimit,
     pub(crate) completions: Completions,
-    /// Marks that the inbox has to store before the session may have another owner. Few sessions have any.
-    pub(crate) pending_marks: Option<Box<JoinSet<()>>>,
+    pub(crate) skipping: Option<Box<Skipping>>,
     /// QoS 0 messages of the client that are not stored yet.
     pub(crate) pending_qos0: u32,
     /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits

@@ -24,6 +24,7 @@ use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answ
 use super::subscription_state::SubscriptionLocation;
 use super::writer::WritePermit;
 use super::{Connection, End};
+use crate::outbox::EndReason;
 use crate::state::FrontendState;
 use crate::tenant::local::Member;
 
@@ -259,20 +260,36 @@ impl Session {
     }
 
     /// Loads the stored subscriptions page by page.
-    async fn load_subscriptions(
-        &mut self,
-        state: &Arc<FrontendState>,
-    ) -> Result<(), UnknownOutcome> {
-        let mut after = None;
+    async fn load_subscriptions(&mut self, state: &Arc<FrontendState>) -> Result<(), End> {
+        let (mut after, mut are_denials_final) = (None, !state.confirms_denials());
         loop {
             let (inbox, session) = (&state.inbox, &self.inbox.session);
-            let page = inbox.subscriptions(session, after.as_ref()).await?;
+            let page = inbox.subscriptions(session, after.as_ref()).await;
+            let page = page.map_err(|error| end_without_answer(&error))?;
             let Some(last) = page.last() else {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            self.take_over_page(state, page).await?;
+            let wide = self.wide_subscriptions();
+            let is_denied = |stored: &StoredSubscription| !self.may_subscribe(&stored.filter, wide);
+            if !are_denials_final && page.iter().any(is_denied) {
+                Box::pin(self.catch_up_rights(state)).await?;
+                are_denials_final = true;
+            }
+            let taken = self.take_over_page(state, page).await;
+            taken.map_err(|error| end_without_answer(&error))?;
         }
+    }
+
+    /// Takes over the policy and the setting under which other nodes may have granted the stored subscriptions.
+    async fn catch_up_rights(&mut self, state: &FrontendState) -> Result<(), End> {
+        self.run_keep_alive(state, false);
+        let caught_up = state.catch_up_config(self.tenant.id).await;
+        caught_up.map_err(|_lag| End::Server(EndReason::ConfigBehind))?;
+        if self.tenant.filters_messages() {
+            self.outbox.start_filtering(&state.login);
+        }
+        self.update_policy(&state.login).map_err(End::Server)
     }
 
     /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began. If
@@ -366,7 +383,7 @@ impl Connection {
             .write_during(session.load_subscriptions(&state))
             .await;
         self.session = Some(session);
-        loaded.map_err(|error| end_without_answer(&error))
+        loaded
     }
 }
 

@@ -32,6 +32,8 @@ pub(crate) enum EndReason {
     RightsUnreadable,
     /// The node cannot read the session's queue. Another node may.
     QueueUnreadable,
+    /// The node denies something that a newer configuration of another node may allow.
+    ConfigBehind,
 }
 
 impl EndReason {
@@ -49,6 +51,7 @@ impl EndReason {
             | Self::SubscriptionDenied
             | Self::RightsUnreadable
             | Self::QueueUnreadable
+            | Self::ConfigBehind
             | Self::ShuttingDown => false,
         }
     }
@@ -66,9 +69,10 @@ impl EndReason {
                 ReasonCode::AdministrativeAction
             }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
-            Self::LeaseLost | Self::RightsUnreadable | Self::QueueUnreadable => {
-                ReasonCode::ServerBusy
-            }
+            Self::LeaseLost
+            | Self::RightsUnreadable
+            | Self::QueueUnreadable
+            | Self::ConfigBehind => ReasonCode::ServerBusy,
         }
     }
 
@@ -84,9 +88,10 @@ impl EndReason {
             Self::EndedByOperator => "ended_by_operator",
             Self::Banned => "banned",
             Self::ShuttingDown => "server_shutdown",
-            Self::LeaseLost | Self::RightsUnreadable | Self::QueueUnreadable => {
-                ConnectionEnd::SERVER_FAILED
-            }
+            Self::LeaseLost
+            | Self::RightsUnreadable
+            | Self::QueueUnreadable
+            | Self::ConfigBehind => ConnectionEnd::SERVER_FAILED,
         }
     }
 
@@ -106,6 +111,7 @@ impl EndReason {
             Self::LeaseLost => "this node was cut off from the others",
             Self::RightsUnreadable => "this node cannot read the rights of a message's publisher",
             Self::QueueUnreadable => "this node cannot read the queue of the session",
+            Self::ConfigBehind => "this node may lack the latest configuration of the tenant",
         }
     }
 }

@@ -1,5 +1,5 @@
 //! The bytes that front ends of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
-//! these never change. The last test has those that level 4 adds.
+//! these never change. The last tests have those that level 4 adds.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -7,10 +7,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tessera_config::LastChange;
 use tessera_inbox::{PublishOrigin, SessionIncarnation};
 use tessera_limits::{Demand, TenantRate};
 use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
-use tessera_tenancy::{TenantId, decode_hex, encode_hex};
+use tessera_tenancy::{Revision, TenantId, TimelineId, decode_hex, encode_hex};
 
 use super::wire::{
     Batch, Copies, HeldReport, Item, ItemId, Renewed, Request, Response, TenantDemand, WireFull,
@@ -188,4 +189,16 @@ fn items_and_reports_have_the_bytes_of_level_4() {
     let response = Response::Holding(Copies::default(), report);
     assert_bytes(&response, &["05 0000 0103 01 0405 01 0171 06 02"]);
     assert_bytes(&Response::Delivering, &["06"]);
+}
+
+#[test]
+fn the_last_change_of_a_tenant_has_the_bytes_of_level_4() {
+    let tenant = TENANT.into();
+    assert_bytes(&Request::LastChange { tenant }, &["07", TENANT_BYTES]);
+    let last = LastChange {
+        timeline: TimelineId::from_bytes([0x11; 16]),
+        revision: Revision(300),
+    };
+    let response = Response::LastChange(Some(last));
+    assert_bytes(&response, &["07 01 20", &"31".repeat(32), "ac02"]);
 }

@@ -323,7 +323,13 @@ impl BatchSender {
                 Some(_) | None if Instant::now() >= deadline => {
                     return Err(Undelivered::Unanswered);
                 }
-                Some(Response::Renewed(_) | Response::Done | Response::Unavailable) | None => {
+                Some(
+                    Response::Renewed(_)
+                    | Response::Done
+                    | Response::Unavailable
+                    | Response::LastChange(_),
+                )
+                | None => {
                     sleep(RETRY_PAUSE).await;
                 }
             }

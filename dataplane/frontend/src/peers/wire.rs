@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use tessera_config::LastChange;
 use tessera_dist::RenewalOutcome;
 use tessera_inbox::{PublishOrigin, SessionIncarnation};
 use tessera_limits::{Demand, PerRate};
@@ -41,6 +42,9 @@ pub(crate) enum Request {
     CatchUpTo { tenant: TenantBytes, index: u64 },
     /// To the leader of the tenant's routes: answer when every front end has caught up, also the sender.
     CatchUpEverywhere { tenant: TenantBytes },
+    /// Name the last change of the tenant's configuration that you have. Needs
+    /// [`ClusterLevel::COMPARED_CONFIG`](tessera_tenancy::ClusterLevel::COMPARED_CONFIG).
+    LastChange { tenant: TenantBytes },
 }
 
 impl Request {
@@ -51,7 +55,7 @@ impl Request {
             | Self::CatchUpTo { .. }
             | Self::CatchUpEverywhere { .. }
             | Self::Fence { .. } => Lane::Urgent,
-            Self::Deliver(_) | Self::Spent { .. } => Lane::Messages,
+            Self::Deliver(_) | Self::Spent { .. } | Self::LastChange { .. } => Lane::Messages,
         }
     }
 }
@@ -73,6 +77,8 @@ pub(crate) enum Response {
     /// The batch, or an earlier one, is still being delivered: repeat it, for as long as that takes. Needs
     /// [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
     Delivering,
+    /// `None`: the node does not know the tenant.
+    LastChange(Option<LastChange>),
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -16,6 +16,7 @@ use tessera_shard::ReadError;
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
+use crate::config_lag::ConfigLag;
 use crate::publish::route::{
     DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, route,
 };
@@ -43,6 +44,8 @@ pub(crate) enum WillError {
     Claim(SessionError),
     #[error("a will was not published: {0}")]
     Rights(#[from] RightsUnreadable),
+    #[error("a will waits, because its denial may be outdated: {0}")]
+    Config(#[from] ConfigLag),
     #[error("a will has not reached all receivers: {0}")]
     Deliver(#[from] DeliveryError),
     #[error("a published will was not removed: {0}")]
@@ -135,6 +138,10 @@ pub(crate) async fn publish_earlier(
 
 /// Publishes one will, then has the inbox forget it. It does nothing if the client has cancelled the will since it was read.
 async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
+    if !is_allowed(state, &will)? {
+        // It does not wait for a missing change, because other tenants wait for this turn.
+        state.check_config(will.tenant).await?;
+    }
     if !state
         .inbox
         .claim_will(&will)
@@ -164,10 +171,9 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnrea
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {
     let unavailable = |error: &dyn std::fmt::Display| DeliveryError::store(&error);
-    // The tenant was deleted: its wills have no receivers.
-    let Some(limits) = state.limits.tenant(will.tenant) else {
-        return Ok(());
-    };
+    // The tenant is just being added or deleted. The next attempt finds out which.
+    let limits = state.limits.tenant(will.tenant);
+    let limits = limits.ok_or_else(|| unavailable(&"the limits of the tenant are not known"))?;
     Box::pin(renew_outdated_figures(state, will)).await;
     let tenant = state
         .tenant(will.tenant, limits)

@@ -18,7 +18,7 @@ async fn writer(harness: &Harness, name: &'static str) -> Device {
     harness.connected(&Hello::new(ACME, client).by(name)).await
 }
 
-fn denied(harness: &Harness) -> u64 {
+pub(crate) fn denied(harness: &Harness) -> u64 {
     let live = harness.frontend.tenant_live(tenant_id(ACME)).unwrap();
     let reason = live
         .dropped

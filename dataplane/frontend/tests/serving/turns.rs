@@ -3,10 +3,11 @@
 use bytes::BytesMut;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, encode};
 use tessera_mqtt::{ReasonCode, SubscriptionOptions, Unsubscribe, UnsubscribeFilter};
-use tessera_tenancy::{Action, Effect};
+use tessera_tenancy::{Action, Effect, LimitValues};
 
 use crate::client::{Hello, id, message, text};
-use crate::harness::{ACME, Harness, set_policy};
+use crate::harness::{ACME, Harness, purge, set_policy, set_tenant};
+use crate::reauthorised::denied;
 
 // One thread: the node finds the bytes of both clients at the same moment.
 #[tokio::test]
@@ -118,4 +119,37 @@ async fn a_single_message_does_not_wait_until_a_thousand_filters_are_compared_wi
     busy.send(&Packet::Subscribe(subscribe)).await;
     let answer = quiet.publish_acknowledged("order", "quiet").await;
     assert_eq!(answer.reason, ReasonCode::NoMatchingSubscribers);
+}
+
+// One thread, as above.
+#[tokio::test]
+async fn other_tasks_run_while_a_queue_of_denied_messages_is_skipped() {
+    const DENIED: u16 = 2_000;
+    let harness = Harness::start().await;
+    harness.change(set_tenant(ACME, LimitValues::UNSET));
+    let hello = Hello::persistent(ACME, "reader");
+    let mut reader = harness.connected(&hello).await;
+    reader.subscribe("t", Qos::AtLeastOnce).await;
+    reader.farewell().await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "p").by("two")).await;
+    for _ in 0..DENIED / 50 {
+        for number in 1..=50 {
+            publisher.publish("t", "", Qos::AtLeastOnce, number).await;
+        }
+        for _ in 0..50 {
+            assert!(matches!(publisher.next().await, Packet::PubAck(_)));
+        }
+    }
+    harness.change(purge(ACME, "two"));
+    let first_count = async {
+        while denied(&harness) == 0 {
+            tokio::task::yield_now().await;
+        }
+        denied(&harness)
+    };
+    let (_reader, first_count) = tokio::join!(harness.connected(&hello), first_count);
+    assert!(first_count < DENIED.into(), "{first_count}");
+    while denied(&harness) < DENIED.into() {
+        tokio::task::yield_now().await;
+    }
 }

@@ -91,6 +91,11 @@ impl OwnerProgress {
         self.sent_below.fetch_max(below, Ordering::AcqRel);
     }
 
+    /// The client has none of the messages from this sequence number on, although they were fetched.
+    pub(crate) fn note_withheld(&self, from: u64) {
+        self.sent_below.fetch_min(from, Ordering::AcqRel);
+    }
+
     pub(crate) fn sent_below(&self) -> u64 {
         self.sent_below.load(Ordering::Acquire)
     }

@@ -188,6 +188,13 @@ impl Cluster {
         }
     }
 
+    /// The same on some nodes only. The others must get it before the next one.
+    pub(super) fn change_on(&self, nodes: &[u64], change: &(TenantId, ChangeBody)) {
+        for node in nodes {
+            self.nodes[node].push.lock().change(change.clone());
+        }
+    }
+
     pub(super) fn frontend(&self, node: u64) -> &Frontend {
         &self.nodes[&node].frontend
     }

@@ -93,6 +93,14 @@ impl Inbox {
         }
     }
 
+    /// The owner has not sent the fetched messages from this sequence number on. Otherwise the next owner would have to
+    /// finish the handshakes of those of QoS 2, even if they are denied or expired by then.
+    pub fn note_withheld(&self, session: &SessionRef, from: u64) {
+        if let Ok(progress) = session.progress() {
+            progress.note_withheld(from);
+        }
+    }
+
     /// The same as [`complete_last_message`](Self::complete_last_message), but it loads the payload of the only message.
     pub(super) async fn load_last_message(
         &self,
