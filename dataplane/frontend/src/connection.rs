@@ -245,6 +245,10 @@ impl Connection {
                 Box::pin(self.rest()).await;
                 self.exchange()?;
             }
+            if self.must_take_in_turns() {
+                Box::pin(self.exchange_in_turns()).await?;
+                continue;
+            }
             if self.must_store_shared_subscriptions() {
                 // Messages may wait in the inbox already.
                 Box::pin(self.store_shared_subscriptions()).await?;

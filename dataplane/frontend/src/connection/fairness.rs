@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::session::Session;
 use super::{Connection, End, WakeCause};
 
 impl Connection {
@@ -21,6 +22,29 @@ impl Connection {
             Box::pin(self.rest()).await;
         }
         self.acquire_turn_permit().await;
+    }
+
+    pub(super) fn must_take_in_turns(&self) -> bool {
+        let session = self.session.as_deref();
+        session.is_some_and(Session::must_take_in_turns)
+    }
+
+    /// Like [`exchange`](Self::exchange), but it also checks many subscriptions against a changed policy.
+    pub(super) async fn exchange_in_turns(&mut self) -> Result<(), End> {
+        self.exchange()?;
+        while self.must_take_in_turns()
+            && let Some(session) = &mut self.session
+        {
+            self.turn_permit = None;
+            self.turn.note_rows(session.subscriptions.len());
+            session.run_keep_alive(&self.state, false);
+            let taking = Box::pin(session.take_in_turns(&self.state, &mut self.unwritten));
+            if let Some(reason) = taking.await {
+                return Err(End::Server(reason));
+            }
+            self.exchange()?;
+        }
+        Ok(())
     }
 
     /// Adds what the connection has done to the work of its tenant. `true`: the tenant is throttled.

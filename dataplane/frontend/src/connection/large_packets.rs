@@ -98,7 +98,7 @@ impl Connection {
                 return Ok(permit);
             }
             self.complete_ready()?;
-            self.exchange()?;
+            self.exchange_in_turns().await?;
         }
         let text = "too many large messages of the tenant wait on this node";
         Err(Refusal::new(ReasonCode::QuotaExceeded, text).into())
@@ -113,7 +113,7 @@ impl Connection {
             let text = "the rest of a large message has not arrived";
             let wake = waited.map_err(|_| Refusal::new(ReasonCode::KeepAliveTimeout, text))??;
             self.take_up(wake)?;
-            self.exchange()?;
+            self.exchange_in_turns().await?;
             self.turn_permit = None;
             if self.count_cost() {
                 self.rest().await;

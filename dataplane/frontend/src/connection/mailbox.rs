@@ -26,7 +26,7 @@ impl Connection {
                 MailboxRequest::Preview(policy, reply) => {
                     let session = self.session.as_mut().ok_or(End::Lost)?;
                     self.turn.note_rows(session.subscriptions.len());
-                    let _gone = reply.send(session.preview(policy));
+                    let _gone = reply.send(session.preview(policy).await);
                 }
                 MailboxRequest::Subscribe(filter, reply) => {
                     let _gone = reply.send(self.subscribe_for_client(filter).await?);

@@ -1,6 +1,5 @@
 //! What another policy would do to this connection. The same checks judge it as judge a real change.
 
-use tessera_mqtt::FilterSpec;
 use tessera_tenancy::diagnosis::{PreviewEffect, PreviewExample};
 use tessera_tenancy::{Action, Policy, WideSubscriptions};
 
@@ -12,14 +11,9 @@ type Conflict = (PreviewEffect, Action, String);
 
 impl Session {
     /// The gravest effect of this policy. `None`: nothing would change, as far as the connection can tell.
-    pub(super) fn preview(&mut self, policy: Policy) -> Option<PreviewExample> {
+    pub(super) async fn preview(&mut self, policy: Policy) -> Option<PreviewExample> {
         let present = std::mem::replace(&mut self.device.policy, policy);
-        let conflict = self
-            .denied_subscription(self.wide_subscriptions(), PreviewEffect::Disconnected)
-            .or_else(|| self.denied_publish())
-            .or_else(|| {
-                self.denied_subscription(WideSubscriptions::Refuse, PreviewEffect::Filtered)
-            });
+        let conflict = self.gravest_conflict().await;
         self.device.policy = present;
         let (effect, action, topic) = conflict?;
         Some(PreviewExample {
@@ -31,13 +25,26 @@ impl Session {
         })
     }
 
-    fn denied_subscription(
-        &self,
+    async fn gravest_conflict(&mut self) -> Option<Conflict> {
+        let wide = self.wide_subscriptions();
+        let disconnected = self
+            .denied_subscription(wide, PreviewEffect::Disconnected)
+            .await;
+        match disconnected.or_else(|| self.denied_publish()) {
+            None if wide == WideSubscriptions::Filter => {
+                self.denied_subscription(WideSubscriptions::Refuse, PreviewEffect::Filtered)
+                    .await
+            }
+            conflict => conflict,
+        }
+    }
+
+    async fn denied_subscription(
+        &mut self,
         wide: WideSubscriptions,
         effect: PreviewEffect,
     ) -> Option<Conflict> {
-        let is_denied = |filter: &FilterSpec| !self.may_subscribe(filter, wide);
-        let filter = self.subscriptions.filters().find(is_denied)?;
+        let filter = self.first_denied(wide).await?;
         let action = match filter.is_shared() {
             true => Action::SubscribeShared,
             false => Action::Subscribe,

@@ -306,7 +306,7 @@ impl Connection {
         let pause = waited.clamp(BLOCKED_PAUSE_MIN, BLOCKED_PAUSE_MAX);
         self.write_during(tokio::time::sleep(pause)).await;
         self.complete_ready()?;
-        self.exchange()
+        self.exchange_in_turns().await
     }
 
     fn acknowledge_when_stored(

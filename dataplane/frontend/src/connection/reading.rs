@@ -12,6 +12,16 @@ use super::session::Session;
 use crate::outbox::EndReason;
 use crate::state::FrontendState;
 
+/// Filters that are compared with a policy before other tasks run. With a long policy, each can take 0.1 ms.
+const JUDGED_PER_TURN: usize = 32;
+
+/// Lets other tasks run if a turn's share of filters was judged before the one at this position.
+pub(super) async fn yield_between_judgements(position: usize, device: &LoggedIn) {
+    if position > 0 && position.is_multiple_of(JUDGED_PER_TURN) && !device.may_do_all() {
+        tokio::task::yield_now().await;
+    }
+}
+
 impl Session {
     /// Whether the client may have this subscription. `wide` comes from [`Self::wide_subscriptions`].
     pub(super) fn may_subscribe(&self, filter: &FilterSpec, wide: WideSubscriptions) -> bool {
@@ -32,11 +42,53 @@ impl Session {
         }
     }
 
+    /// Whether the subscriptions are too many to judge them in one turn.
+    pub(super) fn has_many_subscriptions(&self) -> bool {
+        self.subscriptions.len() > JUDGED_PER_TURN
+    }
+
+    /// The first denied one of the subscriptions that one turn judges, from a position on.
+    pub(super) fn first_denied_at_once(
+        &self,
+        from: usize,
+        wide: WideSubscriptions,
+    ) -> Option<FilterSpec> {
+        if self.device.may_do_all() {
+            return None;
+        }
+        let mut filters = self.subscriptions.filters_from(from).take(JUDGED_PER_TURN);
+        filters.find(|filter| !self.may_subscribe(filter, wide))
+    }
+
+    /// The first denied one of all subscriptions. It borrows the session mutably, because that is not `Sync`.
+    pub(super) async fn first_denied(&mut self, wide: WideSubscriptions) -> Option<FilterSpec> {
+        for from in (0..self.subscriptions.len()).step_by(JUDGED_PER_TURN) {
+            yield_between_judgements(from, &self.device).await;
+            if let Some(denied) = self.first_denied_at_once(from, wide) {
+                return Some(denied);
+            }
+        }
+        None
+    }
+
     /// Checks all subscriptions against the current policy and setting. An error: the connection must end.
-    pub(super) fn check_subscriptions(&self, state: &FrontendState) -> Result<(), EndReason> {
+    pub(super) async fn check_subscriptions(
+        &mut self,
+        state: &FrontendState,
+    ) -> Result<(), EndReason> {
         let wide = self.wide_subscriptions();
-        let is_allowed = |filter| self.may_subscribe(&filter, wide);
-        if !self.device.may_do_all() && !self.subscriptions.filters().all(is_allowed) {
+        let denied = self.first_denied(wide).await;
+        self.finish_check(state, wide, denied.as_ref())
+    }
+
+    /// `denied` is what a check under the setting `wide` has found. An error: the connection must end.
+    pub(super) fn finish_check(
+        &self,
+        state: &FrontendState,
+        wide: WideSubscriptions,
+        denied: Option<&FilterSpec>,
+    ) -> Result<(), EndReason> {
+        if denied.is_some() {
             return Err(EndReason::SubscriptionDenied);
         }
         if wide == WideSubscriptions::Refuse {

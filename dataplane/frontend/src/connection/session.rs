@@ -18,7 +18,7 @@ use super::shared_memberships::SharedMemberships;
 use super::skipping::Skipping;
 use super::subscription_state::Subscriptions;
 use crate::outbox::keep_alive::Watched as _;
-use crate::outbox::{EndReason, Outbox};
+use crate::outbox::{EndReason, Outbox, Signals};
 use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -96,25 +96,74 @@ impl Session {
         charges.pay(&self.tenant.limits, (state.clock, now));
     }
 
-    /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end.
+    /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end. After a change of
+    /// the policy, a client with many subscriptions gets nothing before [`take_in_turns`](Self::take_in_turns).
     pub(crate) fn take(&mut self, state: &FrontendState, into: &mut BytesMut) -> Option<EndReason> {
         let before = into.len();
-        let signals = self.outbox.take(into);
+        let signals = match self.has_many_subscriptions() {
+            true => self.outbox.take_unless_changed(into),
+            false => Some(self.outbox.take(into)),
+        };
+        let Some(signals) = signals else {
+            // Publishes and stored messages are judged by the new policy meanwhile.
+            let updated = self.update_policy(&state.login);
+            let ended = self.withhold_if_denied(updated, into, before);
+            return self.outbox.end_reason().or(ended);
+        };
+        self.note_signals(&signals);
+        if !signals.credential_changed {
+            return signals.end;
+        }
+        let checked = self.update_policy(&state.login).and_then(|()| {
+            let wide = self.wide_subscriptions();
+            let denied = self.first_denied_at_once(0, wide);
+            self.finish_check(state, wide, denied.as_ref())
+        });
+        let denied = self.withhold_if_denied(checked, into, before);
+        signals.end.or(denied)
+    }
+
+    /// Whether only [`take_in_turns`](Self::take_in_turns) can go on.
+    pub(super) fn must_take_in_turns(&self) -> bool {
+        self.has_many_subscriptions() && self.outbox.has_credential_changed()
+    }
+
+    /// Like [`take`](Self::take), but other tasks run while it checks the subscriptions against the changed policy.
+    pub(super) async fn take_in_turns(
+        &mut self,
+        state: &FrontendState,
+        into: &mut BytesMut,
+    ) -> Option<EndReason> {
+        // Apart from `into`, so that nothing is written unchecked if this future is dropped.
+        let mut taken = BytesMut::new();
+        let signals = self.outbox.take(&mut taken);
+        self.note_signals(&signals);
+        let checked = match self.update_policy(&state.login) {
+            Ok(()) => self.check_subscriptions(state).await,
+            Err(reason) => Err(reason),
+        };
+        let denied = self.withhold_if_denied(checked, &mut taken, 0);
+        into.unsplit(taken);
+        signals.end.or(denied)
+    }
+
+    fn note_signals(&mut self, signals: &Signals) {
         if signals.available {
             self.inbox.note_available();
         }
-        self.shared_memberships.note(&signals);
-        let denied = signals
-            .credential_changed
-            .then(|| {
-                self.update_policy(&state.login)?;
-                self.check_subscriptions(state)
-            })
-            .and_then(Result::err);
-        if let Some(reason) = denied {
-            into.truncate(before);
-            self.outbox.end(reason);
-        }
-        signals.end.or(denied)
+        self.shared_memberships.note(signals);
+    }
+
+    /// Removes the bytes from `taken_at` on, and ends the connection, if its check has failed.
+    fn withhold_if_denied(
+        &self,
+        checked: Result<(), EndReason>,
+        bytes: &mut BytesMut,
+        taken_at: usize,
+    ) -> Option<EndReason> {
+        let reason = checked.err()?;
+        bytes.truncate(taken_at);
+        self.outbox.end(reason);
+        Some(reason)
     }
 }

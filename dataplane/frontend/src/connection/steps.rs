@@ -89,7 +89,7 @@ impl Connection {
         let mut next = Some(step);
         while let Some(step) = next {
             self.release_unread();
-            self.exchange()?;
+            self.exchange_in_turns().await?;
             self.turn_permit = None;
             next = self.run_one(*step).await?;
         }

@@ -14,6 +14,7 @@ use tessera_tenancy::LimitCode;
 
 use super::completions::detail_of;
 use super::rate::debt_pause;
+use super::reading::yield_between_judgements;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
 use super::subscription_state::SubscriptionLocation;
@@ -22,9 +23,6 @@ use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::publish::system_topics::{is_system_filter, is_unknown_system_filter, refresh_figures};
 use crate::state::FrontendState;
-
-/// Filters that are compared with a policy before other tasks run. With a long policy, each can take 0.1 ms.
-const JUDGED_PER_TURN: usize = 32;
 
 /// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
 #[derive(Debug, Default)]
@@ -83,7 +81,7 @@ impl Connection {
             }
             self.write_during(tokio::time::sleep(pause)).await;
             self.complete_ready()?;
-            self.exchange()?;
+            self.exchange_in_turns().await?;
         }
         Ok(())
     }
@@ -167,9 +165,7 @@ impl Session {
             let id = request.subscription_id;
             let outcome = self.check(state, (at, entry), id, &mut accepted, &mut results)?;
             results.outcomes.push(outcome);
-            if (at + 1) % JUDGED_PER_TURN == 0 && !self.device.may_do_all() {
-                tokio::task::yield_now().await;
-            }
+            yield_between_judgements(at + 1, &self.device).await;
         }
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_node.into_iter().unzip();
         let added = self.add_transient(state, &new).await;

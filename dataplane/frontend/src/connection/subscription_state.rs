@@ -68,7 +68,14 @@ impl Subscriptions {
     }
 
     pub(super) fn filters(&self) -> impl Iterator<Item = FilterSpec> {
-        self.0.iter().filter_map(Subscription::filter)
+        self.filters_from(0)
+    }
+
+    pub(super) fn filters_from(&self, position: usize) -> impl Iterator<Item = FilterSpec> {
+        self.0
+            .iter()
+            .skip(position)
+            .filter_map(Subscription::filter)
     }
 
     /// Those in the memory of this node.

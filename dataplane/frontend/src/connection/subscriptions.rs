@@ -19,6 +19,7 @@ use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_session::QUEUE_PREFIX;
 use tessera_tenancy::LimitCode;
 
+use super::reading::yield_between_judgements;
 use super::session::Session;
 use super::subscription_error::{SubscribeError, UnknownOutcome, end_without_answer};
 use super::subscription_state::SubscriptionLocation;
@@ -270,15 +271,39 @@ impl Session {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            let wide = self.wide_subscriptions();
-            let is_denied = |stored: &StoredSubscription| !self.may_subscribe(&stored.filter, wide);
-            if !are_denials_final && page.iter().any(is_denied) {
-                Box::pin(self.catch_up_rights(state)).await?;
-                are_denials_final = true;
-            }
-            let taken = self.take_over_page(state, page).await;
+            let (allowed, denied) = self.judge_page(state, page, &mut are_denials_final).await?;
+            let taken = self.take_over_page(state, allowed, denied).await;
             taken.map_err(|error| end_without_answer(&error))?;
         }
+    }
+
+    /// Divides stored subscriptions into those that the client may keep, and the filters of the others.
+    async fn judge_page(
+        &mut self,
+        state: &FrontendState,
+        page: Vec<StoredSubscription>,
+        are_denials_final: &mut bool,
+    ) -> Result<(Vec<StoredSubscription>, Vec<FilterSpec>), End> {
+        let (mut allowed, mut denied) = (Vec::with_capacity(page.len()), Vec::new());
+        for (at, stored) in page.into_iter().enumerate() {
+            let mut is_allowed = self.may_keep(&stored.filter);
+            if !is_allowed && !std::mem::replace(are_denials_final, true) {
+                Box::pin(self.catch_up_rights(state)).await?;
+                is_allowed = self.may_keep(&stored.filter);
+            }
+            match is_allowed {
+                true => allowed.push(stored),
+                false => denied.push(stored.filter),
+            }
+            yield_between_judgements(at + 1, &self.device).await;
+        }
+        Ok((allowed, denied))
+    }
+
+    fn may_keep(&self, filter: &FilterSpec) -> bool {
+        // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
+        let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
+        !is_dead && self.may_subscribe(filter, self.wide_subscriptions())
     }
 
     /// Takes over the policy and the setting under which other nodes may have granted the stored subscriptions.
@@ -297,23 +322,17 @@ impl Session {
     async fn take_over_page(
         &mut self,
         state: &Arc<FrontendState>,
-        page: Vec<StoredSubscription>,
+        allowed: Vec<StoredSubscription>,
+        denied: Vec<FilterSpec>,
     ) -> Result<(), UnknownOutcome> {
-        let (mut denied, mut leaving, mut intended) = (Vec::new(), Vec::new(), Vec::new());
-        let wide = self.wide_subscriptions();
-        for stored in page {
+        let (mut leaving, mut intended) = (Vec::new(), Vec::new());
+        for stored in allowed {
             let StoredSubscription {
                 filter,
                 options,
                 subscription_id,
                 state: stage,
             } = stored;
-            // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
-            let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
-            if is_dead || !self.may_subscribe(&filter, wide) {
-                denied.push(filter);
-                continue;
-            }
             match stage {
                 SubscriptionState::Leaving => {
                     leaving.push(filter);
@@ -363,13 +382,12 @@ impl Connection {
         if let Some(session) = self.session.take_if(|session| session.inbox.is_resumed()) {
             self.load_subscriptions_of(session).await?;
         }
-        let Some(session) = &self.session else {
+        let Some(session) = &mut self.session else {
             return Ok(());
         };
         session.note_subscriptions();
-        session
-            .check_subscriptions(&self.state)
-            .map_err(End::Server)
+        let checked = session.check_subscriptions(&self.state).await;
+        checked.map_err(End::Server)
     }
 
     async fn load_subscriptions_of(&mut self, mut session: Box<Session>) -> Result<(), End> {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::BytesMut;
+use parking_lot::MutexGuard;
 use tessera_session::LeftQueue;
 
 use super::{Outbox, Signals, State};
@@ -12,12 +13,34 @@ use crate::outbox::buffers;
 impl Outbox {
     /// Moves the encoded messages to the end of `into`, and returns the signals since the last call.
     pub(crate) fn take(self: &Arc<Self>, into: &mut BytesMut) -> Signals {
+        self.take_with_signals(self.state.lock(), into)
+    }
+
+    /// The same, unless the client's credential has changed. Then messages and signals stay until the new policy is checked.
+    pub(crate) fn take_unless_changed(self: &Arc<Self>, into: &mut BytesMut) -> Option<Signals> {
         let mut state = self.state.lock();
+        if state.signals.credential_changed {
+            state.signalled = false;
+            return None;
+        }
+        Some(self.take_with_signals(state, into))
+    }
+
+    fn take_with_signals(
+        self: &Arc<Self>,
+        mut state: MutexGuard<'_, State>,
+        into: &mut BytesMut,
+    ) -> Signals {
         let buffer = self.take_buffer(&mut state);
         let signals = std::mem::take(&mut state.signals);
         drop(state);
         append(buffer, into);
         signals
+    }
+
+    /// Whether the next [`take`](Self::take) signals a changed credential.
+    pub(crate) fn has_credential_changed(&self) -> bool {
+        self.state.lock().signals.credential_changed
     }
 
     /// Moves the encoded messages to the end of `into`. The signals stay for [`take`](Self::take).

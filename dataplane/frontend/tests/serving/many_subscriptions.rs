@@ -1,10 +1,11 @@
 //! Sessions with many subscriptions.
 
-use tessera_mqtt::{Qos, ReasonCode, SubscriptionOptions};
+use tessera_mqtt::{Packet, Qos, ReasonCode, SubscriptionOptions};
 use tessera_shard::ShardStatus;
+use tessera_tenancy::{Action, Effect};
 
 use crate::client::{Device, Hello};
-use crate::harness::{ACME, Harness};
+use crate::harness::{ACME, Harness, set_policy};
 
 const QOS: Qos = Qos::AtLeastOnce;
 const GRANTED: ReasonCode = ReasonCode::GrantedQos1;
@@ -177,4 +178,50 @@ async fn many_identifiers_of_one_client_keep_no_message_from_another() {
     assert_eq!(ack.reason, ReasonCode::Success);
     assert_eq!(other.receive_payload().await, "m");
     assert_eq!(many.receive().await.subscription_ids.len(), 255);
+}
+
+// One thread: the other client is served only if the task of the one with the subscriptions waits.
+#[tokio::test]
+async fn others_are_served_while_many_subscriptions_are_checked_against_a_changed_policy() {
+    let harness = Harness::start().await;
+    let mut busy = harness.connected(&Hello::new(ACME, "busy")).await;
+    subscribe_many(&mut busy, 4 * PACKET).await;
+    // This one is judged last.
+    busy.subscribe("z", QOS).await;
+    let mut quiet = harness.connected(&Hello::new(ACME, "q").by("two")).await;
+    harness.change(set_policy(
+        ACME,
+        "one",
+        &[(Effect::Allow, Action::Subscribe, "f/#")],
+    ));
+    let answer = quiet.publish_acknowledged("z", "denied").await;
+    assert_eq!(answer.reason, ReasonCode::Success, "the check is not over");
+    let Packet::Disconnect(disconnect) = busy.next().await else {
+        panic!("the client has got a denied message")
+    };
+    assert_eq!(disconnect.reason, ReasonCode::NotAuthorized);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn messages_wait_in_order_while_many_subscriptions_are_checked() {
+    for hello in Hello::of_every_kind(ACME, "reader") {
+        let harness = Harness::start().await;
+        let mut reader = harness.connected(&hello).await;
+        subscribe_many(&mut reader, PACKET).await;
+        let mut publisher = harness.connected(&Hello::new(ACME, "p").by("two")).await;
+        for (number, allowed) in ["f/#", "#"].repeat(5).into_iter().enumerate() {
+            harness.change(set_policy(
+                ACME,
+                "one",
+                &[(Effect::Allow, Action::Subscribe, allowed)],
+            ));
+            publisher
+                .publish_acknowledged("f/0", &number.to_string())
+                .await;
+        }
+        for number in 0..10 {
+            assert_eq!(reader.receive_payload().await, number.to_string());
+        }
+        reader.expect_nothing().await;
+    }
 }
