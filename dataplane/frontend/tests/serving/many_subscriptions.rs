@@ -1,5 +1,6 @@
 //! Sessions with many subscriptions.
 
+use futures_util::FutureExt as _;
 use tessera_mqtt::{Packet, Qos, ReasonCode, SubscriptionOptions};
 use tessera_shard::ShardStatus;
 use tessera_tenancy::{Action, Effect};
@@ -195,7 +196,11 @@ async fn others_are_served_while_many_subscriptions_are_checked_against_a_change
         &[(Effect::Allow, Action::Subscribe, "f/#")],
     ));
     let answer = quiet.publish_acknowledged("z", "denied").await;
-    assert_eq!(answer.reason, ReasonCode::Success, "the check is not over");
+    assert_eq!(answer.reason, ReasonCode::Success);
+    assert!(
+        busy.next().now_or_never().is_none(),
+        "the check is not over"
+    );
     let Packet::Disconnect(disconnect) = busy.next().await else {
         panic!("the client has got a denied message")
     };
