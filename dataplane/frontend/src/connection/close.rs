@@ -10,8 +10,8 @@ use tessera_session::{Loan, Refusal};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 
 use super::completions::Completions;
+use super::inbox_session::Skipping;
 use super::session::Session;
-use super::skipping::Skipping;
 use super::{Connection, End, UNWRITTEN_BYTES_MAX, WritePosition};
 use crate::cluster::FlushOutcome;
 use crate::outbox::EndReason;

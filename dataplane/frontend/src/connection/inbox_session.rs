@@ -7,6 +7,7 @@ use std::time::Duration;
 use tessera_inbox::{Attached, Inbox, LoggedConnection, SessionError, SessionKind, SessionRef};
 use tessera_mqtt::{Message, PacketId, Qos};
 use tessera_session::InboundPublish;
+use tokio::task::JoinSet;
 
 use crate::state::FrontendState;
 
@@ -43,6 +44,17 @@ pub(crate) struct InboxSession {
     pub(super) acknowledged_below: u64,
     /// The inbox is being told of an urgent acknowledgement now.
     pub(super) acknowledging: bool,
+}
+
+/// What a session keeps once it has skipped messages of its queue. Few sessions do.
+#[derive(Debug, Default)]
+pub(crate) struct Skipping {
+    /// Marks that the inbox has to store before the session may have another owner.
+    pub(super) marks: JoinSet<()>,
+    /// This node has the configuration under which the messages below this number were stored, or a later one.
+    pub(super) denials_final_below: u64,
+    /// Messages that were skipped since the last pause.
+    pub(super) since_pause: u64,
 }
 
 impl InboxSession {

@@ -10,12 +10,11 @@ use tessera_login::LoggedIn;
 use tessera_tenancy::Action;
 
 use super::completions::Completions;
-use super::inbox_session::InboxSession;
+use super::inbox_session::{InboxSession, Skipping};
 use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::scram::Scram;
 use super::shared_memberships::SharedMemberships;
-use super::skipping::Skipping;
 use super::subscription_state::Subscriptions;
 use crate::outbox::keep_alive::Watched as _;
 use crate::outbox::{EndReason, Outbox, Signals};

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use tessera_inbox::{Fetched, Queued};
 use tessera_mqtt::Qos;
-use tokio::task::JoinSet;
 
 use super::completions::Completion;
 use super::rights::end_behind;
@@ -21,17 +20,6 @@ const SKIPPED_MAX: usize = 1024;
 const SKIPPED_PER_TURN: u64 = 512;
 /// The pause after so many. It is a timer, because a completion that only yields can be polled twice in one turn.
 const SKIP_PAUSE: Duration = Duration::from_millis(1);
-
-/// What a session keeps once it has skipped messages of its queue. Few sessions do.
-#[derive(Debug, Default)]
-pub(crate) struct Skipping {
-    /// Marks that the inbox has to store before the session may have another owner.
-    pub(super) marks: JoinSet<()>,
-    /// This node has the configuration under which the messages below this number were stored, or a later one.
-    denials_final_below: u64,
-    /// Messages that were skipped since the last pause.
-    since_pause: u64,
-}
 
 impl Session {
     /// Adds the sequence numbers of wills that the client has got at QoS 0 already, and keeps the list in order.
