@@ -28,7 +28,9 @@ mod unarchived;
 mod writer;
 mod written;
 
-pub(crate) use folder_info::{read_owner, read_ranges, read_removal, write_owner};
+pub(crate) use folder_info::{
+    read_owner, read_ranges, read_ranges_to_clear, read_removal, write_owner,
+};
 pub(crate) use group::{GroupLog, LogEnd, LogHandle, write_alone};
 pub(crate) use memory::payload_bytes;
 pub(crate) use node_log::{LogOptions, NodeLog};

@@ -1,5 +1,6 @@
 //! An open store: it starts, creates and removes the replicas on this node, with their files and tasks.
 
+mod removal;
 mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +22,6 @@ use crate::machine::StateMachine;
 use crate::measure::MeasuredFile;
 use crate::options::EngineOptions;
 use crate::proposer::ProposerContext;
-use crate::raft_types::LogId;
 use crate::range::{RangeRecord, STRIPES_MAX, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::{Replica, ReplicaSetup};
@@ -136,7 +136,7 @@ impl OpenStore {
         for replica in replicas {
             self.add(replica);
         }
-        Ok(())
+        self.finish_removals().await
     }
 
     /// Creates an empty replica of a range that exists on other nodes, if there is none here.
@@ -267,41 +267,6 @@ impl OpenStore {
         let replica = self.start_replica(record).await?;
         self.add(replica);
         Ok(())
-    }
-
-    fn removed_at(&self, shard: ShardId) -> Result<Option<LogId>, RowError> {
-        log::read_removal(&*self.setup.log.database().get_open()?, shard)
-    }
-
-    /// Removes this node's replica of a group. The change of members at `since` has removed the
-    /// node.
-    pub(crate) async fn remove_replica(&self, shard: ShardId, since: LogId) -> Result<(), Refusal> {
-        let _creating = self.creating.lock().await;
-        let Some(replica) = self.replicas.get(shard) else {
-            return Ok(());
-        };
-        if replica.members_changed_at() > Some(since) {
-            // The message is old: this node has been added again since then.
-            return Ok(());
-        }
-        self.replicas.remove(shard);
-        replica.state.group.set_removed();
-        let range = replica.state.group.extent().range;
-        replica
-            .state
-            .group
-            .machine
-            .removed(range.start(), range.end());
-        replica.proposer.end(&ProposeError::RangeMoved { shard });
-        replica.stop().await;
-        let recorded_removal = self.setup.log.record_removal(self.kind, shard, since).await;
-        recorded_removal.map_err(|_failed| Refusal::Unavailable)?;
-        let extent = replica.state.group.extent();
-        let cleared = replica.state.stripe.clear(extent).await;
-        cleared.map_err(|_failed| Refusal::Unavailable)?;
-        // Only now, because no restart can need it any more.
-        let removed = replica.state.stripe.remove_snapshot_file(shard);
-        removed.map_err(|_failed| Refusal::Unavailable)
     }
 
     async fn start_replica(&self, record: &RangeRecord) -> Result<Arc<Replica>, OpenError> {

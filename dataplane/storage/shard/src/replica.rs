@@ -89,6 +89,8 @@ pub(crate) struct Replica {
     pub(crate) proposer: Arc<Proposer>,
     pub(crate) raft: Raft,
     pub(crate) state: StateHandle,
+    /// The number of the state file that has its rows.
+    pub(crate) stripe_number: u8,
     pub(crate) receiver: Receiver,
     pub(crate) lag: Mutex<LagTracker>,
     pub(crate) link: GroupLink,
@@ -153,6 +155,7 @@ impl Replica {
             fence: setup.fence.clone(),
             unsplittable_bytes: AtomicU64::new(0),
             is_chosen_leader: AtomicBool::new(false),
+            stripe_number: record.stripe,
             is_new_group: false,
             is_stopped: AtomicBool::new(false),
         };

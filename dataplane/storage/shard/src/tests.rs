@@ -23,6 +23,7 @@ mod reading;
 mod rebalance;
 mod recover;
 mod remote;
+mod removal;
 mod silence;
 mod snapshots;
 mod space;

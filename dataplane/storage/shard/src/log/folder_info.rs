@@ -9,7 +9,9 @@ use crate::bytes_io::Reader;
 use crate::checksum::{Tag, insert_sealed, unseal};
 use crate::error::RowError;
 use crate::log::node_log::NodeLog;
-use crate::log::rows::{META, NODE_KEY, range_key, range_prefix, read_meta, removal_key};
+use crate::log::rows::{
+    META, NODE_KEY, RangeList, range_key, range_prefix, read_meta, removal_key,
+};
 use crate::raft_types::{LogId, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 
@@ -54,10 +56,26 @@ pub(crate) fn read_ranges(
     database: &Database,
     kind: StoreKind,
 ) -> Result<Vec<RangeRecord>, RowError> {
+    read_list(database, RangeList::Replicas, kind)
+}
+
+/// The ranges of removed replicas whose rows may still be in their state files.
+pub(crate) fn read_ranges_to_clear(
+    database: &Database,
+    kind: StoreKind,
+) -> Result<Vec<RangeRecord>, RowError> {
+    read_list(database, RangeList::ToClear, kind)
+}
+
+fn read_list(
+    database: &Database,
+    list: RangeList,
+    kind: StoreKind,
+) -> Result<Vec<RangeRecord>, RowError> {
     const DAMAGED: RowError = RowError::undecodable("key range");
     let txn = database.begin_read().map_err(RowError::storage)?;
     let table = txn.open_table(META).map_err(RowError::storage)?;
-    let prefix = range_prefix(kind);
+    let prefix = range_prefix(list, kind);
     let mut end = prefix;
     end[1] += 1;
     let mut records = Vec::new();
@@ -94,22 +112,33 @@ pub(crate) fn read_removal(database: &Database, shard: ShardId) -> Result<Option
 
 impl NodeLog {
     /// Deletes the log of a group from which this node was removed, and records the change that
-    /// removed it. Durable when this returns.
+    /// removed it, and that its rows are to be deleted. Durable when this returns.
     pub(crate) async fn record_removal(
         &self,
         kind: StoreKind,
-        shard: ShardId,
+        removed: &RangeRecord,
         since: LogId,
     ) -> io::Result<()> {
+        let shard = removed.shard;
         let value = [
             since.index.to_le_bytes(),
             since.leader_id.term.to_le_bytes(),
         ];
         let rows = vec![
             (removal_key(shard).to_vec(), Some(value.concat())),
-            (range_key(kind, shard).to_vec(), None),
+            (range_key(RangeList::Replicas, kind, shard).to_vec(), None),
+            (
+                range_key(RangeList::ToClear, kind, shard).to_vec(),
+                Some(removed.encode()),
+            ),
         ];
         self.delete_group(shard, rows).await
+    }
+
+    /// Records that the rows of a removed replica are deleted. Durable when this returns.
+    pub(crate) async fn record_cleared(&self, kind: StoreKind, shard: ShardId) -> io::Result<()> {
+        let key = range_key(RangeList::ToClear, kind, shard);
+        self.write_meta(vec![(key.to_vec(), None)]).await
     }
 
     /// Records ranges of a store in one transaction. Durable when this returns.
@@ -119,7 +148,7 @@ impl NodeLog {
         records: &[RangeRecord],
     ) -> io::Result<()> {
         let row = |record: &RangeRecord| {
-            let key = range_key(kind, record.shard).to_vec();
+            let key = range_key(RangeList::Replicas, kind, record.shard).to_vec();
             (key, Some(record.encode()))
         };
         self.write_meta(records.iter().map(row).collect()).await

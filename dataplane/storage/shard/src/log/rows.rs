@@ -53,16 +53,29 @@ pub(crate) const NODE_KEY: &[u8] = b"n";
 /// The key of the journal's start.
 pub(crate) const JOURNAL_START_KEY: &[u8] = b"j";
 
+/// Why a range is recorded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RangeList {
+    /// This node has a replica of it.
+    Replicas,
+    /// Its replica was removed, and its rows are still to be deleted. Earlier versions ignore this list.
+    ToClear,
+}
+
 /// The key of a recorded range.
-pub(crate) fn range_key(kind: StoreKind, shard: ShardId) -> [u8; 10] {
+pub(crate) fn range_key(list: RangeList, kind: StoreKind, shard: ShardId) -> [u8; 10] {
     let mut key = [0; 10];
-    key[..2].copy_from_slice(&range_prefix(kind));
+    key[..2].copy_from_slice(&range_prefix(list, kind));
     key[2..].copy_from_slice(&shard.as_u64().to_be_bytes());
     key
 }
 
-pub(crate) const fn range_prefix(kind: StoreKind) -> [u8; 2] {
-    [b'r', kind.code()]
+pub(crate) const fn range_prefix(list: RangeList, kind: StoreKind) -> [u8; 2] {
+    let list = match list {
+        RangeList::Replicas => b'r',
+        RangeList::ToClear => b'c',
+    };
+    [list, kind.code()]
 }
 
 /// The index under which a group's committed position is stored.

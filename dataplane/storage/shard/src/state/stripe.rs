@@ -183,6 +183,12 @@ impl Stripe {
         stored_extents(&*self.shared.file.current_open()?)
     }
 
+    /// The rows of an extent, also if no group has it.
+    #[cfg(test)]
+    pub(crate) fn view_of(&self, extent: &Extent) -> View {
+        View::new(self.current().unwrap(), extent.clone())
+    }
+
     /// Removes a group and deletes its rows, except those that other groups own. Durable when this
     /// returns.
     pub(crate) async fn clear(&self, extent: Extent) -> io::Result<()> {
