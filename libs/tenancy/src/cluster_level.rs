@@ -65,6 +65,8 @@ impl ClusterLevel {
     pub const WILLS_BY_CLIENT: Self = Self(4);
     /// A node compares its configuration with those of the others, before it drops something that a policy denies.
     pub const COMPARED_CONFIG: Self = Self(4);
+    /// The store of retained messages remembers only a bounded number of a tenant's publishers for long.
+    pub const COUNTED_PUBLISHERS: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

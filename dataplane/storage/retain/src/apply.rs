@@ -1,6 +1,8 @@
 //! Applies committed commands to rows. The result depends only on the command, the rows and the
 //! group's time.
 
+mod publishers;
+
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -19,7 +21,6 @@ use crate::keys::{Row, due_until, everything_but_figures};
 use crate::lookup::Lookup;
 use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
 use crate::path::is_path;
-use crate::publisher::{Origin, PublisherRow};
 
 /// Rows that one expire command handles. Each touches three rows, so the command stays below 1,000.
 const EXPIRED_MAX: usize = 300;
@@ -166,42 +167,6 @@ struct Change<'a> {
 }
 
 impl Change<'_> {
-    /// Applies a publish, unless it was applied before: the topic may have a newer message now. A
-    /// refused publish is not recorded.
-    fn once(
-        &mut self,
-        origin: Option<Origin<'_>>,
-        act: impl FnOnce(&mut Self) -> Result<Reply, RowError>,
-    ) -> Result<Reply, RowError> {
-        let Some(origin) = origin else {
-            return act(self);
-        };
-        let publisher = origin.publisher;
-        let key = Row::Publisher { publisher }.key(self.tenant);
-        let mut row = match self.rows.get(&key)? {
-            None => PublisherRow::default(),
-            Some(value) => {
-                PublisherRow::decode(&value).ok_or(RowError::undecodable("publisher"))?
-            }
-        };
-        if row.knows(origin.number) {
-            return Ok(Reply::Put(PutOutcome::Known));
-        }
-        let reply = act(self)?;
-        if matches!(reply, Reply::Malformed | Reply::Put(PutOutcome::Full)) {
-            return Ok(reply);
-        }
-        let former_ms = row.due_ms;
-        if row.note(&origin, self.now_ms) {
-            let due = |due_ms| Row::PublisherDue { due_ms, publisher }.key(self.tenant);
-            self.rows.delete(&due(former_ms))?;
-            self.rows.put(&due(row.due_ms), &[])?;
-            self.note_due(row.due_ms);
-        }
-        self.rows.put(&key, &row.encode())?;
-        Ok(reply)
-    }
-
     /// Applies puts that came together, unless one of them cannot be read.
     fn put_all(
         &mut self,
@@ -337,10 +302,16 @@ impl Change<'_> {
             match Row::parse(&key) {
                 Some((_, Row::Due { path, .. })) => messages += u64::from(self.remove(path)?),
                 Some((_, Row::PublisherDue { publisher, .. })) => {
-                    self.rows
-                        .delete(&Row::Publisher { publisher }.key(self.tenant))?;
+                    self.forget_publisher(publisher, &key)?;
                 }
-                Some((_, Row::Figures | Row::Message { .. } | Row::Publisher { .. })) | None => {
+                Some((
+                    _,
+                    Row::Figures
+                    | Row::Message { .. }
+                    | Row::Publisher { .. }
+                    | Row::PublisherCount,
+                ))
+                | None => {
                     return Err(RowError::undecodable("key"));
                 }
             }

@@ -27,6 +27,8 @@ const ERASE: u8 = 32;
 const PUT_ALL: u8 = 33;
 const PUT_PART: u8 = 34;
 const TIMED: u8 = 35;
+const PUT_COUNTED: u8 = 36;
+const CLEAR_COUNTED: u8 = 37;
 
 /// What [`Command::PutPart`] begins with.
 pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
@@ -79,7 +81,7 @@ impl<'a> Command<'a> {
                 body,
                 origin,
             } => {
-                write_kind(out, [PUT, PUT_ONCE], origin.as_ref())
+                write_kind(out, [PUT, PUT_ONCE, PUT_COUNTED], origin.as_ref())
                     .blob(path)
                     .varint(bounds.messages_max)
                     .varint(bounds.bytes_max);
@@ -96,7 +98,7 @@ impl<'a> Command<'a> {
             }
             Self::PutPart(part) => part.write(out.u8(PUT_PART)),
             Self::Clear { path, origin } => {
-                write_kind(out, [CLEAR, CLEAR_ONCE], origin.as_ref()).blob(path);
+                write_kind(out, [CLEAR, CLEAR_ONCE, CLEAR_COUNTED], origin.as_ref()).blob(path);
             }
             Self::Expire => {
                 out.u8(EXPIRE);
@@ -136,11 +138,12 @@ impl<'a> Command<'a> {
 
     fn read_fields(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
         let origin = match kind {
-            PUT_ONCE | CLEAR_ONCE => Some(Origin::read(reader)?),
+            PUT_ONCE | CLEAR_ONCE => Some(Origin::read(reader, false)?),
+            PUT_COUNTED | CLEAR_COUNTED => Some(Origin::read(reader, true)?),
             _ => None,
         };
         Some(match kind {
-            PUT | PUT_ONCE => Self::Put {
+            PUT | PUT_ONCE | PUT_COUNTED => Self::Put {
                 path: reader.blob()?,
                 bounds: read_bounds(reader)?,
                 body: reader.blob()?,
@@ -150,7 +153,7 @@ impl<'a> Command<'a> {
                 bounds: read_bounds(reader)?,
                 messages: read_messages(reader)?,
             },
-            CLEAR | CLEAR_ONCE => Self::Clear {
+            CLEAR | CLEAR_ONCE | CLEAR_COUNTED => Self::Clear {
                 path: reader.blob()?,
                 origin,
             },
@@ -184,13 +187,13 @@ fn read_messages<'a>(reader: &mut Reader<'a>) -> Option<Vec<(&'a [u8], &'a [u8])
 /// Writes the kind for a command with or without an origin, then the origin.
 fn write_kind<'w>(
     out: &'w mut Writer,
-    [plain, once]: [u8; 2],
+    [plain, once, counted]: [u8; 3],
     origin: Option<&Origin<'_>>,
 ) -> &'w mut Writer {
     match origin {
         None => out.u8(plain),
         Some(origin) => {
-            origin.write(out.u8(once));
+            origin.write(out.u8(origin.counted_max.map_or(once, |_| counted)));
             out
         }
     }
@@ -289,7 +292,7 @@ mod tests {
     use proptest::prelude::*;
     use tessera_tenancy::encode_hex;
 
-    fn golden() -> [(Command<'static>, &'static str); 8] {
+    fn golden() -> [(Command<'static>, &'static str); 10] {
         let bounds = RetainBounds {
             messages_max: 3,
             bytes_max: 300,
@@ -304,8 +307,13 @@ mod tests {
             publisher: b"p",
             number: 5,
             floor: 4,
+            counted_max: None,
         });
-        let put_once = Command::Put {
+        let counted = origin.map(|origin| Origin {
+            counted_max: Some(6),
+            ..origin
+        });
+        let put_once = |origin| Command::Put {
             path: b"\x01a",
             bounds,
             body: b"body",
@@ -327,7 +335,15 @@ mod tests {
             (clear(None), "0102 020161"),
             (Command::Expire, "0103"),
             (Command::Erase, "0120"),
-            (put_once, "0104 0170 05 04 020161 03 ac02 04626f6479"),
+            (
+                put_once(origin),
+                "0104 0170 05 04 020161 03 ac02 04626f6479",
+            ),
+            (
+                put_once(counted),
+                "0124 0170 05 04 06 020161 03 ac02 04626f6479",
+            ),
+            (clear(counted), "0125 0170 05 04 06 020161"),
             (clear(origin), "0105 0170 05 04 020161"),
             (
                 Command::PutAll {

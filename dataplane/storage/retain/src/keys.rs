@@ -6,6 +6,7 @@
 //! tenant(16) · 03 · due ms(8) · path  a message that expires at that time
 //! tenant(16) · 03 · due ms(8) · FF · publisher  a publisher that is forgotten at that time
 //! tenant(16) · 04 · publisher         which QoS 2 messages of a publisher were applied
+//! tenant(16) · 05                     how many publishers are counted
 //! tenant(16) · 20 · …                 large payloads ([`tessera_store_base::payloads`])
 //! ```
 //! A path is the levels of a topic ([`path`](crate::path)); no path begins with FF. A publisher is
@@ -18,6 +19,7 @@ const FIGURES: u8 = 1;
 const MESSAGE: u8 = 2;
 const DUE: u8 = 3;
 const PUBLISHER: u8 = 4;
+const PUBLISHER_COUNT: u8 = 5;
 
 /// In the place of a path: a publisher follows.
 const NO_PATH: u8 = 0xFF;
@@ -33,6 +35,7 @@ pub(crate) enum Row<'a> {
     Due { due_ms: u64, path: &'a [u8] },
     Publisher { publisher: &'a [u8] },
     PublisherDue { due_ms: u64, publisher: &'a [u8] },
+    PublisherCount,
 }
 
 impl<'a> Row<'a> {
@@ -40,6 +43,7 @@ impl<'a> Row<'a> {
     pub(crate) fn key(self, tenant: TenantId) -> Vec<u8> {
         match self {
             Self::Figures => part(tenant, FIGURES),
+            Self::PublisherCount => part(tenant, PUBLISHER_COUNT),
             Self::Message { path } => [&part(tenant, MESSAGE), path].concat(),
             Self::Due { due_ms, path } => {
                 [&part(tenant, DUE), &due_ms.to_be_bytes()[..], path].concat()
@@ -68,6 +72,7 @@ impl<'a> Row<'a> {
                 }
             }
             PUBLISHER => Self::Publisher { publisher: rest },
+            PUBLISHER_COUNT if rest.is_empty() => Self::PublisherCount,
             _ => return None,
         };
         Some((TenantId::from_bytes(*tenant), row))
@@ -120,6 +125,7 @@ mod tests {
                 "0300000000000001020161026263",
             ),
             (Row::Publisher { publisher: b"p" }, "0470"),
+            (Row::PublisherCount, "05"),
             (
                 Row::PublisherDue {
                     due_ms: 258,

@@ -27,7 +27,7 @@
 //!   with nothing to expire costs nothing.
 //! - **Publishers are remembered for at least 7 days** after their last retained message with QoS
 //!   2. Their sessions end in another store. Keeping a row for some days is simpler than a message
-//!   between the stores.
+//!   between the stores. A tenant with more publishers than it may have retained messages keeps the further ones for 15 minutes.
 //! - **Readers skip messages that have expired** by their own clock. The rows are removed later, by
 //!   the group's time.
 //! - **The figures count stored bytes**: keys and values, so that limits match the use of the disk.

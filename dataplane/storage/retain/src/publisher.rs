@@ -4,17 +4,25 @@
 //! ```text
 //! form(1) = 01 · forgotten at ms(8) · floor · count · number…
 //! ```
-//! The publisher's session ends in another store. So these rows are removed after some time.
+//! The publisher's session ends in another store. So these rows are removed after some time. Clients with random identifiers leave
+//! a row for each connection, so only a bounded number of rows is kept for days. These are **counted**.
 //!
 //! The rules are in `dataplane/PROTOCOLS.md, Exactly once`.
 
 use tessera_store_base::{Reader, SessionIncarnation, Writer};
+use tessera_tenancy::{PARTITIONS, TenantId};
 
 const FORM: u8 = 1;
 
 /// How long a publisher is remembered at least after its last retained message with QoS 2: 7 days.
 /// If a client sends a message again after a longer time, its topic may be set twice.
 pub(crate) const KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
+
+/// The same while its tenant has too many counted publishers. The tenant's rate of connects bounds these rows.
+pub(crate) const BRIEFLY_KEPT_MS: u64 = 15 * 60 * 1_000;
+
+/// Publishers that a tenant may have counted, however few retained messages it may have.
+const COUNTED_MIN: u64 = 1_000;
 
 /// Publishes that are remembered of one publisher. This is more than a client can have without an
 /// answer. The smallest number is forgotten first.
@@ -27,6 +35,19 @@ pub(crate) struct Origin<'a> {
     pub(crate) number: u64,
     /// Publishes with a smaller number will not be sent again.
     pub(crate) floor: u64,
+    /// How many publishers may be counted. `None`: this one is kept for days, and not counted. `Some` needs
+    /// [`ClusterLevel::COUNTED_PUBLISHERS`](tessera_tenancy::ClusterLevel::COUNTED_PUBLISHERS).
+    pub(crate) counted_max: Option<u64>,
+}
+
+/// How many publishers a tenant or one of its partitions may have counted: one for each retained message that it may have.
+pub(crate) fn counted_max(tenant: TenantId, messages_max: u64) -> u64 {
+    let parts = if tenant.is_partition() {
+        PARTITIONS as u64
+    } else {
+        1
+    };
+    (messages_max / parts).max(COUNTED_MIN)
 }
 
 /// What is remembered of a publisher.
@@ -49,13 +70,21 @@ impl<'a> Origin<'a> {
         out.blob(self.publisher)
             .varint(self.number)
             .varint(self.floor);
+        if let Some(counted_max) = self.counted_max {
+            out.varint(counted_max);
+        }
     }
 
-    pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+    /// The kind of its command says whether it has a bound.
+    pub(crate) fn read(reader: &mut Reader<'a>, has_bound: bool) -> Option<Self> {
         Some(Self {
             publisher: reader.blob()?,
             number: reader.varint()?,
             floor: reader.varint()?,
+            counted_max: match has_bound {
+                true => Some(reader.varint()?),
+                false => None,
+            },
         })
     }
 }
@@ -66,9 +95,8 @@ impl PublisherRow {
         number < self.floor || self.numbers.binary_search(&number).is_ok()
     }
 
-    /// Records that the publish is applied. Returns whether the publisher is remembered for longer
-    /// now.
-    pub(crate) fn note(&mut self, origin: &Origin<'_>, now_ms: u64) -> bool {
+    /// Records that the publish is applied.
+    pub(crate) fn note(&mut self, origin: &Origin<'_>) {
         self.floor = self.floor.max(origin.floor);
         let settled = self.numbers.partition_point(|number| *number < self.floor);
         self.numbers.drain(..settled);
@@ -77,12 +105,12 @@ impl PublisherRow {
         }
         let excess = self.numbers.len().saturating_sub(NUMBERS_MAX);
         self.numbers.drain(..excess);
-        // Not for every publish: this rewrites two rows.
-        let is_old = self.due_ms < now_ms.saturating_add(KEPT_MS);
-        if is_old {
-            self.due_ms = now_ms.saturating_add(2 * KEPT_MS);
-        }
-        is_old
+    }
+
+    /// The new time at which it is forgotten, unless it is remembered for `kept_ms` already. That is twice as far away, so that
+    /// few publishes rewrite its due row.
+    pub(crate) fn later_due_ms(&self, now_ms: u64, kept_ms: u64) -> Option<u64> {
+        (self.due_ms < now_ms.saturating_add(kept_ms)).then(|| now_ms.saturating_add(2 * kept_ms))
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -122,14 +150,16 @@ mod tests {
             publisher: b"p",
             number,
             floor,
+            counted_max: None,
         }
     }
 
     #[test]
     fn a_publisher_is_golden() {
         let mut row = PublisherRow::default();
-        row.note(&origin(300, 2), 0);
-        row.note(&origin(3, 2), 0);
+        row.due_ms = row.later_due_ms(0, KEPT_MS).unwrap();
+        row.note(&origin(300, 2));
+        row.note(&origin(3, 2));
         let golden = "01 0000000048190800 02 02 03 ac02".replace(' ', "");
         assert_eq!(encode_hex(&row.encode()), golden);
     }
@@ -137,10 +167,10 @@ mod tests {
     #[test]
     fn applied_and_finished_publishes_are_known_and_no_others() {
         let mut row = PublisherRow::default();
-        row.note(&origin(5, 3), 0);
+        row.note(&origin(5, 3));
         let known: Vec<u64> = (0..8).filter(|number| row.knows(*number)).collect();
         assert_eq!(known, [0, 1, 2, 5]);
-        row.note(&origin(7, 6), 0);
+        row.note(&origin(7, 6));
         let known: Vec<u64> = (0..9).filter(|number| row.knows(*number)).collect();
         assert_eq!(known, [0, 1, 2, 3, 4, 5, 7]);
     }
@@ -148,11 +178,11 @@ mod tests {
     #[test]
     fn a_publisher_that_goes_on_is_remembered_and_costs_a_bounded_row() {
         let mut row = PublisherRow::default();
-        assert!(row.note(&origin(0, 0), 10));
-        assert!(!row.note(&origin(1, 0), 10 + KEPT_MS));
-        assert!(row.note(&origin(2, 0), 11 + KEPT_MS));
-        for number in 3..5_000 {
-            row.note(&origin(number, 0), 0);
+        row.due_ms = row.later_due_ms(10, KEPT_MS).unwrap();
+        assert_eq!(row.later_due_ms(10 + KEPT_MS, KEPT_MS), None);
+        assert!(row.later_due_ms(11 + KEPT_MS, KEPT_MS).is_some());
+        for number in 0..5_000 {
+            row.note(&origin(number, 0));
         }
         assert_eq!(row.numbers.len(), NUMBERS_MAX);
         assert!(row.knows(4_999));
@@ -160,10 +190,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_publisher_reads_back(numbers: Vec<(u64, u64)>, now_ms: u64) {
-            let mut row = PublisherRow::default();
+        fn a_publisher_reads_back(numbers: Vec<(u64, u64)>, due_ms: u64) {
+            let mut row = PublisherRow { due_ms, ..PublisherRow::default() };
             for (number, floor) in numbers {
-                row.note(&origin(number, floor), now_ms);
+                row.note(&origin(number, floor));
             }
             prop_assert_eq!(PublisherRow::decode(&row.encode()), Some(row));
         }

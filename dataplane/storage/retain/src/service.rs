@@ -32,7 +32,7 @@ use crate::keys::Row;
 use crate::lookup::Lookup;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
-use crate::publisher::Origin;
+use crate::publisher::{Origin, counted_max};
 use crate::query;
 use crate::search::{PageQuery, Search};
 
@@ -235,10 +235,12 @@ impl Retain {
             Origin::publisher_of(client, origin.incarnation)
         });
         let origin = request.origin.as_ref().zip(publisher.as_deref());
+        let counts = || self.store.level().allows(ClusterLevel::COUNTED_PUBLISHERS);
         let origin = origin.map(|(origin, publisher)| Origin {
             publisher,
             number: origin.number,
             floor: origin.floor,
+            counted_max: counts().then(|| counted_max(tenant, request.bounds.messages_max)),
         });
         let PutRequest {
             message,

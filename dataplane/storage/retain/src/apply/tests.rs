@@ -1,3 +1,4 @@
+mod publishers;
 mod together;
 
 use std::collections::BTreeMap;
@@ -14,7 +15,7 @@ use super::*;
 use crate::body::encode_body;
 use crate::message::{MatchCursor, Matches};
 use crate::path::path_of;
-use crate::publisher::KEPT_MS;
+use crate::publisher::Origin;
 use crate::query;
 use crate::search::Search;
 
@@ -159,68 +160,6 @@ fn a_put_replaces_and_an_empty_payload_clears() {
     }
     assert_eq!(query::figures(&rows, a).unwrap(), TenantFigures::default());
     assert_eq!(rows.0.len(), 1, "only the figures are left");
-}
-
-#[test]
-fn a_publish_that_comes_again_changes_nothing_and_a_refused_one_may() {
-    let mut rows = MemoryRows::default();
-    let a = tenant(1);
-    let origin = |number| {
-        Some(Origin {
-            publisher: b"p",
-            number,
-            floor: 0,
-        })
-    };
-    let stored = |replaced| PutOutcome::Stored { replaced };
-    let full = RetainBounds {
-        messages_max: 0,
-        bytes_max: 0,
-    };
-    let cases = [
-        ("1", full, origin(0), PutOutcome::Full),
-        ("1", UNBOUNDED, origin(0), stored(false)),
-        ("2", UNBOUNDED, None, stored(true)),
-        ("1", UNBOUNDED, origin(0), PutOutcome::Known),
-        (
-            "",
-            UNBOUNDED,
-            origin(1),
-            PutOutcome::Cleared { existed: true },
-        ),
-        ("3", UNBOUNDED, None, stored(false)),
-        ("", UNBOUNDED, origin(1), PutOutcome::Known),
-    ];
-    for (payload, bounds, origin, expected) in cases {
-        let message = message("t", payload, None);
-        let outcome = put_from(&mut rows, a, &message, bounds, origin, 0);
-        assert_eq!(outcome, expected, "{payload:?} {origin:?}");
-    }
-    let found = matching(&rows, a, "t", 10, 0);
-    assert_eq!(found["t"], "3");
-}
-
-#[test]
-fn a_publisher_is_forgotten_in_time() {
-    let mut rows = MemoryRows::default();
-    let a = tenant(1);
-    let origin = |number| {
-        Some(Origin {
-            publisher: b"p",
-            number,
-            floor: number,
-        })
-    };
-    let clear = message("t", "", None);
-    for (number, time_ms) in [(0, 0), (1, KEPT_MS / 2), (2, 2 * KEPT_MS)] {
-        put_from(&mut rows, a, &clear, UNBOUNDED, origin(number), time_ms);
-    }
-    assert_eq!(rows.0.len(), 2, "the publisher and when it is forgotten");
-    assert_eq!(query::first_due(&rows, a).unwrap(), Some(4 * KEPT_MS));
-    expire(&mut rows, a, 4 * KEPT_MS - 1);
-    assert_eq!(rows.0.len(), 2);
-    assert_eq!(expire(&mut rows, a, 4 * KEPT_MS), (0, false));
-    assert_eq!(rows.0.len(), 0);
 }
 
 /// One expire command: how many messages it removed, and whether there are more.
