@@ -1,8 +1,8 @@
-//! Keeps a node from taking a change that it has not received yet for a denial (PROTOCOLS.md, Rights of stored messages).
+//! Confirms a denial with the other nodes, because this one may lack a change that lifts it (PROTOCOLS.md, Rights of stored messages).
 //!
 //! The control plane pushes to each node on its own. So one node may store a message, a subscription or a will under a
 //! configuration that another node does not have yet. Before a node drops such a thing, it asks the others for their last
-//! changes of the tenant, and judges again once it has them. What is allowed never waits for this.
+//! changes of the tenant, and judges again once it has them. Without a denial, no node is asked.
 
 use std::sync::Arc;
 use std::time::Duration;

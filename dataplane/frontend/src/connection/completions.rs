@@ -48,8 +48,10 @@ pub(crate) enum Completion {
     TookShared { may_have_more: bool },
     /// Another node has read the session's queue.
     Fetched(Box<RemoteFetch>),
-    /// The session's queue can be fetched from again. `Some`: the large payload of its next message, which is now in memory.
+    /// The large payload of the next message in the session's queue is in memory. `None`: it could not be read.
     Loaded(Option<Bytes>),
+    /// The pause after many skipped messages is over.
+    SkipPauseOver,
     /// Denied messages of the queue may be dropped below this sequence number.
     DenialsFinal(Result<u64, ConfigLag>),
     /// Retained messages for a new subscription.

@@ -45,7 +45,7 @@ impl Session {
             let room = self
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
-            if room == 0 || self.inbox.is_loading {
+            if room == 0 || self.inbox.is_fetch_suspended {
                 self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote(self.tenant.id);
                 return moved;
             }
@@ -128,7 +128,7 @@ impl Session {
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
         let (from, bounds) = (self.inbox.next_fetch, self.fetch_bounds(room));
         let (read_at, now_ms) = (state.clock.now(), state.environment.now_ms());
-        (self.inbox.available, self.inbox.is_loading) = (false, true);
+        (self.inbox.available, self.inbox.is_fetch_suspended) = (false, true);
         self.completions.push(async move {
             let outcome = inbox.fetch_remote(&session, from, bounds, now_ms).await;
             let would_spin = match &outcome {
@@ -144,7 +144,7 @@ impl Session {
 
     /// Takes the messages that another node has read.
     pub(super) fn note_fetched(&mut self, state: &Arc<FrontendState>, fetch: &RemoteFetch) {
-        self.inbox.is_loading = false;
+        self.inbox.is_fetch_suspended = false;
         match &fetch.outcome {
             Ok(fetched) => {
                 let is_taken = fetched.next == self.inbox.next_fetch

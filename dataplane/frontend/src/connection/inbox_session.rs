@@ -36,8 +36,9 @@ pub(crate) struct InboxSession {
     pub(super) resumed_below: u64,
     /// The queue may have more messages.
     pub(super) available: bool,
-    /// The next messages are on their way from another node, or wait until a large payload is in memory.
-    pub(super) is_loading: bool,
+    /// The next fetch waits for a completion: of a fetch on another node, of a large payload, of a confirmation of denials, or
+    /// of a pause.
+    pub(super) is_fetch_suspended: bool,
     /// The client has got all messages of the queue, and has room for more. Only then the time of a delivery is measured.
     pub(super) is_caught_up: bool,
     /// The inbox knows, or is being told, that all messages below this number are acknowledged.
@@ -69,7 +70,7 @@ impl InboxSession {
             may_have_earlier_wills: attached.may_have_earlier_wills,
             resumed_below: attached.sent_below,
             available: true,
-            is_loading: false,
+            is_fetch_suspended: false,
             is_caught_up: false,
             acknowledged_below: attached.cursor,
             acknowledging: false,
@@ -107,7 +108,7 @@ impl InboxSession {
 
     /// Whether the queue may have messages that are not in the outbox yet.
     pub(crate) const fn may_have_more(&self) -> bool {
-        self.available || self.is_loading
+        self.available || self.is_fetch_suspended
     }
 
     /// The queue got messages.

@@ -131,7 +131,7 @@ impl Session {
     /// Has the payload of the next message in the queue read on another thread.
     pub(super) fn load_payload(&mut self, state: &FrontendState, payload: PayloadRef) {
         let (inbox, session) = (state.inbox.clone(), self.inbox.session.clone());
-        self.inbox.is_loading = true;
+        self.inbox.is_fetch_suspended = true;
         self.completions.push(async move {
             let loaded = inbox.load_payload(&session, payload).await;
             let loaded = loaded.unwrap_or_else(|error| {
@@ -147,7 +147,7 @@ impl Session {
 
     /// Fetches the message while its payload is in memory.
     pub(super) fn note_loaded(&mut self, state: &Arc<FrontendState>, payload: Option<Bytes>) {
-        self.inbox.is_loading = false;
+        self.inbox.is_fetch_suspended = false;
         self.fill_outbox(state);
         drop(payload);
     }

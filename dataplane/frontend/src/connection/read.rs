@@ -266,6 +266,12 @@ impl Connection {
                 }
                 Ok(())
             }
+            Completion::SkipPauseOver => {
+                if let Some(session) = &mut self.session {
+                    session.inbox.is_fetch_suspended = false;
+                }
+                Ok(())
+            }
             Completion::DenialsFinal(below) => {
                 if let Some(session) = &mut self.session {
                     session.note_denials_final(below);

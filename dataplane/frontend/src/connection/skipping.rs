@@ -122,7 +122,7 @@ impl Session {
     pub(super) fn confirm_denials(&mut self, state: &Arc<FrontendState>, fetched: &Fetched) {
         let (state, session) = (Arc::clone(state), self.inbox.session.clone());
         let fetched_below = fetched.next;
-        self.inbox.is_loading = true;
+        self.inbox.is_fetch_suspended = true;
         self.completions.push(async move {
             // Without the end of the queue, the next fetch has to ask again.
             let queue_end = state.inbox.queue_end(&session).await.unwrap_or(0);
@@ -131,12 +131,13 @@ impl Session {
         });
     }
 
-    /// The next fetch follows the outbox's signal of a changed policy, so it is judged by the new one.
+    /// It does not fetch itself. The connection first takes the outbox's signal of a changed policy, so that the next fetch is
+    /// judged by the new one.
     pub(super) fn note_denials_final(&mut self, below: Result<u64, ConfigLag>) {
         match below {
             Ok(below) => {
                 self.skipping.get_or_insert_default().denials_final_below = below;
-                (self.inbox.available, self.inbox.is_loading) = (true, false);
+                (self.inbox.available, self.inbox.is_fetch_suspended) = (true, false);
             }
             Err(lag) => end_behind(&self.outbox, lag),
         }
@@ -150,10 +151,10 @@ impl Session {
         let since_pause = &mut self.skipping.get_or_insert_default().since_pause;
         *since_pause += messages;
         if *since_pause >= SKIPPED_PER_TURN {
-            (*since_pause, self.inbox.is_loading) = (0, true);
+            (*since_pause, self.inbox.is_fetch_suspended) = (0, true);
             self.completions.push(async {
                 tokio::time::sleep(SKIP_PAUSE).await;
-                Completion::Loaded(None)
+                Completion::SkipPauseOver
             });
         }
     }
