@@ -5,12 +5,14 @@
 //! collected until then. And while commands arrive all the time, batches keep a short distance
 //! (`linger`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
-//! Parts of large payloads keep a distance from each other (`attachments`).
+//! Parts of large payloads keep a distance from each other (`attachments`). A caller may use a wait to
+//! collect more work for its command (`deferred`).
 //!
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
 mod attachments;
+mod deferred;
 mod destination;
 mod in_flight;
 mod linger;
@@ -39,6 +41,7 @@ use crate::machine::Scope;
 use crate::options::{COMMAND_BYTES_MAX, EngineOptions};
 use crate::proposal::{Proposal, Responder};
 use crate::proposer::attachments::AttachmentPace;
+use crate::proposer::deferred::DeferredSubmit;
 use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
 use crate::proposer::linger::Linger;
@@ -103,6 +106,10 @@ pub(crate) struct Proposer {
 
 struct Queue {
     waiting: FairQueue<Pending>,
+    /// Callers bound these: they have one for each tenant at most.
+    deferred: Vec<DeferredSubmit>,
+    /// The proposer waits for a leader on another node, and forms no batch meanwhile.
+    is_forwarding: bool,
     phase: Phase,
     in_flight: BatchesInFlight,
     window: Window,
@@ -183,6 +190,8 @@ impl Proposer {
             rerouting: setup.rerouting,
             queue: Mutex::new(Queue {
                 waiting: FairQueue::new(),
+                deferred: Vec::new(),
+                is_forwarding: false,
                 phase: Phase::Open,
                 in_flight: BatchesInFlight::default(),
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
@@ -422,8 +431,8 @@ impl Queue {
 
     /// Until when the waiting commands wait for more, if they do.
     fn lingers_until(&self) -> Option<Instant> {
-        let may_linger =
-            self.phase == Phase::Open && !self.waiting.is_empty() && !self.has_full_batch();
+        let has_commands = !self.waiting.is_empty() || !self.deferred.is_empty();
+        let may_linger = self.phase == Phase::Open && has_commands && !self.has_full_batch();
         self.linger.wait_until().filter(|_| may_linger)
     }
 

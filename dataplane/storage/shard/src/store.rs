@@ -253,6 +253,26 @@ impl<M: StateMachine> Store<M> {
         proposal
     }
 
+    /// Says that the caller has new work for a command of the tenant. Returns whether that command would wait for the next batch
+    /// of its shard. Then the caller may [defer](Self::defer_submit) it, and add more work meanwhile.
+    ///
+    /// Only for stores that keep all rows of a tenant in one shard. The work of a spread tenant is never deferred.
+    pub fn announce_command(&self, tenant: TenantId) -> bool {
+        let announce = |(proposer, _): (Arc<Proposer>, u64)| proposer.announce_command();
+        !tenant.is_spread() && self.proposer_for(tenant, &[]).is_some_and(announce)
+    }
+
+    /// Calls `submit` just before the tenant's shard forms its next batch, or at once if commands do not wait for that.
+    ///
+    /// `submit` may run on a thread of the engine, so it must be short. It must not keep the store open. A caller has at most
+    /// one for each tenant at a time.
+    pub fn defer_submit(&self, tenant: TenantId, submit: impl FnOnce() + Send + 'static) {
+        match self.proposer_for(tenant, &[]) {
+            Some((proposer, _)) => proposer.defer_submit(Box::new(submit)),
+            None => submit(),
+        }
+    }
+
     /// Returns when each command that was submitted for the tenant before the call is applied, or
     /// never will be. That includes commands whose callers were told that the shard does not answer.
     ///

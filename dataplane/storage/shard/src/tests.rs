@@ -6,6 +6,7 @@ mod cluster;
 mod conformance;
 mod crash;
 mod damage;
+mod deferred;
 mod delayed;
 mod determinism;
 pub(crate) mod disk;

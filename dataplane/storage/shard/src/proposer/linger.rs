@@ -16,7 +16,7 @@ const CREDIT_MAX: u8 = 4;
 const PAUSE_BATCHES: u8 = 128;
 
 /// Decides when the next batch is formed.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Linger {
     mode: Mode,
     formed_at: Instant,

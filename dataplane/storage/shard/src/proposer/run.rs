@@ -61,6 +61,12 @@ enum Activity {
 impl Proposer {
     /// Forms batches and proposes them until the proposer is closed or the node is fenced.
     pub(crate) async fn run(self: Arc<Self>, context: ProposerContext) {
+        self.run_until_ended(&context).await;
+        // Their callers wait for an outcome: that of another proposer, or an error.
+        self.submit_deferred();
+    }
+
+    async fn run_until_ended(self: &Arc<Self>, context: &ProposerContext) {
         let mut target = match self.destination.raft() {
             Some(_) => Target::Local,
             None => Target::Unknown(Instant::now()),
@@ -74,9 +80,9 @@ impl Proposer {
         loop {
             let has_time = context.has_time();
             let lingers_until = has_time
-                .then(|| self.form_batches(&context, target))
+                .then(|| self.form_batches(context, target))
                 .flatten();
-            target = self.send(&context, &mut new_leaders, target).await;
+            target = self.send(context, &mut new_leaders, target).await;
             let activity = self.activity(target, has_time);
             if activity == Activity::Finished {
                 return;
@@ -84,11 +90,7 @@ impl Proposer {
             // Not before the batches are sent: the response to a forwarded one may begin a pause.
             let attachment_at = self.queue.lock().attachments.paused_until();
             let attachment_at = attachment_at.filter(|_| has_time);
-            let times = [
-                self.retry_at(&context, target),
-                lingers_until,
-                attachment_at,
-            ];
+            let times = [self.retry_at(context, target), lingers_until, attachment_at];
             let retry_at = times.into_iter().flatten().min();
             tokio::select! {
                 biased;
@@ -119,8 +121,12 @@ impl Proposer {
     /// Forms batches while there are commands and room for more batches. Returns the time of the next one, if it
     /// waits for more commands.
     fn form_batches(&self, context: &ProposerContext, target: Target) -> Option<Instant> {
+        let deferred_until = self.submit_deferred_if_due();
         let mut queue = self.queue.lock();
         queue.attachments.advance();
+        if deferred_until.is_some() {
+            return deferred_until;
+        }
         while self.can_form_batch(&queue, target) {
             let now = Instant::now();
             if let Some(until) = queue.lingers_until().filter(|until| *until > now) {
@@ -281,12 +287,15 @@ impl Proposer {
         let calling = self
             .destination
             .forward(leader, batches, context.forward_timeout);
+        self.queue.lock().is_forwarding = true;
         // A leader that has died does not answer. The next one gets the batches as soon as it is known.
         let (outcomes, next): (Vec<ForwardOutcome>, _) = tokio::select! {
             biased;
             next = new_leaders.next_but(leader) => (Vec::new(), Some(next.0)),
             outcomes = calling => (outcomes, None),
+            never = self.submit_overdue() => match never {},
         };
+        self.queue.lock().is_forwarding = false;
         let mut target = Target::Remote(leader);
         if outcomes.len() != numbers.len() {
             let mut queue = self.queue.lock();

@@ -164,10 +164,10 @@ impl Changes {
 }
 
 impl Clone for Node {
-    /// A node is copied only to be changed, so the copy has room for one more.
+    /// A node is copied only to be changed, so the copy has room to grow.
     fn clone(&self) -> Self {
         fn with_room<T: Clone>(items: &[T]) -> Vec<T> {
-            let mut copy = Vec::with_capacity(items.len() + 1);
+            let mut copy = Vec::with_capacity((2 * items.len()).min(NODE_LEN_MAX) + 1);
             copy.extend_from_slice(items);
             copy
         }
