@@ -14,6 +14,7 @@ mod attach;
 mod close;
 mod completions;
 mod connect;
+mod delivery_recorder;
 mod earlier_wills;
 mod events;
 mod fairness;

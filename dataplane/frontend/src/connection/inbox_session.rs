@@ -125,16 +125,6 @@ impl InboxSession {
         }
     }
 
-    /// Stores that all receivers have a QoS 2 message of the client. PUBREC leaves after this.
-    pub(crate) fn qos2_received(
-        &self,
-        state: &Arc<FrontendState>,
-        id: PacketId,
-    ) -> impl Future<Output = Result<(), SessionError>> + Send + 'static {
-        let (inbox, session) = (state.inbox.clone(), self.session.clone());
-        async move { inbox.qos2_received(&session, id).await }
-    }
-
     /// Stores that a QoS 2 message of the client is refused. The refusal leaves after this.
     pub(crate) fn qos2_refused(
         &self,

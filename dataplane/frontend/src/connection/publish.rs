@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{Message, Qos, ReasonCode};
 use tessera_session::{InboundPublish, Ticket};
 use tokio::io::Interest;
@@ -21,7 +20,7 @@ use crate::publish::route::{BURST_RECEIVERS_MIN, FanOut, Publication, Routed, Tr
 use crate::publish::targets::{Origin, TargetCache, Targets};
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
-use crate::tenant::store_future::STORE_TIMEOUT;
+use crate::tenant::store_batch::STORE_TIMEOUT;
 
 /// A blocked publish is tried again after as long as it has waited already, within these bounds.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
@@ -126,27 +125,9 @@ impl Connection {
         Ok(())
     }
 
-    /// Hands over a message that has a number. Receivers that have this number already skip it.
-    pub(super) fn fan_out_qos2(
-        &mut self,
-        received: ReceivedPublish,
-        origin: PublishOrigin,
-        is_repeated: bool,
-    ) -> Result<Option<Box<LargeFanOut>>, End> {
-        let (id, dup) = (received.publish.packet_id, received.publish.dup);
-        self.fan_out(
-            received,
-            id.map(|id| Qos2Publish {
-                id,
-                origin,
-                dup,
-                is_repeated,
-            }),
-        )
-    }
-
     /// Hands the message to its receivers and prepares its acknowledgement. Returns what is left if that needs several turns.
-    fn fan_out(
+    /// Receivers that already have the number of `qos2` skip the message.
+    pub(super) fn fan_out(
         &mut self,
         received: ReceivedPublish,
         qos2: Option<Qos2Publish>,

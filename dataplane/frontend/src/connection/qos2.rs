@@ -2,13 +2,16 @@
 //!
 //! Each step waits for a commit. So the steps of one kind that arrive with one read share a command.
 
+use std::sync::Arc;
+
 use tessera_inbox::{PublishOrigin, SessionError};
 use tessera_mqtt::{PacketId, Qos, ReasonCode};
 use tessera_session::{AckOutcome, InboundPublish};
 
 use super::completions::{Completion, PublishOutcome};
+use super::delivery_recorder::DeliveryRecorder;
 use super::look_ahead::LookAhead;
-use super::steps::{ReceivedPublish, Step};
+use super::steps::{Qos2Publish, ReceivedPublish, Step};
 use super::turn::WORK_MAX;
 use super::{Connection, End};
 
@@ -81,6 +84,7 @@ impl Connection {
             return Ok(None);
         };
         let (inbox, stored) = (self.state.inbox.clone(), session.inbox.session.clone());
+        let tenant = Arc::clone(&session.tenant);
         let repeated = session.inbox.repeated_qos2(&self.state, &first.publish);
         let LookAhead {
             mut publishes,
@@ -102,9 +106,10 @@ impl Connection {
         };
         let numbers = self.write_during(numbering).await;
         self.now = self.state.clock.now();
+        let recorder = DeliveryRecorder::start(&self.state, tenant, stored, publishes.len());
         for (received, number) in publishes.into_iter().zip(numbers) {
             self.complete_ready()?;
-            self.publish_numbered(received, number, repeated.is_some())
+            self.publish_numbered(received, number, repeated.is_some(), &recorder)
                 .await?;
         }
         self.handle_next(next)
@@ -133,12 +138,22 @@ impl Connection {
         received: ReceivedPublish,
         number: Result<PublishOrigin, SessionError>,
         is_repeated: bool,
+        recorder: &DeliveryRecorder,
     ) -> Result<(), End> {
         match (number, received.publish.ticket) {
-            (Ok(origin), _) => match self.fan_out_qos2(received, origin, is_repeated)? {
-                Some(large) => self.fan_out_in_turns(*large).await,
-                None => Ok(()),
-            },
+            (Ok(origin), _) => {
+                let qos2 = received.publish.packet_id.map(|id| Qos2Publish {
+                    id,
+                    origin,
+                    dup: received.publish.dup,
+                    is_repeated,
+                    recorder: recorder.clone(),
+                });
+                match self.fan_out(received, qos2)? {
+                    Some(large) => self.fan_out_in_turns(*large).await,
+                    None => Ok(()),
+                }
+            }
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
             // client sends all of them again in order. MQTT 3 cannot be told of a refusal, and a repeated message would keep
             // its number, which the next message with this packet identifier would get.

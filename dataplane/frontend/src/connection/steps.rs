@@ -8,6 +8,7 @@ use tessera_inbox::PublishOrigin;
 use tessera_mqtt::PacketId;
 use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeRequest};
 
+use super::delivery_recorder::DeliveryRecorder;
 use super::turn::REST;
 use super::{Connection, End};
 use crate::publish::route::{FanOut, Publication};
@@ -57,6 +58,7 @@ pub(super) struct Qos2Publish {
     pub(super) dup: bool,
     /// An earlier connection has read it, and may have handed it to some receivers.
     pub(super) is_repeated: bool,
+    pub(super) recorder: DeliveryRecorder,
 }
 
 /// A publish that is being handed to many receivers.

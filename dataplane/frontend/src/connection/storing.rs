@@ -12,7 +12,6 @@ use super::completions::{Completion, PendingPublish, PublishError, PublishOutcom
 use super::session::Session;
 use super::steps::Qos2Publish;
 use super::{Connection, End};
-use crate::publish::route::store_detached;
 use crate::state::FrontendState;
 use crate::tenant::store_future::{
     DeliveryError, Refused, StoreFuture, StoreFutures, StoreOutcome, all_stored, for_publisher,
@@ -117,15 +116,15 @@ impl Session {
         store_futures: StoreFutures,
         on_refusal: OnRefusal,
     ) {
-        let received = self.inbox.qos2_received(state, qos2.id);
-        let stored = store_detached(state, Arc::clone(&self.tenant), async move {
+        let delivery = StoreFuture::boxed(async move {
             match all_stored(store_futures, on_refusal == OnRefusal::Tell).await {
                 // There will be room on the disk again, so the message is not dropped.
                 Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
                 Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
-                Ok(()) | Err(_) => received.await.map_err(|error| DeliveryError::store(&error)),
+                Ok(()) | Err(_) => Ok(()),
             }
         });
+        let stored = qos2.recorder.record_after(qos2.id, delivery);
         let recorded = self.inbox.qos2_refused(state, qos2.id, message);
         // A repeated message may be in its queues already, so it waits for room on the disk.
         let can_refuse = on_refusal == OnRefusal::Tell && !qos2.is_repeated;

@@ -76,7 +76,7 @@ impl Routed {
 }
 
 /// Runs `storing` in a task of its own, so that it goes on whatever happens to its connection. Returns its outcome.
-pub(crate) fn store_detached<F>(
+fn store_detached<F>(
     state: &Arc<FrontendState>,
     tenant: Arc<Tenant>,
     storing: F,

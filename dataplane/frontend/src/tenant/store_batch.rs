@@ -1,5 +1,6 @@
-//! Messages for a store, collected while the packets of one read are handled, or those of many connections that are ready
-//! at the same time. They go to the store with one command, which costs much less than one for each.
+//! Messages for a store, collected while the packets of one read are handled, while other connections are ready too, or
+//! while the store would keep their command waiting anyway. They go to the store with one command, which costs much less than
+//! one for each.
 //!
 //! Whoever adds messages must call [`StoreBatch::submit`] before it waits for anything, or do what
 //! [`StoreBatch::plan_submit`] says.
@@ -14,8 +15,12 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::Shared;
 use parking_lot::Mutex;
-use tokio::sync::oneshot;
+use tokio::time::timeout;
 
+use super::handover::Handover;
+
+/// How long a message may take to be stored. After this the publisher gets an error.
+pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes of message bodies in one command. The stores give each tenant turns of about this size.
 const BYTES_MAX: usize = 16 * 1024;
 /// If two connections of a tenant want to submit within this time, more of them are probably ready.
@@ -23,10 +28,12 @@ const BUSY_WITHIN: Duration = Duration::from_micros(100);
 
 /// The messages of one tenant that a store does not have yet. `R`: a message, as the store takes it. `O`: what happened
 /// to it.
-pub(crate) struct StoreBatch<R, O> {
+pub(crate) struct StoreBatch<R, O: Send + Sync + 'static> {
     open: Mutex<Option<OpenBatch<R, O>>>,
     /// Whether `open` has messages. Only changed while it is locked.
     has_some: AtomicBool,
+    /// Whether it has messages for which no submit was planned.
+    has_new: AtomicBool,
     timing: Mutex<Timing>,
 }
 
@@ -34,18 +41,20 @@ pub(crate) struct StoreBatch<R, O> {
 struct Timing {
     /// When a submit was last planned.
     planned_at: Option<Duration>,
-    /// A task will submit the open batch.
+    /// A task or the store will submit the open batch.
     is_deferred: bool,
 }
 
 /// When the open batch is submitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SubmitPlan {
-    /// There is none, or a task will do it.
+    /// There is none, or its submit is planned already.
     Nothing,
     Now,
     /// The caller must start a task that lets other tasks run, and then calls [`StoreBatch::submit_deferred`].
-    Deferred,
+    AfterReadyTasks,
+    /// The caller must have the store call [`StoreBatch::submit_deferred`] when it takes its next commands.
+    WhenStoreIsReady,
 }
 
 /// Resolves when the store has answered, with an outcome for each message.
@@ -60,7 +69,8 @@ pub(crate) struct Size {
     pub(crate) bytes: usize,
 }
 
-/// A message that was added. Resolves when the store has answered; to `None` if the message was never submitted.
+/// A message that was added. Resolves when the store has answered; to `None` if the message was never submitted, or the
+/// store did not answer in time.
 #[derive(Clone)]
 pub(crate) struct Added<O> {
     /// Its position in the command.
@@ -81,7 +91,7 @@ impl<O: Clone> Outcomes<O> {
         matches!((self, other), (Self::Awaited(a), Self::Awaited(b)) if a.ptr_eq(b))
     }
 
-    /// The outcome of one message. `None`: it was never submitted.
+    /// The outcome of one message. `None`: there is no answer.
     pub(crate) fn poll_one(&mut self, cx: &mut Context<'_>, index: usize) -> Poll<Option<O>> {
         loop {
             match self {
@@ -102,11 +112,11 @@ impl<O: Clone> Future for Added<O> {
 }
 
 /// Messages that will share a command.
-struct OpenBatch<R, O> {
+struct OpenBatch<R, O: Send + Sync + 'static> {
     messages: Vec<R>,
     parts: usize,
     bytes: usize,
-    submitted: oneshot::Sender<Pending<O>>,
+    handover: Handover<Arc<[O]>>,
     outcomes: Shared<Pending<O>>,
 }
 
@@ -120,11 +130,9 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         send: impl FnOnce(Vec<R>) -> Pending<O>,
     ) -> Added<O> {
         let mut open = self.open.lock();
-        let mut expected = 1;
-        if let Some(full) = open.take_if(|batch| !batch.has_room(size)) {
-            expected = full.messages.len();
-            submit(Some(full), send);
-        }
+        let full = open.take_if(|batch| !batch.has_room(size));
+        let expected = full.as_ref().map_or(1, |full| full.messages.len());
+        let submitted = full.map(|full| full.submit(send));
         let batch = open.get_or_insert_with(|| OpenBatch::new(expected));
         let added = Added {
             index: batch.messages.len(),
@@ -134,33 +142,38 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         batch.bytes += size.bytes;
         batch.messages.push(message);
         self.has_some.store(true, Ordering::Relaxed);
+        self.has_new.store(true, Ordering::Release);
+        drop(open);
+        hand_over(submitted);
         added
     }
 
-    /// Decides whether the messages that were added wait for those of other connections.
-    pub(crate) fn plan_submit(&self, now: Duration) -> SubmitPlan {
-        if !self.has_some.load(Ordering::Relaxed) {
+    /// Decides whether the messages that were added wait for those of other connections. If there are new ones, `announce` tells
+    /// the store of them, and returns whether their command would have to wait there.
+    pub(crate) fn plan_submit(&self, now: Duration, announce: impl FnOnce() -> bool) -> SubmitPlan {
+        // Whoever takes the flag plans for all messages so far. Most reads add none, and so only load it.
+        if !(self.has_new.load(Ordering::Relaxed) && self.has_new.swap(false, Ordering::Acquire)) {
             return SubmitPlan::Nothing;
         }
+        let would_wait = announce();
         let mut timing = self.timing.lock();
         let is_busy = timing
             .planned_at
             .replace(now)
             .is_some_and(|at| now < at + BUSY_WITHIN);
-        if timing.is_deferred {
-            return SubmitPlan::Nothing;
-        }
-        timing.is_deferred = is_busy;
-        if is_busy {
-            SubmitPlan::Deferred
-        } else {
-            SubmitPlan::Now
-        }
+        let plan = match (timing.is_deferred, would_wait, is_busy) {
+            (true, _, _) => return SubmitPlan::Nothing,
+            (false, true, _) => SubmitPlan::WhenStoreIsReady,
+            (false, false, true) => SubmitPlan::AfterReadyTasks,
+            (false, false, false) => SubmitPlan::Now,
+        };
+        timing.is_deferred = plan != SubmitPlan::Now;
+        plan
     }
 
-    /// See [`SubmitPlan::Deferred`].
+    /// See [`SubmitPlan`].
     pub(crate) fn submit_deferred(&self, send: impl FnOnce(Vec<R>) -> Pending<O>) {
-        // First, so that whoever is told that a task will submit has added its messages by now.
+        // First, so that whoever is told that the submit is planned has added its messages by now.
         self.timing.lock().is_deferred = false;
         self.submit_before(send, || {});
     }
@@ -180,37 +193,44 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
         next: impl FnOnce() -> T,
     ) -> T {
         let mut open = self.open.lock();
-        submit(open.take(), send);
+        let submitted = open.take().map(|batch| batch.submit(send));
         self.has_some.store(false, Ordering::Relaxed);
-        next()
+        self.has_new.store(false, Ordering::Relaxed);
+        let next = next();
+        drop(open);
+        hand_over(submitted);
+        next
     }
 }
 
-/// Must be called while the messages are locked, so that the store gets them in order.
-fn submit<R, O>(batch: Option<OpenBatch<R, O>>, send: impl FnOnce(Vec<R>) -> Pending<O>) {
-    if let Some(batch) = batch {
-        // If this fails, nobody waits for the outcomes.
-        drop(batch.submitted.send(send(batch.messages)));
+/// A command that the store has, and the way to those who wait for it.
+type Submitted<O> = (Handover<Arc<[O]>>, Pending<O>);
+
+/// Must be called without the lock of the messages, because it may already handle the store's answer.
+fn hand_over<O: Send + Sync + 'static>(submitted: Option<Submitted<O>>) {
+    if let Some((handover, pending)) = submitted {
+        handover.complete(pending);
     }
 }
 
 impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
     /// With room for so many messages.
     fn new(expected: usize) -> Self {
-        let (submitted, pending) = oneshot::channel::<Pending<O>>();
-        let outcomes: Pending<O> = Box::pin(async move {
-            match pending.await {
-                Ok(pending) => pending.await,
-                Err(_never_submitted) => Arc::from([]),
-            }
-        });
+        let (handover, answered) = Handover::new();
+        let outcomes: Pending<O> =
+            Box::pin(async move { timeout(STORE_TIMEOUT, answered).await.unwrap_or_default() });
         Self {
             messages: Vec::with_capacity(expected),
             parts: 0,
             bytes: 0,
-            submitted,
+            handover,
             outcomes: outcomes.shared(),
         }
+    }
+
+    /// Must be called while the messages are locked, so that the store gets them in order.
+    fn submit(self, send: impl FnOnce(Vec<R>) -> Pending<O>) -> Submitted<O> {
+        (self.handover, send(self.messages))
     }
 
     const fn has_room(&self, size: Size) -> bool {
@@ -218,17 +238,18 @@ impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
     }
 }
 
-impl<R, O> Default for StoreBatch<R, O> {
+impl<R, O: Send + Sync + 'static> Default for StoreBatch<R, O> {
     fn default() -> Self {
         Self {
             open: Mutex::new(None),
             has_some: AtomicBool::new(false),
+            has_new: AtomicBool::new(false),
             timing: Mutex::default(),
         }
     }
 }
 
-impl<R, O> fmt::Debug for StoreBatch<R, O> {
+impl<R, O: Send + Sync + 'static> fmt::Debug for StoreBatch<R, O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("StoreBatch")
     }
@@ -275,12 +296,11 @@ mod tests {
         };
         let add = |message, now| {
             drop(batch.add(message, size(1), send));
-            batch.plan_submit(now)
+            batch.plan_submit(now, || false)
         };
-        assert_eq!(batch.plan_submit(Duration::ZERO), SubmitPlan::Nothing);
         assert_eq!(add(1, Duration::ZERO), SubmitPlan::Now);
         batch.submit(send);
-        assert_eq!(add(2, BUSY_WITHIN / 2), SubmitPlan::Deferred);
+        assert_eq!(add(2, BUSY_WITHIN / 2), SubmitPlan::AfterReadyTasks);
         assert_eq!(add(3, BUSY_WITHIN * 2), SubmitPlan::Nothing);
         batch.submit_deferred(send);
         assert_eq!(add(4, BUSY_WITHIN * 3), SubmitPlan::Now);
@@ -293,5 +313,40 @@ mod tests {
         let added = batch.add(1, size(1), |_| unreachable!("there is room"));
         drop(batch);
         assert_eq!(added.await, None);
+    }
+
+    #[test]
+    fn each_new_message_is_announced_once_and_a_store_that_is_not_ready_gets_one_command() {
+        let (batch, sent) = (StoreBatch::default(), Mutex::new(Vec::new()));
+        let send = |messages: Vec<u32>| -> Pending<u32> {
+            sent.lock().push(messages);
+            Box::pin(std::future::pending())
+        };
+        let announced = std::cell::Cell::new(0);
+        let plan = |second| {
+            batch.plan_submit(Duration::from_secs(second), || {
+                announced.set(announced.get() + 1);
+                true
+            })
+        };
+        assert_eq!(plan(0), SubmitPlan::Nothing);
+        drop(batch.add(1, size(1), send));
+        assert_eq!(plan(1), SubmitPlan::WhenStoreIsReady);
+        assert_eq!((plan(2), announced.get()), (SubmitPlan::Nothing, 1));
+        drop(batch.add(2, size(1), send));
+        assert_eq!((plan(3), announced.get()), (SubmitPlan::Nothing, 2));
+        batch.submit_deferred(send);
+        drop(batch.add(3, size(1), send));
+        assert_eq!(plan(4), SubmitPlan::WhenStoreIsReady);
+        assert_eq!(*sent.lock(), [vec![1, 2]]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_store_that_does_not_answer_gives_no_outcome() {
+        let batch = StoreBatch::<u32, u32>::default();
+        let added = batch.add(1, size(1), |_| unreachable!("there is room"));
+        batch.submit(|_| Box::pin(std::future::pending()));
+        let began = tokio::time::Instant::now();
+        assert_eq!((added.await, began.elapsed()), (None, STORE_TIMEOUT));
     }
 }

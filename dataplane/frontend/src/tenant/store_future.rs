@@ -4,7 +4,6 @@ use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use smallvec::SmallVec;
 use tessera_inbox::InsertError;
@@ -14,10 +13,7 @@ use tessera_store_base::try_each_finished;
 
 use crate::outbox::bounds::Full;
 use crate::peers::PeerStreamError;
-use crate::tenant::store_batch::Added;
-
-/// How long a message may take to be stored. After this the publisher gets an error.
-pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+use crate::tenant::store_batch::{Added, STORE_TIMEOUT};
 
 /// Why a message was not stored for all receivers. Clients do not send a refused message again, so each cause must be of
 /// one of these two kinds.
@@ -160,7 +156,7 @@ impl Future for StoreFuture {
     }
 }
 
-/// The outcome of a message in a batch. One that was never submitted has none.
+/// The outcome of a message in a batch. One without an answer has none.
 pub(crate) fn or_never_submitted(outcome: Option<StoreOutcome>) -> StoreOutcome {
     outcome.unwrap_or_else(|| Err(Transient::Timeout.into()))
 }

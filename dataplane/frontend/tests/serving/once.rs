@@ -1,6 +1,7 @@
 //! QoS 2 messages that a client sends again because it got no PUBREC.
 
-use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, ReasonCode};
+use bytes::BytesMut;
+use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, ReasonCode, encode};
 
 use crate::client::{Device, Hello, id, message};
 use crate::harness::Harness;
@@ -72,4 +73,31 @@ async fn a_qos_2_message_that_is_sent_again_before_its_pubrec_reaches_everyone_o
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retained_qos_2_message_that_is_sent_again_before_its_pubrec_reaches_everyone_once() {
     sent_again_reaches_everyone_once(ProtocolVersion::V5, true).await;
+}
+
+/// The messages of one read share their commands, and these mix new messages with repeated ones.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_burst_that_is_sent_again_with_further_messages_is_queued_once_and_in_order() {
+    let harness = Harness::start().await;
+    let (reader, publisher) = (Hello::persistent(1, "reader"), Hello::persistent(1, "p"));
+    let mut away = harness.connected(&reader).await;
+    away.subscribe("t", Qos::ExactlyOnce).await;
+    away.farewell().await;
+    for (count, repeated) in [(ROUNDS / 2, 0), (ROUNDS, ROUNDS / 2)] {
+        let (mut device, mut burst) = (harness.connected(&publisher).await, BytesMut::new());
+        for round in 0..count {
+            let packet = publish(round, false, round < repeated);
+            encode(&packet, publisher.version, &mut burst).unwrap();
+        }
+        device.send_bytes(&burst).await;
+        for _ in 0..count {
+            await_pubrec(&mut device).await;
+        }
+    }
+    let mut back = harness.connected(&reader).await;
+    let received = back.receive_all(ROUNDS.into()).await;
+    let payloads = received.iter().map(|publish| publish.payload.to_vec());
+    let expected = (0..ROUNDS).map(|round| round.to_string().into_bytes());
+    assert_eq!(Vec::from_iter(payloads), Vec::from_iter(expected));
+    back.expect_nothing().await;
 }

@@ -88,7 +88,8 @@ pub(crate) enum Command<'a> {
     },
     /// Puts a message into queues.
     Insert(Insert<'a>),
-    /// The same for messages that came together. None of them has an origin.
+    /// The same for messages that came together. Origins need
+    /// [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
     InsertAll(Vec<Insert<'a>>),
     /// Stores a part of a large payload.
     PutPart(Part<'a>),
@@ -120,8 +121,8 @@ pub(crate) enum Command<'a> {
     PublishReceived { fence: Fence<'a>, id: u16 },
     /// PUBREL arrived: the packet identifier is free again.
     PublishReleased { fence: Fence<'a>, id: u16 },
-    /// Several of [`Self::Publishing`], or of [`Self::PublishReleased`], or of [`Self::Mark`], which are applied in order. Needs
-    /// [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
+    /// Several commands of one of these kinds, which are applied in order: [`Self::Publishing`], [`Self::PublishReceived`],
+    /// [`Self::PublishReleased`] and [`Self::Mark`]. Needs [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
     Qos2Steps(Vec<Self>),
     /// The connection of a transient session has ended: decides about its will.
     EndWill {

@@ -54,18 +54,6 @@ impl InsertRequest {
         let bytes = self.message.body_bytes() + 2 * FIELDS_LEN;
         self.bounds.messages_max > 0 && bytes as u64 <= self.bounds.bytes_max
     }
-
-    /// Whether the message can go to its queues with the command of others, as
-    /// [`Inbox::submit_inserts`](crate::Inbox::submit_inserts) does it.
-    pub fn can_share_a_command(&self) -> bool {
-        let is_simple = |target: &Target| {
-            target.qos > Qos::AtMostOnce && target.subscription_ids.len() <= SUBSCRIPTION_IDS_MAX
-        };
-        self.origin.is_none()
-            && !self.message.is_large()
-            && self.targets.len() <= SHARED_TARGETS_MAX
-            && self.targets.iter().all(is_simple)
-    }
 }
 
 /// One queue that gets the message.
@@ -173,8 +161,9 @@ pub enum InsertOutcome {
         /// Which limit was reached.
         full: QueueBound,
     },
-    /// Not stored, because another queue of the same publish refused it, or because an earlier
-    /// command of the same publish failed. Only for a publish with an origin: try all of it again.
+    /// Not stored, because another queue of the same publish refused it, an earlier command of the same
+    /// publish failed, or too many publishes of its session are unfinished. Only for a publish with an
+    /// origin: try all of it again.
     Withheld,
 }
 

@@ -1,8 +1,10 @@
 //! Messages for stored queues and for the store of retained messages.
 
+use std::iter::repeat_n;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tessera_dist::Receiver;
 use tessera_events::{Event, Sampled};
 use tessera_inbox::{
@@ -32,24 +34,43 @@ pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
     tenant.puts.submit(|puts| send_puts(state, tenant, puts));
 }
 
-/// The same, but messages for stored queues may wait until the tenant's other connections that are ready have added theirs.
+/// The same, but messages for stored queues may wait for those of the tenant's other connections: until all that are ready have
+/// added theirs, or until the inbox takes its next commands.
+///
 /// For a caller that submits no other command before it calls [`submit_batches`].
 pub(crate) fn submit_batches_soon(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, now: Duration) {
     tenant.puts.submit(|puts| send_puts(state, tenant, puts));
-    match tenant.inserts.plan_submit(now) {
+    let announce = || state.inbox.announce_inserts(tenant.id);
+    match tenant.inserts.plan_submit(now, announce) {
         SubmitPlan::Nothing => {}
         SubmitPlan::Now => submit_batches(state, tenant),
-        SubmitPlan::Deferred => {
-            state.detach(submit_deferred(Arc::clone(state), Arc::clone(tenant)));
+        SubmitPlan::AfterReadyTasks => {
+            let submit = deferred_submit(state, tenant);
+            state.detach(async move {
+                tokio::task::yield_now().await;
+                submit();
+            });
+        }
+        SubmitPlan::WhenStoreIsReady => {
+            let submit = deferred_submit(state, tenant);
+            state.inbox.defer_inserts(tenant.id, submit);
         }
     }
 }
 
-async fn submit_deferred(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
-    tokio::task::yield_now().await;
-    let send = |requests| send_inserts(&state, &tenant, requests);
-    tenant.inserts.submit_deferred(send);
-    state.tenants.release(tenant);
+/// It keeps neither the front end nor the tenant alive. Each connection submits the open batch before it ends.
+fn deferred_submit(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+) -> impl FnOnce() + Send + use<> {
+    let (state, tenant) = (Arc::downgrade(state), Arc::downgrade(tenant));
+    move || {
+        if let Some((state, tenant)) = state.upgrade().zip(tenant.upgrade()) {
+            let send = |requests| send_inserts(&state, &tenant, requests);
+            tenant.inserts.submit_deferred(send);
+            state.tenants.release(tenant);
+        }
+    }
 }
 
 impl Walk<'_> {
@@ -63,7 +84,10 @@ impl Walk<'_> {
         let request = self.insert_request();
         let fallbacks = std::mem::take(&mut self.fan_out.fallbacks);
         let send = |requests| send_inserts(state, tenant, requests);
-        if fallbacks.is_empty() && self.may_share_command && request.can_share_a_command() {
+        if fallbacks.is_empty()
+            && self.may_share_command
+            && state.inbox.can_share_a_command(&request)
+        {
             let size = Size {
                 parts: request.targets.len(),
                 parts_max: SHARED_TARGETS_MAX,
@@ -133,7 +157,7 @@ impl Walk<'_> {
         }
         let stored = tenant.puts.submit_before(send, || send(vec![put]));
         self.wait_for(StoreFuture::boxed(async move {
-            let outcomes = stored.await;
+            let outcomes = within_deadline(stored.map(Ok::<_, DeliveryError>)).await?;
             outcomes.first().cloned().unwrap_or(Ok(()))
         }));
     }
@@ -148,9 +172,9 @@ fn send_inserts(
     let pending = state.inbox.submit_inserts(tenant.id, &requests);
     let (state, tenant) = (Arc::clone(state), Arc::clone(tenant));
     Box::pin(async move {
-        let outcomes = match within_deadline(pending).await {
+        let outcomes = match pending.await {
             Ok(outcomes) => outcomes,
-            Err(error) => return requests.iter().map(|_| Err(error.clone())).collect(),
+            Err(error) => return repeat_n(Err(error.into()), requests.len()).collect(),
         };
         state.observe(&tenant.limits, LimitCode::SessionBytes);
         let mut rest = &outcomes[..];
@@ -217,10 +241,9 @@ fn send_puts(
         told.send(outcomes).unwrap_or_default();
     });
     Box::pin(async move {
-        let stored = async { stored.await.unwrap_or(Err(PutError::UnexpectedReply)) };
-        match within_deadline(stored).await {
+        match stored.await.unwrap_or(Err(PutError::UnexpectedReply)) {
             Ok(outcomes) => outcomes,
-            Err(error) => std::iter::repeat_n(Err(error), count).collect(),
+            Err(error) => repeat_n(Err(error.into()), count).collect(),
         }
     })
 }

@@ -10,6 +10,10 @@ use crate::query::read_batch;
 use crate::reply::Reply;
 use crate::rows::{Mark, SessionRow};
 
+/// So many acknowledged messages of a queue are looked up one by one. Their rows are found in memory, whereas a scan also
+/// searches the file.
+const LOOKUPS_MAX: u64 = 4;
+
 /// All messages with smaller sequence numbers are acknowledged. Repeating this changes nothing.
 pub(super) fn acknowledge(
     change: &mut Change<'_>,
@@ -105,12 +109,14 @@ pub(super) fn acknowledge_batches(
     if row.cursor >= below {
         return Ok(false);
     }
-    // Most devices acknowledge one message at a time. Its row is found in memory, whereas a scan also searches the file.
-    if below == row.cursor + 1
+    // This must end where the scan would, because replicas of an older version scan.
+    while below - row.cursor <= LOOKUPS_MAX
         && let Some(len) = change.delete_single_message(row.prefix(client), row.cursor)?
     {
         pass_message(change, row, row.cursor, len);
-        return Ok(false);
+        if row.cursor == below || change.is_step_full() {
+            return Ok(row.cursor < below);
+        }
     }
     let span = queue_from(change.tenant(), row.prefix(client), row.cursor);
     let page = change.page(&span, REMOVED_ROWS_MAX, REMOVED_BYTES_MAX)?;

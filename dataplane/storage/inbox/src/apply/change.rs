@@ -20,7 +20,7 @@ use crate::command::Fence;
 use crate::handoff::{QueueChange, QueueName};
 use crate::keys::{BlockId, Row, SessionPrefix, Span};
 use crate::partition::numbers_start;
-use crate::rows::{Presence, SessionRow, SubscriptionRow, TenantRow};
+use crate::rows::{Presence, ReceivedRow, SessionRow, SubscriptionRow, TenantRow};
 use crate::tenant_bounds::TenantBounds;
 
 /// The changes of one command. [`finish`](Self::finish) writes what was collected.
@@ -172,6 +172,27 @@ impl<'a> Change<'a> {
             None => Ok(None),
             Some(value) => decoded(SessionRow::decode(&value), "session").map(Some),
         }
+    }
+
+    /// The QoS 2 identifiers that a session has received from its client.
+    pub(super) fn received(&self, of: SessionPrefix<'_>) -> Result<ReceivedRow, RowError> {
+        let key = Row::Received { of }.key(self.tenant());
+        if let Some(row) = self.buffer.received(&key) {
+            return Ok(row.clone());
+        }
+        match self.rows.by_key.get(&key)? {
+            None => Ok(ReceivedRow::default()),
+            Some(value) => decoded(ReceivedRow::decode(&value), "received identifiers"),
+        }
+    }
+
+    pub(super) fn put_received(
+        &mut self,
+        of: SessionPrefix<'_>,
+        row: ReceivedRow,
+    ) -> Result<(), RowError> {
+        let key = Row::Received { of }.key(self.tenant());
+        self.buffer.put_received(&mut self.rows, key, row)
     }
 
     pub(super) fn subscription(

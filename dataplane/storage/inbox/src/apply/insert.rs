@@ -46,14 +46,18 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Rep
     {
         return Ok(Reply::Unknown);
     }
-    ensure_shared_queues(change, insert)?;
-    match &insert.origin {
-        None => store_alone(change, insert, &|_| false).map(Reply::Inserted),
-        Some(origin) => insert_once(change, insert, origin),
-    }
+    let (mut outcomes, mut rows_left) =
+        (Vec::with_capacity(insert.targets.len()), OVERFLOW_ROWS_MAX);
+    Ok(
+        match store(change, insert, &mut rows_left, &mut outcomes)? {
+            Ok(()) => Reply::Inserted(outcomes),
+            Err(RecordFull) => Reply::Full,
+        },
+    )
 }
 
-/// Stores messages that came together. Replies with the outcomes of all their targets, in order.
+/// Stores messages that came together. Replies with the outcomes of all their targets, in order. A QoS 2 publish whose
+/// record finds no room is [withheld](InsertOutcome::Withheld).
 pub(super) fn insert_all(
     change: &mut Change<'_>,
     inserts: &[Insert<'_>],
@@ -66,8 +70,7 @@ pub(super) fn insert_all(
         return Ok(Reply::Malformed);
     };
     let targets = inserts.iter().map(|insert| insert.targets.len()).sum();
-    let needs_own_command =
-        |insert: &Insert<'_>| insert.origin.is_some() || large_payload_of(insert.body).is_some();
+    let needs_own_command = |insert: &Insert<'_>| large_payload_of(insert.body).is_some();
     if targets > TARGETS_MAX || inserts.iter().any(needs_own_command) {
         return Ok(Reply::Malformed);
     }
@@ -75,12 +78,29 @@ pub(super) fn insert_all(
     for (insert, expired) in inserts.iter().zip(expired) {
         if expired {
             outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Expired));
-        } else {
-            ensure_shared_queues(change, insert)?;
-            store_all(change, insert, &|_| false, &mut rows_left, &mut outcomes)?;
+        } else if let Err(RecordFull) = store(change, insert, &mut rows_left, &mut outcomes)? {
+            outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Withheld));
         }
     }
     Ok(Reply::Inserted(outcomes))
+}
+
+/// The record of a publisher has no room for another QoS 2 publish, so nothing is stored.
+struct RecordFull;
+
+/// Stores one message, and adds an outcome for each target unless it fails. `rows_left`: rows that the command may still
+/// change to make room.
+fn store(
+    change: &mut Change<'_>,
+    insert: &Insert<'_>,
+    rows_left: &mut usize,
+    outcomes: &mut Vec<InsertOutcome>,
+) -> Result<Result<(), RecordFull>, RowError> {
+    ensure_shared_queues(change, insert)?;
+    match &insert.origin {
+        None => store_all(change, insert, &|_| false, rows_left, outcomes).map(Ok),
+        Some(origin) => store_once(change, insert, origin, rows_left, outcomes),
+    }
 }
 
 /// A partition may lack the queue of a shared subscription, because the members may be in other partitions.
@@ -95,34 +115,37 @@ fn ensure_shared_queues(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<
 
 /// Stores a QoS 2 publish that may be sent again. It skips targets that an earlier attempt has
 /// reached. If one queue refuses the message, no queue stores it.
-fn insert_once(
+fn store_once(
     change: &mut Change<'_>,
     insert: &Insert<'_>,
     origin: &Origin<'_>,
-) -> Result<Reply, RowError> {
+    rows_left: &mut usize,
+    outcomes: &mut Vec<InsertOutcome>,
+) -> Result<Result<(), RecordFull>, RowError> {
     if is_over(change, origin)? {
-        let duplicates = vec![InsertOutcome::Duplicate; insert.targets.len()];
-        return Ok(Reply::Inserted(duplicates));
+        outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Duplicate));
+        return Ok(Ok(()));
     }
     let mut publisher = publisher_of(change, origin)?;
     let progress = progress_of(&publisher, origin);
     if !follows(progress.as_ref(), origin.after) {
-        let withheld = vec![InsertOutcome::Withheld; insert.targets.len()];
-        return Ok(Reply::Inserted(withheld));
+        outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Withheld));
+        return Ok(Ok(()));
     }
     let is_stored = |client: &[u8]| match &progress {
         None => false,
         Some(Progress::UpTo(last)) => client <= &last[..],
         Some(Progress::Complete) => true,
     };
-    if let Some(outcomes) = refused(change, insert, &is_stored)? {
-        return Ok(Reply::Inserted(outcomes));
+    if let Some(refusal) = refused(change, insert, &is_stored)? {
+        outcomes.extend(refusal);
+        return Ok(Ok(()));
     }
     let last = insert.targets.last().map(InsertTarget::progress_key);
     if progress != Some(Progress::Complete) && !advance(&mut publisher, origin, last.as_deref()) {
-        return Ok(Reply::Full);
+        return Ok(Err(RecordFull));
     }
-    let outcomes = store_alone(change, insert, &is_stored)?;
+    store_all(change, insert, &is_stored, rows_left, outcomes)?;
     let Origin {
         client,
         incarnation,
@@ -141,8 +164,7 @@ fn insert_once(
             Review::FIRST,
         )?;
     }
-    change.put(record, &publisher.encode())?;
-    Ok(Reply::Inserted(outcomes))
+    change.put(record, &publisher.encode()).map(Ok)
 }
 
 /// Whether the record of what was stored of this publish is gone. Then the publish is late: its
@@ -257,19 +279,7 @@ fn recipient<'a>(
     }))
 }
 
-/// Stores the only message of a command.
-fn store_alone(
-    change: &mut Change<'_>,
-    insert: &Insert<'_>,
-    is_stored: &dyn Fn(&[u8]) -> bool,
-) -> Result<Vec<InsertOutcome>, RowError> {
-    let (mut outcomes, mut rows_left) =
-        (Vec::with_capacity(insert.targets.len()), OVERFLOW_ROWS_MAX);
-    store_all(change, insert, is_stored, &mut rows_left, &mut outcomes)?;
-    Ok(outcomes)
-}
-
-/// Adds an outcome for each target. `rows_left`: rows that the command may still change to make room.
+/// Puts a message into the queues that do not have it yet, and adds an outcome for each target.
 fn store_all(
     change: &mut Change<'_>,
     insert: &Insert<'_>,

@@ -10,7 +10,7 @@ use tessera_shard::RowError;
 use super::change::{Change, decoded};
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Fence, Origin, Qos2Packet};
-use crate::keys::{Row, SessionPrefix};
+use crate::keys::Row;
 use crate::reply::Reply;
 use crate::rows::{Progress, PublishState, PublisherRow, ReceivedId, ReceivedRow};
 
@@ -26,7 +26,7 @@ pub(super) fn publishing(
         return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
-    let mut received = received_of(change, of)?;
+    let mut received = change.received(of)?;
     if let Some(known) = received.0.iter().find(|known| known.id == id).copied() {
         let is_same = match repeated {
             Some(checksum) => known.state.is_repeated_by(|| checksum),
@@ -51,8 +51,9 @@ pub(super) fn publishing(
         number,
         state: PublishState::Pending,
     });
-    put_received(change, of, &received)?;
-    Ok(numbered(&received, number))
+    let reply = numbered(&received, number);
+    change.put_received(of, received)?;
+    Ok(reply)
 }
 
 /// The client has marked the publish as sent again (DUP).
@@ -93,12 +94,12 @@ fn set_state(
         return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
-    let mut received = received_of(change, of)?;
+    let mut received = change.received(of)?;
     let Some(known) = received.0.iter_mut().find(|known| known.id == id) else {
         return Ok(Reply::Unknown);
     };
     known.state = state;
-    put_received(change, of, &received)?;
+    change.put_received(of, received)?;
     Ok(Reply::Done)
 }
 
@@ -112,10 +113,10 @@ pub(super) fn released(
         return Ok(Reply::Stale);
     };
     let of = session.prefix(fence.client);
-    let mut received = received_of(change, of)?;
+    let mut received = change.received(of)?;
     if let Some(known) = received.0.iter().find(|known| known.id == id).copied() {
         forget(&mut received, known);
-        put_received(change, of, &received)?;
+        change.put_received(of, received)?;
     }
     Ok(Reply::Done)
 }
@@ -220,22 +221,4 @@ fn floor_of(received: &ReceivedRow, number: u64) -> u64 {
         .filter(|known| known.state != PublishState::Delivered)
         .map(|known| known.number);
     pending.min().map_or(number, |pending| pending.min(number))
-}
-
-fn received_of(change: &Change<'_>, of: SessionPrefix<'_>) -> Result<ReceivedRow, RowError> {
-    match change.get(Row::Received { of })? {
-        None => Ok(ReceivedRow::default()),
-        Some(value) => decoded(ReceivedRow::decode(&value), "received identifiers"),
-    }
-}
-
-fn put_received(
-    change: &mut Change<'_>,
-    of: SessionPrefix<'_>,
-    received: &ReceivedRow,
-) -> Result<(), RowError> {
-    if received.0.is_empty() {
-        return change.delete(Row::Received { of });
-    }
-    change.put(Row::Received { of }, &received.encode())
 }

@@ -11,6 +11,7 @@ mod refusals;
 mod refused_publishes;
 mod registrations;
 mod sessions;
+mod shared_commands;
 mod shares;
 mod wills;
 

@@ -1,5 +1,5 @@
-//! Rows that a command changes again and again: sessions, the last batches of their queues, and the block that takes
-//! message bodies. Each is written once, when the command ends or before rows are scanned.
+//! Rows that a command changes again and again: sessions, the last batches of their queues, their received QoS 2
+//! identifiers, and the block that takes message bodies. Each is written once, when the command ends or before rows are scanned.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::tenant_rows::TenantRows;
 use crate::batch::BatchBytes;
 use crate::handoff::QueueName;
 use crate::keys::{BlockId, Row, SessionPrefix};
-use crate::rows::SessionRow;
+use crate::rows::{ReceivedRow, SessionRow};
 
 /// The rows that the current command has changed and not written yet, so that each is written only once.
 #[derive(Debug, Default)]
@@ -19,6 +19,8 @@ pub(super) struct WriteBuffer {
     /// By the same names.
     batches: BTreeMap<QueueName, OpenBatch>,
     pub(super) block: Option<OpenBlock>,
+    /// With its key. Only commands that scan no rows change it.
+    received: Option<(Vec<u8>, ReceivedRow)>,
 }
 
 /// The last batch of a queue.
@@ -91,8 +93,36 @@ impl WriteBuffer {
         }
     }
 
+    pub(super) fn received(&self, key: &[u8]) -> Option<&ReceivedRow> {
+        let (buffered, row) = self.received.as_ref()?;
+        (buffered == key).then_some(row)
+    }
+
+    /// Writes the received identifiers of another session first.
+    pub(super) fn put_received(
+        &mut self,
+        rows: &mut TenantRows<'_>,
+        key: Vec<u8>,
+        row: ReceivedRow,
+    ) -> Result<(), RowError> {
+        if self.received(&key).is_none() {
+            self.write_received(rows)?;
+        }
+        self.received = Some((key, row));
+        Ok(())
+    }
+
+    fn write_received(&mut self, rows: &mut TenantRows<'_>) -> Result<(), RowError> {
+        match self.received.take() {
+            Some((key, row)) if row.0.is_empty() => rows.by_key.delete(&key).map(|_existed| ()),
+            Some((key, row)) => rows.by_key.put(&key, &row.encode()),
+            None => Ok(()),
+        }
+    }
+
     /// Writes everything.
     pub(super) fn write(&mut self, rows: &mut TenantRows<'_>) -> Result<(), RowError> {
+        self.write_received(rows)?;
         self.write_block(rows)?;
         self.write_batches(rows)?;
         for (client, row) in std::mem::take(&mut self.sessions) {

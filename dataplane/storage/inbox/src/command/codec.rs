@@ -181,13 +181,19 @@ fn write_steps(out: &mut Writer, steps: &[Command<'_>]) {
     steps.iter().for_each(|step| step.write(out));
 }
 
+/// The commands that [`Command::Qos2Steps`] may have.
+const STEP_KINDS: [u8; 4] = [
+    kind::PUBLISHING,
+    kind::PUBLISH_RECEIVED,
+    kind::PUBLISH_RELEASED,
+    kind::MARK,
+];
+
 fn read_steps<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
     let count = reader.count().filter(|count| *count <= QOS2_STEPS_MAX)?;
-    let steps = (0..count).map(|_| match reader.u8()? {
-        step @ (kind::PUBLISHING | kind::PUBLISH_RELEASED | kind::MARK) => {
-            read_fields(step, reader)
-        }
-        _ => None,
+    let steps = (0..count).map(|_| {
+        let step = reader.u8().filter(|step| STEP_KINDS.contains(step))?;
+        read_fields(step, reader)
     });
     steps.collect::<Option<_>>().map(Command::Qos2Steps)
 }

@@ -23,7 +23,8 @@ use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::shared_queue_name;
 use crate::queue::{
-    InsertOutcome, InsertRequest, OverflowPolicy, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+    InsertOutcome, InsertRequest, OverflowPolicy, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX,
+    SharedTarget, Target,
 };
 use crate::reply::Reply;
 use crate::will::WillNumber;
@@ -89,10 +90,29 @@ impl Inbox {
         })
     }
 
-    /// The same for messages that came together and have one or a few targets each: they need one
-    /// command. The outcomes are those of all targets, in order. For requests that
-    /// [can share a command](InsertRequest::can_share_a_command), with at most
-    /// [`SHARED_TARGETS_MAX`] targets together.
+    /// Whether a message can go to its queues with [the command of others](Self::submit_inserts).
+    pub fn can_share_a_command(&self, request: &InsertRequest) -> bool {
+        let level = self.inner.store.level();
+        (request.origin.is_none() || level.allows(ClusterLevel::QOS2_STEPS))
+            && !request.message.is_large()
+            && request.targets.len() <= SHARED_TARGETS_MAX
+            && check(&request.targets).is_ok()
+    }
+
+    /// Says that messages of the tenant are ready to be submitted. Returns whether their command would have to wait for the
+    /// next batch of the shard. Then the caller may [defer](Self::defer_inserts) it, and add more messages meanwhile.
+    pub fn announce_inserts(&self, tenant: TenantId) -> bool {
+        self.inner.store.announce_command(tenant)
+    }
+
+    /// See [`Store::defer_submit`](tessera_shard::Store::defer_submit).
+    pub fn defer_inserts(&self, tenant: TenantId, submit: impl FnOnce() + Send + 'static) {
+        self.inner.store.defer_submit(tenant, submit);
+    }
+
+    /// As [`submit_insert`](Self::submit_insert), for messages that came together and have one or a few targets each: they need
+    /// one command. The outcomes are those of all targets, in order. For requests that
+    /// [can share a command](Self::can_share_a_command), with at most [`SHARED_TARGETS_MAX`] targets together.
     pub fn submit_inserts(
         &self,
         tenant: TenantId,
@@ -104,7 +124,10 @@ impl Inbox {
         for (of, request) in requests.iter().enumerate() {
             targets.extend(request.targets.iter().map(|target| (of, target)));
         }
-        let partition_at = |at: usize| tenant.partition_of(targets[at].1.client.as_bytes());
+        let partition_at = |at: usize| {
+            let (of, target) = targets[at];
+            partition_of(tenant, &requests[of], target)
+        };
         let submit = |(partition, positions): (TenantId, Vec<usize>)| {
             let insert = |of_one_request: &[usize]| {
                 let (of, _) = targets[of_one_request[0]];
@@ -112,7 +135,7 @@ impl Inbox {
                 Insert {
                     body: bodies.get(of),
                     bounds: requests[of].bounds,
-                    origin: None,
+                    origin: origin_of(&requests[of], None, true),
                     targets: of_one_request.iter().map(target).collect(),
                 }
             };
@@ -147,14 +170,7 @@ impl Inbox {
         part: &Part,
     ) -> Submission {
         let after = part.after.map(|at| progress_key(&request.targets[at]));
-        let origin = request.origin.as_ref().map(|origin| Origin {
-            client: origin.client.as_bytes(),
-            incarnation: origin.incarnation.0,
-            number: origin.number,
-            floor: origin.floor,
-            after: after.as_deref(),
-            last: part.last,
-        });
+        let origin = origin_of(request, after.as_deref(), part.last);
         let targets = part.positions.iter().map(|at| {
             let target = &request.targets[*at];
             self.target(tenant, request, target)
@@ -234,6 +250,22 @@ impl Inbox {
             sent_below: sent_below.unwrap_or_else(|| self.sent_by_other_nodes()),
         }
     }
+}
+
+/// The origin in a command that has the targets behind `after`. `last`: no command with further targets follows.
+fn origin_of<'a>(
+    request: &'a InsertRequest,
+    after: Option<&'a [u8]>,
+    last: bool,
+) -> Option<Origin<'a>> {
+    request.origin.as_ref().map(|origin| Origin {
+        client: origin.client.as_bytes(),
+        incarnation: origin.incarnation.0,
+        number: origin.number,
+        floor: origin.floor,
+        after,
+        last,
+    })
 }
 
 /// Where a target's copy is stored. A publish that may come again may choose another member of a shared subscription then.

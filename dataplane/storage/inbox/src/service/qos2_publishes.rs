@@ -92,18 +92,20 @@ impl Inbox {
         Ok(known.is_some_and(|known| known.state.is_repeated_by(|| checksum(message))))
     }
 
-    /// Every receiver has the message. When this returns, PUBREC may be sent. From now on the
-    /// message is not routed again.
+    /// Every receiver has these messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, PUBREC may be
+    /// sent. From now on they are not routed again.
     pub async fn qos2_received(
         &self,
         session: &SessionRef,
-        id: PacketId,
+        ids: &[PacketId],
     ) -> Result<(), SessionError> {
-        let command = Command::PublishReceived {
-            fence: self.fence(session)?,
+        let fence = self.fence(session)?;
+        let step = |id: &PacketId| Command::PublishReceived {
+            fence,
             id: id.get(),
         };
-        done(&self.command(session, command).await?)
+        let replies = self.qos2_steps(session, ids.iter().map(step).collect());
+        replies.await?.iter().try_for_each(done)
     }
 
     /// The publish is refused. When this returns, the refusal may be sent: another message with this packet identifier

@@ -36,7 +36,7 @@ async fn a_takeover_tells_the_former_owner_which_can_change_nothing_more() {
     assert_eq!(inbox.unsubscribe(session, &filters).await.err(), stale);
     assert_eq!(inbox.confirm(session, &filters).await.err(), stale);
     assert_eq!(inbox.qos2_publishing(session, id(1)).await.err(), stale);
-    assert_eq!(inbox.qos2_received(session, id(1)).await.err(), stale);
+    assert_eq!(inbox.qos2_received(session, &[id(1)]).await.err(), stale);
     assert_eq!(inbox.qos2_released(session, &[id(1)]).await.err(), stale);
     assert_eq!(
         inbox.detach(session, Some(0), WillEnd::Dropped).await.err(),

@@ -105,7 +105,7 @@ async fn qos_2_handshakes_survive_in_both_directions() {
     node.inbox().completed(session, 1).await.unwrap();
     let origin = node.inbox().qos2_publishing(session, id(7)).await.unwrap();
     node.inbox().qos2_publishing(session, id(8)).await.unwrap();
-    node.inbox().qos2_received(session, id(8)).await.unwrap();
+    node.inbox().qos2_received(session, &[id(8)]).await.unwrap();
     node.restart().await;
     let after = node.attach(tenant(1), "c", HOUR).await;
     assert_eq!(after.attached.released, [0]);
@@ -124,7 +124,7 @@ async fn qos_2_handshakes_survive_in_both_directions() {
         .qos2_released(after.session(), &[id(8)])
         .await
         .unwrap();
-    let unknown = node.inbox().qos2_received(after.session(), id(8)).await;
+    let unknown = node.inbox().qos2_received(after.session(), &[id(8)]).await;
     assert_eq!(unknown, Err(SessionError::Unknown));
 }
 
