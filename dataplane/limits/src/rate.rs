@@ -8,7 +8,7 @@
 //! ```
 //! The debt is time, so it means the same under every rate.
 
-use std::num::NonZeroU32;
+use std::num::{NonZeroU32, NonZeroU64};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -22,19 +22,60 @@ use governor::{Quota, RateLimiter};
 /// What passes at once after a pause: so many seconds' worth of the rate.
 pub const BURST_SECONDS: u32 = 2;
 
-/// A larger debt means that the clock went back. A burst takes at most 2.2 s (2 s and the rounding of the
-/// fastest rate), and the clocks of two threads differ by less than the rest.
+/// A debt of more than this, and of more than two bursts, means that the clock went back. The clocks of two threads differ by
+/// far less.
 const DEBT_MAX: Duration = Duration::from_secs(4);
 
 const BURST: Duration = Duration::from_secs(BURST_SECONDS as u64);
+/// The burst of a very slow rate. With a single unit, the time between its return and the next attempt would be lost.
+const BURST_UNITS_MIN: u32 = 2;
 
-/// The rate of a limit's value. `None`: nothing passes.
-pub(crate) fn quota(per_second: u64) -> Option<Quota> {
-    let cells = u32::try_from(per_second).unwrap_or(u32::MAX);
-    let burst = NonZeroU32::new(cells.saturating_mul(BURST_SECONDS))?;
-    // Rounded up, so that a rate which does not divide a second is never exceeded.
-    let interval = Duration::from_nanos(1_000_000_000_u64.div_ceil(u64::from(cells)));
-    Some(Quota::with_period(interval)?.allow_burst(burst))
+/// Units per second. It counts thousandths, so that the parts of many nodes add up to a small limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Rate {
+    pub(crate) thousandths: u64,
+}
+
+impl Rate {
+    pub(crate) const fn per_second(units: u64) -> Self {
+        Self {
+            thousandths: units.saturating_mul(1_000),
+        }
+    }
+
+    /// One of so many equal parts.
+    pub(crate) fn part(self, parts: NonZeroU32) -> Self {
+        Self {
+            thousandths: self.thousandths.div_ceil(parts.get().into()),
+        }
+    }
+
+    /// `None`: nothing passes.
+    pub(crate) fn quota(self) -> Option<Quota> {
+        let thousandths = NonZeroU64::new(self.thousandths)?.get();
+        let units = thousandths.saturating_mul(BURST_SECONDS.into());
+        let units = u32::try_from(units.div_ceil(1_000)).unwrap_or(u32::MAX);
+        let burst = NonZeroU32::new(units.max(BURST_UNITS_MIN))?;
+        // Rounded up, so that a rate which does not divide a second is never exceeded.
+        let interval = Duration::from_nanos(1_000_000_000_000_u64.div_ceil(thousandths));
+        Some(Quota::with_period(interval)?.allow_burst(burst))
+    }
+
+    /// The time that a whole burst takes.
+    pub(crate) fn burst(self) -> Duration {
+        match self.thousandths {
+            1..1_000 => Duration::from_nanos(self.cost(BURST_UNITS_MIN.into())),
+            _ => BURST,
+        }
+    }
+
+    /// The nanoseconds that an amount takes.
+    fn cost(self, amount: u64) -> u64 {
+        let nanos = (u128::from(amount) * 1_000_000_000_000).checked_div(self.thousandths.into());
+        nanos
+            .and_then(|nanos| nanos.try_into().ok())
+            .unwrap_or(u64::MAX)
+    }
 }
 
 /// What was spent: the moment at which the burst is whole again.
@@ -90,8 +131,8 @@ impl Meter {
     }
 
     /// Charges work that is done already. The debt may grow beyond the burst: see [`wait`](Self::wait).
-    pub(crate) fn pay(&self, amount: u64, per_second: u64, now: Instant) {
-        let (now, cost) = (self.since_epoch(now), cost(amount, per_second));
+    pub(crate) fn pay(&self, amount: u64, rate: Rate, now: Instant) {
+        let (now, cost) = (self.since_epoch(now), rate.cost(amount));
         let add = |whole_at: u64| Some(whole_at.max(now).saturating_add(cost));
         let _always = self
             .whole_at
@@ -99,23 +140,30 @@ impl Meter {
     }
 
     /// How long it takes until one more unit fits into the burst. `None`: it fits now.
-    pub(crate) fn wait(&self, per_second: u64, now: Instant) -> Option<Duration> {
+    pub(crate) fn wait(&self, rate: Rate, now: Instant) -> Option<Duration> {
         let debt = self
             .debt(now)
-            .saturating_add(Duration::from_nanos(cost(1, per_second)));
-        debt.checked_sub(BURST).filter(|wait| !wait.is_zero())
+            .saturating_add(Duration::from_nanos(rate.cost(1)));
+        debt.checked_sub(rate.burst())
+            .filter(|wait| !wait.is_zero())
     }
 
     /// How many units fit into the burst now.
-    pub(crate) fn left(&self, per_second: u64, now: Instant) -> u64 {
-        let time = BURST.saturating_sub(self.debt(now));
-        let units = time.as_nanos() * u128::from(per_second) / 1_000_000_000;
+    pub(crate) fn left(&self, rate: Rate, now: Instant) -> u64 {
+        let time = rate.burst().saturating_sub(self.debt(now));
+        let units = time.as_nanos() * u128::from(rate.thousandths) / 1_000_000_000_000;
         units.try_into().unwrap_or(u64::MAX)
     }
 
-    /// Whether more than half of the burst is used.
+    /// Whether more than a second's worth is owed, which is half of a burst.
     pub(crate) fn is_low(&self, now: Instant) -> bool {
         self.debt(now) > BURST / 2
+    }
+
+    /// Forgets what is owed beyond `debt`.
+    pub(crate) fn limit_debt(&self, debt: Duration, now: Instant) {
+        let whole_at = self.since_epoch(now) + nanos(debt);
+        self.whole_at.fetch_min(whole_at, Ordering::AcqRel);
     }
 
     /// Forgets the debt.
@@ -123,7 +171,8 @@ impl Meter {
         self.whole_at.store(0, Ordering::Release);
     }
 
-    fn debt(&self, now: Instant) -> Duration {
+    /// How long it takes until the burst is whole again.
+    pub(crate) fn debt(&self, now: Instant) -> Duration {
         let whole_at = self.whole_at.load(Ordering::Acquire);
         Duration::from_nanos(whole_at.saturating_sub(self.since_epoch(now)))
     }
@@ -155,8 +204,11 @@ impl Debt<'_> {
     /// whole burst, so its full rate is back after two seconds.
     fn correct_after_clock_went_back(&self, quota: Quota) {
         let seen = self.whole_at.load(Ordering::Relaxed);
-        if seen.saturating_sub(self.now) > nanos(DEBT_MAX) {
-            let whole_at = self.now + nanos(quota.burst_size_replenished_in());
+        let (debt, burst) = (seen.saturating_sub(self.now), || {
+            nanos(quota.burst_size_replenished_in())
+        });
+        if debt > nanos(DEBT_MAX) && debt > 2 * burst() {
+            let whole_at = self.now + burst();
             // Where another thread was faster, it did the same or charged a debt that holds.
             let _lost =
                 self.whole_at
@@ -214,12 +266,4 @@ fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos())
         .unwrap_or(u64::MAX)
         .min(u64::MAX / 2)
-}
-
-/// The nanoseconds that an amount takes at a rate.
-fn cost(amount: u64, per_second: u64) -> u64 {
-    let nanos = (u128::from(amount) * 1_000_000_000).checked_div(per_second.into());
-    nanos
-        .and_then(|nanos| nanos.try_into().ok())
-        .unwrap_or(u64::MAX)
 }

@@ -3,6 +3,9 @@
 //! Twice a second each node tells the others what it has spent of each rate, and whether it wants more. Each works out
 //! its own share from that: nodes that want little keep it, and those that want more get equal parts of the rest. No
 //! node leads this, so none has to be replaced when it fails.
+//!
+//! A node of a quiet tenant has only an equal part, and what it spends is owed at that slow rate. So when its share grows,
+//! it owes no more than the whole tenant does. That gives one node the tenant's whole burst, however many nodes there are.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -10,10 +13,14 @@ use std::time::{Duration, Instant};
 
 use tessera_tenancy::{LimitCode, NodeId};
 
+use crate::rate::{Meter, Rate};
+
 /// How often nodes tell each other what they spend.
 pub const SHARE_EVERY: Duration = Duration::from_millis(500);
 /// A node that has told nothing for this long spends nothing, or is cut off and serves nobody.
 const HEARD_FOR: Duration = Duration::from_secs(2);
+/// For how long it is remembered that the nodes together have let too much pass.
+const EXCESS_MAX: Duration = Duration::from_mins(1);
 
 /// A rate of a whole tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,11 +89,21 @@ pub struct Demand {
 /// What a node knows of all nodes, for one tenant.
 #[derive(Debug, Default)]
 pub(crate) struct Shares {
-    /// When this node last told, and what it had spent until then.
-    told: Option<(Instant, PerRate<u64>)>,
+    told: Option<Told>,
     heard: BTreeMap<NodeId, Heard>,
     /// All that the others have told.
     pub(crate) spent_elsewhere: PerRate<u64>,
+    /// What all nodes have told, charged at the tenant's whole rate.
+    of_tenant: PerRate<Meter>,
+}
+
+/// This node's last round.
+#[derive(Debug)]
+struct Told {
+    at: Instant,
+    /// Since the node started.
+    spent: PerRate<u64>,
+    wants_more: PerRate<bool>,
 }
 
 #[derive(Debug)]
@@ -100,9 +117,9 @@ impl Shares {
     /// Takes what another node tells. A call may come twice, or after a later one: `round` shows that.
     pub(crate) fn hear(
         &mut self,
-        node: NodeId,
-        round: u64,
+        (node, round): (NodeId, u64),
         demands: &PerRate<Demand>,
+        limits: &PerRate<Option<Rate>>,
         at: Instant,
     ) {
         self.forget_silent(at);
@@ -116,6 +133,7 @@ impl Shares {
         for (sum, demand) in self.spent_elsewhere.iter_mut().zip(demands) {
             *sum = sum.wrapping_add(demand.spent);
         }
+        self.charge_tenant(demands, limits, at);
         self.heard.insert(
             node,
             Heard {
@@ -131,62 +149,101 @@ impl Shares {
         &mut self,
         spent: PerRate<u64>,
         wants_more: PerRate<bool>,
+        limits: &PerRate<Option<Rate>>,
         now: Instant,
     ) -> PerRate<Demand> {
         self.forget_silent(now);
-        let (since, before) = self.told.replace((now, spent)).unwrap_or((now, [0; _]));
+        let former = self.told.replace(Told {
+            at: now,
+            spent,
+            wants_more,
+        });
+        let (since, before) = former.map_or((now, [0; _]), |told| (told.at, told.spent));
         let time = now.saturating_duration_since(since).max(SHARE_EVERY);
-        std::array::from_fn(|at| {
+        let demands = std::array::from_fn(|at| {
             let spent = spent[at].wrapping_sub(before[at]);
             Demand {
                 spent,
                 per_second: per_second(spent, time),
                 wants_more: wants_more[at],
             }
-        })
+        });
+        self.charge_tenant(&demands, limits, now);
+        demands
     }
 
-    /// What this node may spend per second of `limit`. Never less than an equal part, so that a device is served at once
+    /// Whether this node wanted more in its last round.
+    pub(crate) fn has_wanted_more(&self, rate: TenantRate) -> bool {
+        let told = self.told.as_ref();
+        told.is_some_and(|told| told.wants_more[rate as usize])
+    }
+
+    /// What this node may spend of `limit`. Never less than an equal part, so that a device is served at once
     /// on any node: the others spend less from their next round on.
     pub(crate) fn share(
         &self,
         rate: TenantRate,
         own: Demand,
-        limit: u64,
+        limit: Rate,
         nodes: NonZeroU32,
-    ) -> u64 {
-        let wanted = |demand: Demand| {
-            if demand.wants_more {
-                u64::MAX
-            } else {
-                demand.per_second
-            }
+    ) -> Rate {
+        let wanted = |demand: Demand| match demand.wants_more {
+            true => u64::MAX,
+            false => Rate::per_second(demand.per_second).thousandths,
         };
-        let others = self
-            .heard
-            .values()
-            .map(|heard| wanted(heard.demands[rate as usize]));
-        let mut others: Vec<u64> = others.collect();
+        let mut others: Vec<u64> = self.demands_of_others(rate).map(wanted).collect();
         others.sort_unstable();
-        let (mut rest, mut parts) = (limit, others.len() as u64 + 1);
+        let (mut rest, mut parts) = (limit.thousandths, others.len() as u64 + 1);
         for other in others {
             if other < rest / parts {
                 rest -= other;
                 parts -= 1;
             }
         }
-        wanted(own).min(rest / parts).max(equal_part(limit, nodes))
+        let thousandths = wanted(own).min(rest / parts);
+        Rate { thousandths }.max(limit.part(nodes))
+    }
+
+    /// Lowers the debt of this node, whose share has grown, to that of the tenant.
+    pub(crate) fn lower_debt(&self, rate: TenantRate, own: &Meter, share: Rate, now: Instant) {
+        let of_tenant = &self.of_tenant[rate as usize];
+        of_tenant.limit_debt(own.debt(now).max(EXCESS_MAX), now);
+        let mut debt = of_tenant.debt(now);
+        // Another node may be spending the tenant's burst just now, and tells that only in its next round.
+        if self.demands_of_others(rate).any(|other| other.wants_more) {
+            debt = debt.max(share.burst());
+        }
+        own.limit_debt(debt, now);
+    }
+
+    /// Forgets what the tenant owes under a former limit.
+    pub(crate) fn forget_debt(&self, rate: TenantRate) {
+        self.of_tenant[rate as usize].clear();
+    }
+
+    fn demands_of_others(&self, rate: TenantRate) -> impl Iterator<Item = Demand> {
+        self.heard
+            .values()
+            .map(move |heard| heard.demands[rate as usize])
+    }
+
+    fn charge_tenant(
+        &self,
+        demands: &PerRate<Demand>,
+        limits: &PerRate<Option<Rate>>,
+        now: Instant,
+    ) {
+        for ((meter, demand), limit) in self.of_tenant.iter().zip(demands).zip(limits) {
+            if let Some(limit) = limit.filter(|_| demand.spent > 0) {
+                meter.pay(demand.spent, limit, now);
+            }
+        }
     }
 
     fn forget_silent(&mut self, now: Instant) {
         self.heard
             .retain(|_, heard| now.saturating_duration_since(heard.at) < HEARD_FOR);
     }
-}
-
-/// What one of so many nodes grants of a limit while it knows nothing of the others.
-pub(crate) fn equal_part(limit: u64, nodes: NonZeroU32) -> u64 {
-    limit.div_ceil(nodes.get().into())
 }
 
 /// An amount in a time, as a rate. Rounded up: what was used does not show as nothing.

@@ -7,6 +7,7 @@ use tessera_tenancy::{
     LimitCode, LimitValues, PlanSlug, TenantRecord, TenantSettings, TenantStatus,
 };
 
+use crate::rate::Rate;
 use crate::refusal::{Refusal, RefusalCause};
 use crate::shares::{PerRate, TenantRate};
 
@@ -36,7 +37,7 @@ pub(crate) struct Terms {
     pub(crate) limits: LimitValues,
     pub(crate) settings: TenantSettings,
     /// The value of each rate, enforced or observed.
-    pub(crate) rates: PerRate<Option<u64>>,
+    pub(crate) rates: PerRate<Option<Rate>>,
     /// Whether each connection has rates of its own.
     pub(crate) has_client_rates: bool,
     /// How many nodes share the rates.
@@ -63,6 +64,7 @@ impl Terms {
                 limits
                     .get(rate.code())
                     .or_else(|| limits.observed(rate.code()))
+                    .map(Rate::per_second)
             }),
             has_client_rates: client_rates.iter().any(|code| limits.get(*code).is_some()),
             nodes,

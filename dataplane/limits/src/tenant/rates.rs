@@ -13,10 +13,10 @@ use parking_lot::Mutex;
 use tessera_tenancy::{LimitCode, NodeId};
 
 use super::TenantLimits;
-use crate::rate::{Exhausted, Meter, quota};
+use crate::rate::{Exhausted, Meter, Rate};
 use crate::reconnects::Reconnects;
 use crate::refusal::Refusal;
-use crate::shares::{Demand, PerRate, Shares, TenantRate, equal_part};
+use crate::shares::{Demand, PerRate, SHARE_EVERY, Shares, TenantRate};
 use crate::terms::Terms;
 
 /// The rates whose debt makes a publisher wait.
@@ -26,6 +26,9 @@ const OF_MESSAGES: [TenantRate; 4] = [
     TenantRate::OutboundBytes,
     TenantRate::StoredBytes,
 ];
+
+/// A node that has only a share of a rate names no longer wait, because its next round may give it more.
+const SHARE_WAIT_MAX: Duration = Duration::from_millis(SHARE_EVERY.as_millis() as u64 / 2);
 
 /// Why a publish cannot pass now.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,7 +53,7 @@ impl ClientRates {
 #[derive(Debug, Default)]
 struct ClientMeters {
     /// The limits that the debts were made under.
-    limits: [Option<u64>; 2],
+    limits: [Option<Rate>; 2],
     publishes: Meter,
     bytes: Meter,
 }
@@ -67,8 +70,18 @@ pub(super) struct Rates {
 struct Spending {
     meter: Meter,
     spent: AtomicU64,
-    /// What this node may spend per second. 0: an equal part.
+    /// What this node may spend, as [`Rate::thousandths`]. 0: an equal part.
     share: AtomicU64,
+}
+
+impl Spending {
+    #[inline]
+    fn share(&self, limit: Rate, nodes: NonZeroU32) -> Rate {
+        match self.share.load(Ordering::Relaxed) {
+            0 => limit.part(nodes),
+            thousandths => Rate { thousandths },
+        }
+    }
 }
 
 impl TenantLimits {
@@ -197,20 +210,37 @@ impl TenantLimits {
         let mut shares = rates.shares.lock();
         let terms = self.terms.load();
         let wants_more = rates.each.each_ref().map(|each| each.meter.is_low(now));
-        let demands = shares.tell(rates.spent(), wants_more, now);
+        let demands = shares.tell(rates.spent(), wants_more, &terms.rates, now);
         for (at, rate) in TenantRate::ALL.into_iter().enumerate() {
-            let share =
-                terms.rates[at].map(|limit| shares.share(rate, demands[at], limit, terms.nodes));
-            rates.each[at]
-                .share
-                .store(share.unwrap_or(0), Ordering::Relaxed);
+            let (Some(limit), spending) = (terms.rates[at], &rates.each[at]) else {
+                continue;
+            };
+            let former = spending.share(limit, terms.nodes);
+            let share = shares.share(rate, demands[at], limit, terms.nodes);
+            spending.share.store(share.thousandths, Ordering::Relaxed);
+            if share > former {
+                shares.lower_debt(rate, &spending.meter, share, now);
+            }
         }
         (demands != [Demand::default(); _]).then_some(demands)
     }
 
     /// Takes what another node's [`renew_shares`](Self::renew_shares) returned. `round` grows with each call there.
     pub fn hear_demand(&self, node: NodeId, round: u64, demands: &PerRate<Demand>, now: Instant) {
-        self.rates().shares.lock().hear(node, round, demands, now);
+        let mut shares = self.rates().shares.lock();
+        shares.hear((node, round), demands, &self.terms.load().rates, now);
+    }
+
+    /// Whether this node has only a share of a rate, and has not wanted more yet. If that share is used up, the tenant may
+    /// still be far below its limit, and the node's next round gives it more.
+    pub fn may_get_larger_share(&self, rate: TenantRate) -> bool {
+        self.has_only_share(&self.terms.load(), rate)
+            && !self.rates().shares.lock().has_wanted_more(rate)
+    }
+
+    fn has_only_share(&self, terms: &Terms, rate: TenantRate) -> bool {
+        let share = self.metered(terms, rate).map(|(_, share)| share);
+        share < terms.rates[rate as usize]
     }
 
     fn admit_with_client_rates(
@@ -223,7 +253,7 @@ impl TenantLimits {
         const PUBLISHES: LimitCode = LimitCode::ClientPublishesPerSecond;
         const BYTES: LimitCode = LimitCode::ClientInboundBytesPerSecond;
         let limits @ [publishes_max, bytes_max] =
-            [PUBLISHES, BYTES].map(|code| terms.limits.get(code));
+            [PUBLISHES, BYTES].map(|code| terms.limits.get(code).map(Rate::per_second));
         if client.limits != limits {
             *client = ClientMeters {
                 limits,
@@ -235,7 +265,7 @@ impl TenantLimits {
             return Err(Delay::Debt(wait));
         }
         if let Some(wait) = publishes_max.and_then(|max| client.publishes.wait(max, now)) {
-            let retry_after = (publishes_max != Some(0)).then_some(wait);
+            let retry_after = (publishes_max != Some(Rate::per_second(0))).then_some(wait);
             return Err(Delay::Refused(
                 self.count(terms.reached(PUBLISHES, retry_after)),
             ));
@@ -267,23 +297,38 @@ impl TenantLimits {
         all: T,
         take: impl FnOnce(&Meter, Quota) -> Result<T, Exhausted>,
     ) -> Result<T, Refusal> {
-        let code = rate.code();
         terms
-            .check_standing(code)
+            .check_standing(rate.code())
             .map_err(|refusal| self.count(refusal))?;
         let Some((meter, share)) = self.metered(terms, rate) else {
             return Ok(all);
         };
-        let quota = quota(share).ok_or(Exhausted { retry_after: None });
+        let quota = share.quota().ok_or(Exhausted { retry_after: None });
         quota
             .and_then(|quota| take(meter, quota))
             .or_else(|exhausted| {
-                self.count_exceeded(code);
-                match terms.limits.get(code) {
-                    Some(_) => Err(terms.reached(code, exhausted.retry_after)),
-                    None => Ok(all),
-                }
+                self.refuse_unless_observed(terms, rate, exhausted)
+                    .map(|()| all)
             })
+    }
+
+    #[cold]
+    fn refuse_unless_observed(
+        &self,
+        terms: &Terms,
+        rate: TenantRate,
+        exhausted: Exhausted,
+    ) -> Result<(), Refusal> {
+        let code = rate.code();
+        self.count_exceeded(code);
+        if terms.limits.get(code).is_none() {
+            return Ok(());
+        }
+        let wait_max = match self.has_only_share(terms, rate) {
+            true => SHARE_WAIT_MAX,
+            false => Duration::MAX,
+        };
+        Err(terms.reached(code, exhausted.retry_after.map(|wait| wait.min(wait_max))))
     }
 
     #[inline]
@@ -294,16 +339,12 @@ impl TenantLimits {
         terms.limits.get(rate.code()).map(|_enforced| wait)
     }
 
-    /// The meter of a rate that is enforced or observed, and what this node may spend of it per second.
+    /// The meter of a rate that is enforced or observed, and what this node may spend of it.
     #[inline]
-    fn metered(&self, terms: &Terms, rate: TenantRate) -> Option<(&Meter, u64)> {
+    fn metered(&self, terms: &Terms, rate: TenantRate) -> Option<(&Meter, Rate)> {
         let limit = terms.rates[rate as usize]?;
         let spending = self.spending(rate);
-        let share = match spending.share.load(Ordering::Relaxed) {
-            0 => equal_part(limit, terms.nodes),
-            share => share,
-        };
-        Some((&spending.meter, share))
+        Some((&spending.meter, spending.share(limit, terms.nodes)))
     }
 
     fn spending(&self, rate: TenantRate) -> &Spending {
@@ -318,10 +359,11 @@ impl TenantLimits {
 impl Rates {
     /// Forgets what depends on the former value of a limit.
     pub(super) fn change(&self, former: &Terms, terms: &Terms) {
-        let _shares = self.shares.lock();
+        let shares = self.shares.lock();
         for (at, rate) in TenantRate::ALL.into_iter().enumerate() {
             if former.rates[at] != terms.rates[at] {
                 self.each[at].share.store(0, Ordering::Relaxed);
+                shares.forget_debt(rate);
                 // Such a debt can be minutes, and a higher limit has to help at once.
                 if rate.is_paid_afterwards() {
                     self.each[at].meter.clear();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tessera_tenancy::LimitCode;
 
 use super::TenantLimits;
-use crate::rate::Meter;
+use crate::rate::{Meter, Rate};
 use crate::terms::OF_SENDING;
 
 /// What was sent to one connection: messages, and bytes.
@@ -16,7 +16,7 @@ pub struct SendRates([SendRate; 2]);
 #[derive(Debug, Default)]
 struct SendRate {
     /// The limit that the debt was made under.
-    limit: Option<u64>,
+    limit: Option<Rate>,
     meter: Meter,
 }
 
@@ -51,7 +51,8 @@ impl TenantLimits {
     pub fn sendable(&self, rates: &mut SendRates, now: Instant) -> Sendable {
         let terms = self.terms.load();
         let [messages, bytes] = std::array::from_fn(|at| {
-            let (rate, limit) = (&mut rates.0[at], terms.limits.get(OF_SENDING[at]));
+            let rate = &mut rates.0[at];
+            let limit = terms.limits.get(OF_SENDING[at]).map(Rate::per_second);
             if std::mem::replace(&mut rate.limit, limit) != limit {
                 rate.meter.clear();
             }

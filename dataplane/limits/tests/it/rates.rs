@@ -52,7 +52,12 @@ struct Nodes {
 
 impl Nodes {
     fn new(rate: TenantRate, count: u32) -> Self {
-        let nodes: Vec<_> = (0..count).map(|_| limited(rate.code())).collect();
+        Self::with_limit(rate, count, LIMIT)
+    }
+
+    fn with_limit(rate: TenantRate, count: u32, limit: u64) -> Self {
+        let node = |_| bench(LimitValues::UNSET.with(rate.code(), Some(limit)));
+        let nodes: Vec<_> = (0..count).map(node).collect();
         for node in &nodes {
             node.directory.share(n(count));
         }
@@ -66,8 +71,13 @@ impl Nodes {
 
     /// What passes on each node in 10 s, if it is offered so much per second.
     fn window(&mut self, offered: &[u64]) -> Vec<u64> {
+        self.offer(offered, Duration::from_secs(10))
+    }
+
+    fn offer(&mut self, offered: &[u64], time: Duration) -> Vec<u64> {
         let mut passed = vec![0; offered.len()];
-        for step in 0..1_000 {
+        for _ in 0..time.as_millis() / STEP.as_millis() {
+            let step = self.steps;
             (self.now, self.steps) = (self.now + STEP, self.steps + 1);
             for (at, offered) in offered.iter().enumerate() {
                 for _ in offered * step / 100..offered * (step + 1) / 100 {
@@ -81,6 +91,10 @@ impl Nodes {
             }
         }
         passed
+    }
+
+    fn pause(&mut self, time: Duration) {
+        self.offer(&vec![0; self.nodes.len()], time);
     }
 
     fn tell(&self, from: usize) {
@@ -133,6 +147,77 @@ fn three_times_a_rate_passes_within_five_percent_of_it_however_it_is_spread() {
         }
         // The third is cut off: it serves nobody and tells nothing.
         nodes.expect_the_limit_after_one_window(&[150, 150]);
+    }
+}
+
+#[test]
+fn a_small_rate_is_kept_by_more_nodes_than_it_has_units() {
+    for rate in [TenantRate::Connects, TenantRate::Subscribes] {
+        for (limit, count, busy) in [(1, 3, 3), (10, 3, 3), (10, 24, 24), (1, 40, 2), (1, 40, 1)] {
+            let mut nodes = Nodes::with_limit(rate, count, limit);
+            let offered = vec![(3 * limit).div_ceil(busy); busy as usize];
+            nodes.window(&offered);
+            let passed = nodes.offer(&offered, Duration::from_secs(400 / limit));
+            let sum: u64 = passed.iter().sum();
+            let case = format!("{rate:?} {limit} on {busy} of {count} nodes: {passed:?}");
+            assert!((380..=420).contains(&sum), "{case}");
+            assert!(passed.iter().all(|one| one * busy * 2 > sum), "{case}");
+        }
+    }
+}
+
+#[test]
+fn one_of_many_nodes_gets_the_whole_burst_of_a_quiet_tenant_within_a_round() {
+    for rate in TenantRate::ALL {
+        let mut nodes = Nodes::new(rate, 40);
+        for _again in 0..2 {
+            nodes.pause(Duration::from_secs(5));
+            let passed = nodes.offer(&[300 * LIMIT], SHARE_EVERY + STEP)[0];
+            assert!((195..=260).contains(&passed), "{rate:?}: {passed}");
+        }
+    }
+}
+
+#[test]
+fn a_large_message_is_owed_at_the_tenants_rate_and_not_at_one_nodes_part() {
+    let rate = TenantRate::InboundBytes;
+    for (senders, seconds_worth, wait_max) in [(1, 1, 0), (1, 5, 3), (2, 1, 1), (2, 5, 9)] {
+        let mut nodes = Nodes::new(rate, 40);
+        for node in &nodes.nodes[..senders] {
+            node.limits.pay(&[(rate, seconds_worth * LIMIT)], nodes.now);
+        }
+        nodes.pause(SHARE_EVERY);
+        let waits = nodes.nodes[..senders].iter();
+        let waits = waits.map(|node| node.limits.wait_for(rate, nodes.now).unwrap_or_default());
+        let wait = waits.max().unwrap();
+        assert!(wait.as_secs() <= wait_max, "{senders} senders: {wait:?}");
+        assert!(
+            seconds_worth < 5 || wait > Duration::from_secs(2),
+            "{wait:?}"
+        );
+    }
+}
+
+#[test]
+fn floods_that_pause_or_change_their_node_gain_nothing_in_the_long_run() {
+    let second = Duration::from_secs(1);
+    for count in [3, 8] {
+        for (on, off, takes_turns) in [(1, 3, false), (2, 5, false), (1, 0, true), (2, 1, true)] {
+            let mut nodes = Nodes::new(TenantRate::Publishes, count);
+            let (began, mut passed) = (nodes.now, 0);
+            for turn in 0..40 {
+                let is_flooded = |node: u32| !takes_turns || node == turn % count;
+                let offered = (0..count).map(|node| 5 * LIMIT * u64::from(is_flooded(node)));
+                let each = nodes.offer(&offered.collect::<Vec<_>>(), on * second);
+                passed += each.iter().sum::<u64>();
+                nodes.pause(off * second);
+            }
+            let percent = 100 * passed / (LIMIT * (nodes.now - began).as_secs());
+            assert!(
+                percent <= 105,
+                "{count} nodes, {on} s on, {off} s off: {percent} %"
+            );
+        }
     }
 }
 
