@@ -3,7 +3,7 @@
 //! - `local` holds the subscriptions of transient sessions, and `node_routes` records which of them the other nodes know.
 //! - `connection_limits` holds the limits that a new connection is promised in its CONNACK.
 //! - `store_batch` collects the messages of one read into one command for a store. `store_future` is what their
-//!   acknowledgements wait for, and `handover` lets them begin to wait before the command is submitted.
+//!   acknowledgements wait for, and `future_slot` lets them begin to wait before the command is submitted.
 //! - `retained_in_flight` tracks retained messages until they are stored, so that new subscribers miss none.
 //! - `deduplication` keeps a repeated QoS 2 message or will from reaching a connection twice.
 //! - `publisher_rights` checks whether the publisher of a stored message may still publish it.
@@ -11,7 +11,7 @@
 
 pub(crate) mod connection_limits;
 pub(crate) mod deduplication;
-mod handover;
+mod future_slot;
 pub(crate) mod local;
 pub(crate) mod node_routes;
 pub(crate) mod publisher_rights;

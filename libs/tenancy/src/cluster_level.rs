@@ -37,6 +37,8 @@ impl ClusterLevel {
     pub const ACKNOWLEDGE_ALL: Self = Self(4);
     /// One command has several steps of a session's QoS 2 handshakes.
     pub const QOS2_STEPS: Self = Self(4);
+    /// One command stores several QoS 2 messages of persistent publishers.
+    pub const SHARED_QOS2_INSERTS: Self = Self(4);
     /// A node writes new entries of its log to a journal.
     pub const JOURNAL: Self = Self(4);
     /// The replicas of a range are placed in different zones.

@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
-use crate::tenant::store_future::{DeliveryError, StoreFuture, StoreOutcome, Transient};
+use crate::tenant::store_future::{DeliveryError, StoreFuture, StoreOutcome, outcome_of_task};
 
 /// The handle of that task. The task ends when all handles are dropped and all messages are recorded.
 #[derive(Debug, Clone)]
@@ -52,9 +52,9 @@ impl DeliveryRecorder {
         delivery: StoreFuture,
     ) -> impl Future<Output = StoreOutcome> + Send + use<> {
         let (outcome, recorded) = oneshot::channel();
-        // This fails only if the task was ended. Then `outcome` is dropped, which gives the error below.
+        // This fails only if the task was ended. Then `outcome` is dropped.
         drop(self.0.try_send((Unrecorded { id, outcome }, delivery)));
-        recorded.map(|sent| sent.unwrap_or_else(|_| Err(Transient::Timeout.into())))
+        outcome_of_task(recorded)
     }
 }
 

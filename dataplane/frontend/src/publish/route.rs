@@ -15,7 +15,7 @@ pub(crate) use share::return_loan;
 pub(crate) use stored::{submit_batches, submit_batches_soon};
 
 pub(crate) use crate::tenant::store_future::{
-    DeliveryError, Refused, StoreFuture, StoreFutures, Transient,
+    DeliveryError, Refused, StoreFuture, StoreFutures, Transient, outcome_of_task,
 };
 
 use std::sync::Arc;
@@ -90,7 +90,7 @@ where
         sender.send(storing.await).unwrap_or_default();
         task_state.tenants.release(tenant);
     });
-    outcome.map(|sent| sent.unwrap_or_else(|_| Err(Transient::Timeout.into())))
+    outcome_of_task(outcome)
 }
 
 /// A message and its publisher.

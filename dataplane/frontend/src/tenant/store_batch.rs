@@ -17,7 +17,7 @@ use futures_util::future::Shared;
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
-use super::handover::Handover;
+use super::future_slot::FutureSlot;
 
 /// How long a message may take to be stored. After this the publisher gets an error.
 pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -116,7 +116,7 @@ struct OpenBatch<R, O: Send + Sync + 'static> {
     messages: Vec<R>,
     parts: usize,
     bytes: usize,
-    handover: Handover<Arc<[O]>>,
+    slot: FutureSlot<Arc<[O]>>,
     outcomes: Shared<Pending<O>>,
 }
 
@@ -204,33 +204,33 @@ impl<R, O: Clone + Send + Sync + 'static> StoreBatch<R, O> {
 }
 
 /// A command that the store has, and the way to those who wait for it.
-type Submitted<O> = (Handover<Arc<[O]>>, Pending<O>);
+type Submitted<O> = (FutureSlot<Arc<[O]>>, Pending<O>);
 
 /// Must be called without the lock of the messages, because it may already handle the store's answer.
 fn hand_over<O: Send + Sync + 'static>(submitted: Option<Submitted<O>>) {
-    if let Some((handover, pending)) = submitted {
-        handover.complete(pending);
+    if let Some((slot, pending)) = submitted {
+        slot.fill(pending);
     }
 }
 
 impl<R, O: Clone + Send + Sync + 'static> OpenBatch<R, O> {
     /// With room for so many messages.
     fn new(expected: usize) -> Self {
-        let (handover, answered) = Handover::new();
+        let (slot, answered) = FutureSlot::new();
         let outcomes: Pending<O> =
             Box::pin(async move { timeout(STORE_TIMEOUT, answered).await.unwrap_or_default() });
         Self {
             messages: Vec::with_capacity(expected),
             parts: 0,
             bytes: 0,
-            handover,
+            slot,
             outcomes: outcomes.shared(),
         }
     }
 
     /// Must be called while the messages are locked, so that the store gets them in order.
     fn submit(self, send: impl FnOnce(Vec<R>) -> Pending<O>) -> Submitted<O> {
-        (self.handover, send(self.messages))
+        (self.slot, send(self.messages))
     }
 
     const fn has_room(&self, size: Size) -> bool {

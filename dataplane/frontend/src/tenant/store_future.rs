@@ -10,6 +10,7 @@ use tessera_inbox::InsertError;
 use tessera_retain::PutError;
 use tessera_shard::ProposeError;
 use tessera_store_base::try_each_finished;
+use tokio::sync::oneshot;
 
 use crate::outbox::bounds::Full;
 use crate::peers::PeerStreamError;
@@ -195,6 +196,13 @@ pub(crate) fn for_publisher(outcome: StoreOutcome, can_refuse: bool) -> StoreOut
         Err(DeliveryError::Refused(Refused::RetainedFull(_))) if !can_refuse => Ok(()),
         Ok(()) | Err(_) => outcome,
     }
+}
+
+/// The outcome that a task of its own sends. If that task was ended, nobody knows whether the message is stored, as after a time-out.
+pub(crate) async fn outcome_of_task(outcome: oneshot::Receiver<StoreOutcome>) -> StoreOutcome {
+    outcome
+        .await
+        .unwrap_or_else(|_| Err(Transient::Timeout.into()))
 }
 
 #[cfg(test)]

@@ -89,7 +89,7 @@ pub(crate) enum Command<'a> {
     /// Puts a message into queues.
     Insert(Insert<'a>),
     /// The same for messages that came together. Origins need
-    /// [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
+    /// [`ClusterLevel::SHARED_QOS2_INSERTS`](tessera_tenancy::ClusterLevel::SHARED_QOS2_INSERTS).
     InsertAll(Vec<Insert<'a>>),
     /// Stores a part of a large payload.
     PutPart(Part<'a>),

@@ -14,6 +14,7 @@
 mod attachments;
 mod deferred;
 mod destination;
+mod forming;
 mod in_flight;
 mod linger;
 mod run;

@@ -50,14 +50,14 @@ pub(super) fn insert(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<Rep
         (Vec::with_capacity(insert.targets.len()), OVERFLOW_ROWS_MAX);
     Ok(
         match store(change, insert, &mut rows_left, &mut outcomes)? {
-            Ok(()) => Reply::Inserted(outcomes),
-            Err(RecordFull) => Reply::Full,
+            Attempt::Decided => Reply::Inserted(outcomes),
+            Attempt::PublisherFull => Reply::Full,
         },
     )
 }
 
-/// Stores messages that came together. Replies with the outcomes of all their targets, in order. A QoS 2 publish whose
-/// record finds no room is [withheld](InsertOutcome::Withheld).
+/// Stores messages that came together. Replies with the outcomes of all their targets, in order. A QoS 2 publish for which
+/// its publisher's row has no room is [withheld](InsertOutcome::Withheld).
 pub(super) fn insert_all(
     change: &mut Change<'_>,
     inserts: &[Insert<'_>],
@@ -78,27 +78,34 @@ pub(super) fn insert_all(
     for (insert, expired) in inserts.iter().zip(expired) {
         if expired {
             outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Expired));
-        } else if let Err(RecordFull) = store(change, insert, &mut rows_left, &mut outcomes)? {
+        } else if store(change, insert, &mut rows_left, &mut outcomes)? == Attempt::PublisherFull {
             outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Withheld));
         }
     }
     Ok(Reply::Inserted(outcomes))
 }
 
-/// The record of a publisher has no room for another QoS 2 publish, so nothing is stored.
-struct RecordFull;
+/// How the attempt to store one message has ended.
+#[derive(Debug, PartialEq, Eq)]
+enum Attempt {
+    /// Each target has got an outcome.
+    Decided,
+    /// The publisher's row has no room for another QoS 2 publish. Nothing is stored, and no target has an outcome.
+    PublisherFull,
+}
 
-/// Stores one message, and adds an outcome for each target unless it fails. `rows_left`: rows that the command may still
-/// change to make room.
+/// Stores one message, and adds the outcomes of its targets. `rows_left`: rows that the command may still change to make room.
 fn store(
     change: &mut Change<'_>,
     insert: &Insert<'_>,
     rows_left: &mut usize,
     outcomes: &mut Vec<InsertOutcome>,
-) -> Result<Result<(), RecordFull>, RowError> {
+) -> Result<Attempt, RowError> {
     ensure_shared_queues(change, insert)?;
     match &insert.origin {
-        None => store_all(change, insert, &|_| false, rows_left, outcomes).map(Ok),
+        None => {
+            store_all(change, insert, &|_| false, rows_left, outcomes).map(|()| Attempt::Decided)
+        }
         Some(origin) => store_once(change, insert, origin, rows_left, outcomes),
     }
 }
@@ -121,16 +128,16 @@ fn store_once(
     origin: &Origin<'_>,
     rows_left: &mut usize,
     outcomes: &mut Vec<InsertOutcome>,
-) -> Result<Result<(), RecordFull>, RowError> {
+) -> Result<Attempt, RowError> {
     if is_over(change, origin)? {
         outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Duplicate));
-        return Ok(Ok(()));
+        return Ok(Attempt::Decided);
     }
     let mut publisher = publisher_of(change, origin)?;
     let progress = progress_of(&publisher, origin);
     if !follows(progress.as_ref(), origin.after) {
         outcomes.extend(insert.targets.iter().map(|_| InsertOutcome::Withheld));
-        return Ok(Ok(()));
+        return Ok(Attempt::Decided);
     }
     let is_stored = |client: &[u8]| match &progress {
         None => false,
@@ -139,11 +146,11 @@ fn store_once(
     };
     if let Some(refusal) = refused(change, insert, &is_stored)? {
         outcomes.extend(refusal);
-        return Ok(Ok(()));
+        return Ok(Attempt::Decided);
     }
     let last = insert.targets.last().map(InsertTarget::progress_key);
     if progress != Some(Progress::Complete) && !advance(&mut publisher, origin, last.as_deref()) {
-        return Ok(Err(RecordFull));
+        return Ok(Attempt::PublisherFull);
     }
     store_all(change, insert, &is_stored, rows_left, outcomes)?;
     let Origin {
@@ -164,7 +171,8 @@ fn store_once(
             Review::FIRST,
         )?;
     }
-    change.put(record, &publisher.encode()).map(Ok)
+    change.put(record, &publisher.encode())?;
+    Ok(Attempt::Decided)
 }
 
 /// Whether the record of what was stored of this publish is gone. Then the publish is late: its

@@ -1,5 +1,6 @@
 //! Rows that a command changes again and again: sessions, the last batches of their queues, their received QoS 2
 //! identifiers, and the block that takes message bodies. Each is written once, when the command ends or before rows are scanned.
+//! The identifiers need not be written before a scan, because their commands make none.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ pub(super) struct WriteBuffer {
     /// By the same names.
     batches: BTreeMap<QueueName, OpenBatch>,
     pub(super) block: Option<OpenBlock>,
-    /// With its key. Only commands that scan no rows change it.
+    /// With its key.
     received: Option<(Vec<u8>, ReceivedRow)>,
 }
 

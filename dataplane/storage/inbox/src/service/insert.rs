@@ -93,7 +93,7 @@ impl Inbox {
     /// Whether a message can go to its queues with [the command of others](Self::submit_inserts).
     pub fn can_share_a_command(&self, request: &InsertRequest) -> bool {
         let level = self.inner.store.level();
-        (request.origin.is_none() || level.allows(ClusterLevel::QOS2_STEPS))
+        (request.origin.is_none() || level.allows(ClusterLevel::SHARED_QOS2_INSERTS))
             && !request.message.is_large()
             && request.targets.len() <= SHARED_TARGETS_MAX
             && check(&request.targets).is_ok()

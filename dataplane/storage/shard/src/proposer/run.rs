@@ -1,4 +1,4 @@
-//! Forms batches and sends them to the leader.
+//! The proposer's task: it sends batches to the leader, and answers their callers.
 
 use std::convert::Infallible;
 use std::pin::pin;
@@ -10,18 +10,14 @@ use tessera_tenancy::NodeId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::batch::{BatchHeader, EncodedBatch};
+use crate::batch::EncodedBatch;
 use crate::clock::{Clock, ClusterClock};
 use crate::error::ProposeError;
 use crate::machine::Scope;
 use crate::options::EngineOptions;
-use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::destination::Leaders;
 use crate::proposer::in_flight::BatchInFlight;
-use crate::proposer::{
-    BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Phase, Proposer, Queue, Redirect,
-    respond_all,
-};
+use crate::proposer::{Phase, Proposer, Redirect, respond_all};
 use crate::raft::{Inner, Raft};
 use crate::raft_types::{BatchReply, OnComplete, WriteResult};
 use crate::wire::ForwardOutcome;
@@ -80,7 +76,7 @@ impl Proposer {
         loop {
             let has_time = context.has_time();
             let lingers_until = has_time
-                .then(|| self.form_batches(context, target))
+                .then(|| self.form_batches(&context.clock, target == Target::Local))
                 .flatten();
             target = self.send(context, &mut new_leaders, target).await;
             let activity = self.activity(target, has_time);
@@ -118,98 +114,6 @@ impl Proposer {
         }
     }
 
-    /// Forms batches while there are commands and room for more batches. Returns the time of the next one, if it
-    /// waits for more commands.
-    fn form_batches(&self, context: &ProposerContext, target: Target) -> Option<Instant> {
-        let deferred_until = self.submit_deferred_if_due();
-        let mut queue = self.queue.lock();
-        queue.attachments.advance();
-        if deferred_until.is_some() {
-            return deferred_until;
-        }
-        while self.can_form_batch(&queue, target) {
-            let now = Instant::now();
-            if let Some(until) = queue.lingers_until().filter(|until| *until > now) {
-                return Some(until);
-            }
-            queue.linger.note_batch(now);
-            let (bytes_max, attachments_max) =
-                (queue.window.batch_bytes(), queue.attachments_allowed());
-            let commands = queue.waiting.take_batch_with_attachments(
-                bytes_max,
-                BATCH_COMMANDS_MAX,
-                attachments_max,
-            );
-            let epoch = self.extent().epoch;
-            let is_current = |(_, pending): &(Scope, Pending)| pending.epoch == epoch;
-            if commands.iter().all(is_current) {
-                self.add_batch(&mut queue, context, epoch, commands);
-                continue;
-            }
-            // The group must refuse commands that were sent for an older epoch. They get a batch of
-            // their own, with an older epoch: the group does not distinguish between older epochs.
-            let (commands, outdated): (Vec<_>, Vec<_>) = commands.into_iter().partition(is_current);
-            self.add_batch(&mut queue, context, epoch - 1, outdated);
-            self.add_batch(&mut queue, context, epoch, commands);
-        }
-        None
-    }
-
-    fn add_batch(
-        &self,
-        queue: &mut Queue,
-        context: &ProposerContext,
-        epoch: u64,
-        commands: Vec<(Scope, Pending)>,
-    ) {
-        if commands.is_empty() {
-            return;
-        }
-        let sizes = commands
-            .iter()
-            .map(|(_, pending)| pending.command.len() + pending.attachment.len());
-        let bytes = sizes.sum();
-        let header = BatchHeader {
-            proposer: self.id,
-            number: queue.in_flight.next_number(),
-            time_ms: (context.clock)(),
-            epoch,
-        };
-        if commands
-            .iter()
-            .any(|(_, pending)| !pending.attachment.is_empty())
-        {
-            queue.attachments = AttachmentPace::InFlight(header.number);
-        }
-        let parts = commands
-            .iter()
-            .map(|(scope, pending)| (*scope, &pending.command[..], &pending.attachment[..]));
-        let batch = EncodedBatch::with_attachments(&header, parts, bytes);
-        let responders = commands.into_iter().map(|(_, pending)| pending.responder);
-        queue.in_flight.add(batch, responders.collect(), bytes);
-    }
-
-    /// Whether there are commands, and nothing but the wait for more keeps them from becoming a batch.
-    fn can_form_batch(&self, queue: &Queue, target: Target) -> bool {
-        if !queue.has_ready_commands()
-            || !queue
-                .in_flight
-                .has_room(BATCHES_IN_FLIGHT_MAX, queue.window.bytes())
-        {
-            return false;
-        }
-        let is_local = match target {
-            Target::Local => true,
-            Target::Remote(_) | Target::Unknown(_) => false,
-        };
-        // If the log is still writing the last batch, the next one would have to wait for that
-        // write anyway.
-        let last = queue.in_flight.last_sent();
-        queue.has_full_batch()
-            || !is_local
-            || last.is_none_or(|last| !self.destination.is_writing(last))
-    }
-
     /// Sends the batches that have to be sent. Returns where the next ones go.
     async fn send(
         self: &Arc<Self>,
@@ -237,7 +141,8 @@ impl Proposer {
             Target::Remote(leader) => {
                 let next = self.forward(context, new_leaders, leader).await;
                 // Nothing else wakes this task if the answers have made room for waiting commands, or have named the leader.
-                if self.is_new_leader(next, leader) || self.can_form_batch(&self.queue.lock(), next)
+                if self.is_new_leader(next, leader)
+                    || self.can_form_batch(&self.queue.lock(), next == Target::Local)
                 {
                     self.wake.notify_one();
                 }
