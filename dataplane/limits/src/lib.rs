@@ -13,7 +13,7 @@
 //!   raised, lowered, removed or set again meanwhile. Lowering cuts nobody off.
 //! - Over any span of time the publishes admitted take no more than that span plus the burst,
 //!   [`BURST_SECONDS`], each publish taking one second divided by the rate that admitted it. No
-//!   change of the rate gives back what was used.
+//!   change of the limit gives back what was used. A larger share of it does, down to what the whole tenant has used.
 //! - What is not known to be allowed is refused: a limit of 0, a suspended tenant, a removed one
 //!   (also through an `Arc` from before), a tenant that [`Directory::tenant`] does not find.
 //! - No clock: the time is an argument. If it stands still or jumps, at most one burst passes.

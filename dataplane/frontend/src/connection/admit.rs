@@ -2,17 +2,23 @@
 //! knows a tenant's name cannot use them up.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use tessera_limits::{ConnectionPermit, TenantLimits};
+use tessera_limits::{ConnectionPermit, SHARE_EVERY, TenantLimits, TenantRate};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
 use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId, is_http_client};
+use tokio::time::sleep;
 
 use super::Connection;
 use super::completions::detail_of;
+use crate::clock::Clock;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{is_allowed, without_large_messages};
+
+/// How long a CONNECT may wait for this node to get a larger share of its tenant's rate.
+const SHARE_WAIT_MAX: Duration = SHARE_EVERY.saturating_mul(4);
 
 /// Counts a connection for the limit of its credential until the connection index has it.
 #[derive(Debug)]
@@ -22,11 +28,10 @@ pub(super) struct Connecting<'a> {
 }
 
 impl Connection {
-    /// Checks the protocol version, the client identifier and the rates. Nothing of the tenant is loaded for a client that is refused here.
+    /// Checks the protocol version and the client identifier. Nothing of the tenant is loaded for a client that is refused here.
     pub(super) fn admit(
         &self,
         limits: &TenantLimits,
-        principal: PrincipalId,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let allowed = limits.settings().protocol_versions;
@@ -43,14 +48,7 @@ impl Connection {
             let text = "client identifiers that begin with $http- are reserved for the server";
             return Err(Refusal::new(ReasonCode::ClientIdentifierNotValid, text));
         }
-        // With the principal, so that no other credential can use up the connections of a client.
-        let client = client_id.map(|id| (principal, id));
-        let clock = self.state.clock;
-        let admitted = limits.admit_connect(client, clock.instant_at(clock.now()));
-        admitted.map_err(|refusal| Refusal {
-            reason: ReasonCode::ConnectionRateExceeded,
-            ..at_limit(&refusal)
-        })
+        Ok(())
     }
 
     /// From here on the connection has the limits of its tenant.
@@ -126,6 +124,36 @@ impl Drop for Connecting<'_> {
         let mut connecting = self.tenant.connecting.lock();
         if let Some(count @ 2..) = connecting.remove(&self.principal) {
             connecting.insert(self.principal, count - 1);
+        }
+    }
+}
+
+/// Charges a CONNECT to the rates of its tenant and its client. In a cluster, this node's share may be used up while the tenant
+/// is far below its limit. Then the CONNECT waits for the next share, instead of being refused.
+pub(super) async fn charge_connect(
+    limits: &TenantLimits,
+    clock: Clock,
+    principal: PrincipalId,
+    client_id: Option<&ClientId>,
+) -> Result<(), Refusal> {
+    // With the principal, so that no other credential can use up the connections of a client.
+    let client = client_id.map(|id| (principal, id.as_bytes()));
+    let began = clock.now();
+    loop {
+        let may_wait = limits.may_get_larger_share(TenantRate::Connects);
+        let now = clock.now();
+        let Err(refusal) = limits.admit_connect(client, clock.instant_at(now)) else {
+            return Ok(());
+        };
+        let may_wait = may_wait && refusal.limit == LimitCode::ConnectsPerSecond;
+        match refusal.retry_after {
+            Some(wait) if may_wait && now + wait <= began + SHARE_WAIT_MAX => sleep(wait).await,
+            Some(_) | None => {
+                return Err(Refusal {
+                    reason: ReasonCode::ConnectionRateExceeded,
+                    ..at_limit(&refusal)
+                });
+            }
         }
     }
 }

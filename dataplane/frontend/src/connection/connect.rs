@@ -19,6 +19,7 @@ use tokio::time::Instant;
 use tracing::Span;
 use tracing::field::{Empty, display};
 
+use super::admit::charge_connect;
 use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
 use super::forward::Served;
@@ -230,9 +231,11 @@ impl Connection {
         let (client, address) = (request.client_id.as_ref(), self.peer.address.ip());
         // Bans come first, so that a banned client does not use up the tenant's rate of connections.
         let allowed = self.state.check_bans(identity, client, address);
-        if let Err(refusal) =
-            allowed.and_then(|()| self.admit(&limits, identity.principal, request))
-        {
+        let admitted = match allowed.and_then(|()| self.admit(&limits, request)) {
+            Ok(()) => charge_connect(&limits, self.state.clock, identity.principal, client).await,
+            refused @ Err(_) => refused,
+        };
+        if let Err(refusal) = admitted {
             tokio::time::sleep(NOT_ADMITTED_DELAY).await;
             return Err(refusal);
         }

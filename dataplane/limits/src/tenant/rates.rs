@@ -27,9 +27,6 @@ const OF_MESSAGES: [TenantRate; 4] = [
     TenantRate::StoredBytes,
 ];
 
-/// A node that has only a share of a rate names no longer wait, because its next round may give it more.
-const SHARE_WAIT_MAX: Duration = Duration::from_millis(SHARE_EVERY.as_millis() as u64 / 2);
-
 /// Why a publish cannot pass now.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Delay {
@@ -325,7 +322,8 @@ impl TenantLimits {
             return Ok(());
         }
         let wait_max = match self.has_only_share(terms, rate) {
-            true => SHARE_WAIT_MAX,
+            // The next round may give this node more.
+            true => SHARE_EVERY / 2,
             false => Duration::MAX,
         };
         Err(terms.reached(code, exhausted.retry_after.map(|wait| wait.min(wait_max))))

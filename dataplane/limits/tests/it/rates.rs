@@ -155,7 +155,7 @@ fn a_small_rate_is_kept_by_more_nodes_than_it_has_units() {
     for rate in [TenantRate::Connects, TenantRate::Subscribes] {
         for (limit, count, busy) in [(1, 3, 3), (10, 3, 3), (10, 24, 24), (1, 40, 2), (1, 40, 1)] {
             let mut nodes = Nodes::with_limit(rate, count, limit);
-            let offered = vec![(3 * limit).div_ceil(busy); busy as usize];
+            let offered = Vec::from_iter((0..busy).map(|_| (3 * limit).div_ceil(busy)));
             nodes.window(&offered);
             let passed = nodes.offer(&offered, Duration::from_secs(400 / limit));
             let sum: u64 = passed.iter().sum();

@@ -29,6 +29,11 @@ fn rates_are_exact_on_three_nodes_also_if_one_is_cut_off() {
 }
 
 #[test]
+fn rates_are_exact_on_nodes_that_do_not_divide_them_evenly() {
+    holds(Check::Rates { per_second: 16 }, 7);
+}
+
+#[test]
 fn clients_that_read_nothing_take_no_more_memory_than_the_limit() {
     holds(Check::Memory, 1);
 }

@@ -133,3 +133,18 @@ fn is_report_with_beta(request: &[u8]) -> bool {
     let mut ids = request.windows(16);
     request[0] == SPENT && ids.any(|id| id == tenant_id(BETA).as_bytes())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn connections_within_the_tenants_burst_are_admitted_by_one_of_many_nodes() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_tenant(
+        BETA,
+        free_but(LimitCode::ConnectsPerSecond, 20),
+    ));
+    // An equal part is one connection in two seconds.
+    cluster.frontend(1).share_limits(40.try_into().unwrap());
+    let devices = join_all([1; 12].map(|node| cluster.device(node))).await;
+    let admitted = race(devices, &Hello::new(BETA, "racer")).await;
+    assert_eq!(admitted.len(), 12);
+    cluster.stop().await;
+}
