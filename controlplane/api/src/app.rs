@@ -67,8 +67,10 @@ pub(crate) struct App {
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
-    /// The permits below `/internal/`. Anybody can hold one, because a signature is checked only when the body has arrived.
-    pub(crate) internal_requests: Arc<Semaphore>,
+    /// The permits of nodes that have signed the head of their request.
+    pub(crate) signed_node_requests: Arc<Semaphore>,
+    /// The permits of other requests to the paths of nodes. Older nodes sign only the body, so anybody can hold one until that has arrived.
+    pub(crate) unsigned_node_requests: Arc<Semaphore>,
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
@@ -122,7 +124,8 @@ impl App {
             document: document.to_string(),
             contract: Contract::new(document),
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            internal_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
+            signed_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
+            unsigned_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),

@@ -14,6 +14,7 @@ use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
 use tessera_http_server::Peer;
 use tessera_tenancy::encode_hex;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
@@ -33,6 +34,10 @@ const READ_LIMIT: Duration = Duration::from_millis(1_900);
 const REQUEST_ID_LEN_MAX: usize = 128;
 /// Longest path that a problem repeats.
 const INSTANCE_LEN_MAX: usize = 256;
+/// The header in which a node signs the method and the path of its request.
+const HEAD_SIGNATURE: &str = "x-tessera-head-signature";
+/// The one path below `/internal/` that is not for nodes. It checks an API key before it reads the body.
+pub(crate) const BACKUPS_PATH: &str = "/internal/v1/backups";
 
 /// Gives the request an id, limits its time, and writes its refusal.
 pub(crate) async fn edge(
@@ -113,11 +118,7 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
-    let of_all = match request.uri().path().starts_with("/internal/") {
-        true => &app.internal_requests,
-        false => &app.requests,
-    };
-    let permits = match RequestPermits::try_acquire(of_all) {
+    let permits = match RequestPermits::try_acquire(permits_for(app, &request)) {
         Ok(permits) => permits,
         Err(refused) => return refused.into_response(),
     };
@@ -135,6 +136,24 @@ async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
     permits.release();
     // The panic hook has logged it.
     outcome.unwrap_or_else(|_| ApiError::internal().into_response())
+}
+
+/// Strangers who never send their bodies must keep neither customers nor nodes out, so each of the three has its own permits.
+fn permits_for<'a>(app: &'a App, request: &Request) -> &'a Arc<Semaphore> {
+    let (method, uri) = (request.method(), request.uri());
+    if !uri.path().starts_with("/internal/") || uri.path() == BACKUPS_PATH {
+        return &app.requests;
+    }
+    let target = uri.path_and_query().map_or("", |target| target.as_str());
+    let signature = request.headers().get(HEAD_SIGNATURE);
+    let verifies = |given: &str| {
+        app.push_key
+            .verifies(format!("{method} {target}").as_bytes(), given)
+    };
+    match signature.is_some_and(|given| given.to_str().is_ok_and(verifies)) {
+        true => &app.signed_node_requests,
+        false => &app.unsigned_node_requests,
+    }
 }
 
 /// Refuses headers that no route accepts.

@@ -11,7 +11,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::options::{ControlOptions, TlsOptions};
 
-/// Connections at once, on each port. More wait to be accepted.
+/// Connections at once, on each port.
 const CONNECTIONS_MAX: usize = 2_048;
 
 /// The open ports, not served yet.

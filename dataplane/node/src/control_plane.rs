@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, Response};
+use reqwest::{Client, Method, RequestBuilder, Response};
 use serde::Serialize;
 use tessera_outage::{Outage, with_causes};
 use tessera_tenancy::FrameKey;
@@ -38,6 +38,9 @@ pub(crate) use self::requests::{RequestHandler, RequestPoller};
 
 /// The header with the signature of a request or a response.
 const SIGNATURE: &str = "x-tessera-signature";
+/// The header with the signature of a request's method and path. With it, the control plane can tell a node from a stranger
+/// before the body has arrived.
+const HEAD_SIGNATURE: &str = "x-tessera-head-signature";
 /// A control plane that is away for longer is logged.
 const OUTAGE_TOLERATED: Duration = Duration::from_secs(1);
 /// One kind of request that fails for longer is logged. An outage of the whole control plane is noticed sooner.
@@ -91,8 +94,8 @@ impl ControlPlane {
     ) -> Result<Response, reqwest::Error> {
         // Serialising what a node sends cannot fail: no map has keys that are not text.
         let body = serde_json::to_vec(body).unwrap_or_default();
-        let request = self.http.post(self.endpoint.at(path));
-        let request = request
+        let request = self
+            .request(Method::POST, path)
             .header(SIGNATURE, self.key.sign(&body))
             .header(CONTENT_TYPE, "application/json");
         request.timeout(timeout).body(body).send().await
@@ -101,8 +104,14 @@ impl ControlPlane {
     /// Gets `path`. The request has no body, so the signature covers its method, its path and its query.
     async fn get_signed(&self, path: &str) -> Result<Response, reqwest::Error> {
         let signature = self.key.sign(format!("GET {path}").as_bytes());
-        let request = self.http.get(self.endpoint.at(path));
+        let request = self.request(Method::GET, path);
         request.header(SIGNATURE, signature).send().await
+    }
+
+    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        let signature = self.key.sign(format!("{method} {path}").as_bytes());
+        let request = self.http.request(method, self.endpoint.at(path));
+        request.header(HEAD_SIGNATURE, signature)
     }
 }
 

@@ -1,5 +1,7 @@
 //! The connections of an HTTP port, bounded in number and time.
 
+mod waiting;
+
 use std::fmt;
 use std::io::Cursor;
 use std::net::IpAddr;
@@ -7,8 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use axum::body::Body;
+use http_body_util::BodyExt as _;
 use hyper::Request;
-use hyper::body::Incoming;
+use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -21,6 +25,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use self::waiting::{OnDrop, Wait, WaitingConnections};
 use crate::proxy;
 
 /// How long a TLS handshake may take.
@@ -33,6 +38,8 @@ const HEADERS_MAX: usize = 100;
 const HEAD_LEN_MAX: usize = 32 * 1024;
 /// How long to wait after an accept that failed, usually for lack of file descriptors.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+/// How often a full port looks for a connection that it may close.
+const MAKE_ROOM_EVERY: Duration = Duration::from_millis(100);
 
 /// An open port for HTTP/1.1 that is not served yet.
 pub struct HttpPort {
@@ -40,7 +47,7 @@ pub struct HttpPort {
     pub listener: TcpListener,
     /// With this, the port serves HTTPS only.
     pub tls: Option<TlsAcceptor>,
-    /// Connections at once. More wait to be accepted.
+    /// Connections at once. A further one takes the place of one that has no complete request, or waits to be accepted.
     pub connections_max: usize,
     /// What the log says about it.
     pub messages: LogMessages,
@@ -69,6 +76,7 @@ struct Connection {
     router: Router,
     stopping: CancellationToken,
     messages: LogMessages,
+    wait: Arc<Wait>,
 }
 
 impl HttpPort {
@@ -106,22 +114,23 @@ impl HttpPort {
         cut_off: &CancellationToken,
     ) {
         let permits = Arc::new(Semaphore::new(self.connections_max));
-        let outage = Outage::default();
+        let (outage, waiting) = (Outage::default(), Arc::<WaitingConnections>::default());
         while let Some(accepted) = stopping
-            .run_until_cancelled(self.accept(&permits, &outage))
+            .run_until_cancelled(self.accept(&permits, &waiting, &outage))
             .await
         {
             let Some((stream, address, permit)) = accepted else {
                 continue;
             };
+            let (tls, close) = (self.tls.clone(), cut_off.child_token());
             let connection = Connection {
+                wait: waiting.add(close.clone()),
                 router: router.clone(),
                 stopping: stopping.clone(),
                 messages: self.messages,
             };
-            let (tls, cut_off) = (self.tls.clone(), cut_off.clone());
             tasks.spawn(async move {
-                cut_off
+                close
                     .run_until_cancelled(connection.serve(stream, address, tls))
                     .await;
                 drop(permit);
@@ -133,9 +142,18 @@ impl HttpPort {
     async fn accept(
         &self,
         permits: &Arc<Semaphore>,
+        waiting: &WaitingConnections,
         outage: &Outage,
     ) -> Option<(TcpStream, IpAddr, OwnedSemaphorePermit)> {
-        let permit = Arc::clone(permits).acquire_owned().await.ok()?;
+        let permit = loop {
+            if permits.available_permits() == 0 {
+                waiting.close_longest();
+            }
+            let permit = Arc::clone(permits).acquire_owned();
+            if let Ok(permit) = tokio::time::timeout(MAKE_ROOM_EVERY, permit).await {
+                break permit.ok()?;
+            }
+        };
         match self.listener.accept().await {
             Ok((stream, peer)) => {
                 if let Some(lasted) = outage.note_success() {
@@ -206,7 +224,13 @@ impl Connection {
         let router = TowerToHyperService::new(self.router);
         let service = service_fn(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(peer);
-            router.call(request)
+            let wait = Arc::clone(&self.wait);
+            let response = router.call(request.map(|body| waiting_for(body, &wait)));
+            async move {
+                let response = response.await;
+                response
+                    .map(|response| response.map(|body| holding(body, wait.on_drop(Wait::begin))))
+            }
         });
         let serving = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -226,6 +250,24 @@ impl Connection {
             tracing::debug!(%error, "{}", self.messages.connection_failed);
         }
     }
+}
+
+/// The wait for the client goes on until the route has read the body of its request.
+fn waiting_for(body: Incoming, wait: &Arc<Wait>) -> Body {
+    if body.is_end_stream() {
+        wait.end();
+        return Body::empty();
+    }
+    wait.begin();
+    holding(Body::new(body), wait.on_drop(Wait::end))
+}
+
+/// The same body, with which `guard` is dropped. Unlike other adapters, `map_err` keeps the known length.
+fn holding(body: Body, guard: OnDrop) -> Body {
+    Body::new(body.map_err(move |error| {
+        let _held = &guard;
+        error
+    }))
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ use tessera_tenancy::{NodeId, TenantId};
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
+use crate::edge::BACKUPS_PATH;
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::read::Read;
@@ -36,7 +37,7 @@ const CALL_LEN_MAX: usize = 8 << 20;
 const CALL_LIMIT: Duration = Duration::from_secs(15);
 
 pub(crate) fn router() -> Router<Arc<App>> {
-    Router::new().route("/internal/v1/backups", post(take_call))
+    Router::new().route(BACKUPS_PATH, post(take_call))
 }
 
 async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {

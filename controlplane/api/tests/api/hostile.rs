@@ -315,7 +315,7 @@ async fn raw_status(rig: &Rig, head: &str) -> u16 {
 }
 
 #[tokio::test]
-async fn unsigned_bodies_that_never_arrive_keep_no_caller_out() {
+async fn unsigned_bodies_that_never_arrive_keep_no_caller_and_no_node_out() {
     let rig = Rig::start().await;
     let address = rig.url.strip_prefix("http://").unwrap();
     let head = "POST /internal/v1/usage HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n";
@@ -330,5 +330,15 @@ async fn unsigned_bodies_that_never_arrive_keep_no_caller_out() {
         waiting.push(stream);
     }
     rig.get("/v1/whoami").expect(200).await;
+    let path = "/internal/v1/usage";
+    let signed_for = |path: &str| Rig::push_key().sign(format!("POST {path}").as_bytes());
+    // The route itself refuses the empty body, because that is not signed.
+    for (signature, status) in [(signed_for(path), 401), (signed_for("/other"), 503)] {
+        let call = rig.call(Method::POST, path);
+        let call = call.header("x-tessera-head-signature", &signature);
+        call.expect(status).await;
+    }
+    let backup = rig.call(Method::POST, "/internal/v1/backups");
+    assert_ne!(backup.send().await.status, 503);
     drop(waiting);
 }

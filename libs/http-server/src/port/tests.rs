@@ -153,3 +153,61 @@ async fn a_port_closes_soon_whatever_clients_have_left_half_sent() {
     let ended = tokio::time::timeout(STOP_LIMIT * 5, serving).await;
     ended.expect("it waits for a client").unwrap();
 }
+
+#[tokio::test]
+async fn a_full_port_closes_connections_without_a_complete_request_and_no_others() {
+    let (stopping, mut port) = (CancellationToken::new(), open(None).await);
+    port.connections_max = 6;
+    let address = port.listener.local_addr().unwrap();
+    let (entered, answer) = (Arc::new(Semaphore::new(0)), CancellationToken::new());
+    let slow = {
+        let (entered, answer) = (Arc::clone(&entered), answer.clone());
+        async move |_body: String| {
+            entered.add_permits(1);
+            answer.cancelled().await;
+            "served"
+        }
+    };
+    let router = Router::new().route("/", get(|| async { "served" }));
+    let router = router.route("/slow", axum::routing::any(slow));
+    let serving = stopping.clone();
+    tokio::spawn(async move { port.serve(router, &TaskTracker::new(), &serving).await });
+    let send = async |text: &str| {
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        stream.write_all(text.as_bytes()).await.unwrap();
+        stream
+    };
+    let slow = [
+        "GET /slow HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n",
+        "POST /slow HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 1\r\n\r\n1",
+    ];
+    let mut handled = vec![send(slow[0]).await, send(slow[1]).await];
+    entered.acquire_many(2).await.unwrap().forget();
+    let mut waiting = Vec::new();
+    for text in [
+        "",
+        "GET / HTTP/1.1\r\nho",
+        "GET / HTTP/1.1\r\nhost: x\r\n\r\n",
+        "POST /slow HTTP/1.1\r\nhost: x\r\ncontent-length: 2\r\n\r\n1",
+    ] {
+        waiting.push(send(text).await);
+    }
+    // Each of these needs the place of one of the four. The limit on a head alone would never free that of the last one.
+    for _ in 0..4 {
+        handled.push(send(slow[0]).await);
+    }
+    let all_entered = tokio::time::timeout(HEAD_LIMIT / 2, entered.acquire_many(4)).await;
+    all_entered.unwrap().unwrap().forget();
+    answer.cancel();
+    for mut stream in handled {
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        assert!(response.contains("content-length: 6\r\n"), "{response}");
+        assert!(response.ends_with("served"), "{response}");
+    }
+    for mut stream in waiting {
+        // The end may come as a reset.
+        drop(stream.read_to_end(&mut Vec::new()).await);
+    }
+    stopping.cancel();
+}
