@@ -149,6 +149,15 @@ impl Frontend {
             .end_part(tenant, part, parts, EndReason::ShuttingDown);
     }
 
+    /// Ends one of `parts` equal parts of all connections, because this node is overloaded and another one has room for them.
+    /// It visits every connection, so call it on a thread that serves no sockets.
+    pub fn shed_connections(&self, part: u64, parts: u64) {
+        for tenant in self.connected_tenants() {
+            let connections = &self.state.connections;
+            connections.end_part(tenant, part, parts, EndReason::Overloaded);
+        }
+    }
+
     /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
         self.state.limits.share(nodes);

@@ -18,6 +18,7 @@ mod operator;
 mod requests;
 mod rules;
 mod serving;
+mod shedding;
 mod silent;
 mod status;
 mod tenant_placement;
@@ -55,6 +56,7 @@ use self::serving::Serving;
 use self::threads::ClusterThreads;
 pub(crate) use self::view::ClusterView;
 use crate::acceptance::Acceptance;
+use crate::load::DevicesLoad;
 
 /// How long the last message of a node that leaves may travel. If it is lost, an operator has to remove the node.
 const FAREWELL: Duration = Duration::from_secs(1);
@@ -288,6 +290,7 @@ impl ClusterMember {
         (engine, stores, config): (Engine, Stores, Config),
         frontend: &Frontend,
         acceptance: Acceptance,
+        load: DevicesLoad,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
         let (view, info) = (self.view.clone(), self.info.clone());
         let forwarder =
@@ -303,6 +306,7 @@ impl ClusterMember {
             config,
             frontend: frontend.clone(),
             acceptance,
+            load,
         };
         let requests = Arc::new(OperatorRequests {
             link: self.link.clone(),
@@ -319,6 +323,7 @@ impl ClusterMember {
         });
         self.link
             .serve(Service::Frontend, Handle::current(), handler);
+        let shedding = shedding::shed_connections(Arc::clone(&requests));
         let member = ServingMember {
             requests: Arc::clone(&requests),
             level_max: self.options.level_max,
@@ -331,7 +336,7 @@ impl ClusterMember {
             .serve(Service::Operators, Handle::current(), handler);
         (
             member,
-            futures_util::future::join3(serving.run(), forwarder, removing).map(drop),
+            futures_util::future::join4(serving.run(), forwarder, removing, shedding).map(drop),
         )
     }
 

@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep};
 
 /// The time over which the threads are measured.
-const MEASURED_OVER: Duration = Duration::from_secs(10);
+pub(crate) const MEASURED_OVER: Duration = Duration::from_secs(10);
 
 /// The largest of three shares, each from 0 to 1: the busy time of the threads that serve devices, the connections of the
 /// limit on open files, and the resident memory of its limit. Cheap to clone.

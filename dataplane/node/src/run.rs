@@ -122,7 +122,9 @@ impl Node {
         let tenant_settings = tenant_settings::open(&self.config, &options.tenant_settings)
             .map_err(NodeError::Setup)?;
         let frontend = self.start_frontend(options, &collectors, egress);
-        let member = self.serve_cluster(&frontend, &tasks);
+        let load = DevicesLoad::default();
+        tasks.spawn_until_stop(load.clone().measure(Arc::clone(frontend.metrics())));
+        let member = self.serve_cluster(&frontend, load.clone(), &tasks);
         let control_plane = control_plane(options)?;
         let push_client = self.push_client(options, &control_plane)?;
         let tls_failures = Arc::<TlsFailures>::default();
@@ -136,9 +138,8 @@ impl Node {
             tenant_settings: tenant_settings.clone(),
             tls_failures: Arc::clone(&tls_failures),
             usage_backlog: self.start_metering(options, &frontend, &control_plane, &tasks)?,
-            load: DevicesLoad::default(),
+            load,
         };
-        tasks.spawn_until_stop(metrics.load.clone().measure(Arc::clone(frontend.metrics())));
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
@@ -205,16 +206,21 @@ impl Node {
         tasks.end().await;
     }
 
-    fn serve_cluster(&self, frontend: &Frontend, tasks: &Tasks) -> Option<ServingMember> {
+    fn serve_cluster(
+        &self,
+        frontend: &Frontend,
+        load: DevicesLoad,
+        tasks: &Tasks,
+    ) -> Option<ServingMember> {
         let parts = (
             self.engine.clone(),
             self.stores.clone(),
             self.config.clone(),
         );
-        let (member, work) = self
-            .member
-            .as_ref()?
-            .serve(parts, frontend, self.acceptance.clone());
+        let (member, work) =
+            self.member
+                .as_ref()?
+                .serve(parts, frontend, self.acceptance.clone(), load);
         tasks.spawn_until_stop(work);
         Some(member)
     }

@@ -333,11 +333,13 @@ impl Session {
 }
 
 /// DISCONNECT with reason 0x00 drops the will; every other end publishes it (MQTT-3.1.2-8, -10). When the server shuts
-/// down, the client gets some time to connect again first.
+/// down or is overloaded, the client gets some time to connect again first.
 fn will_end(end: &End) -> WillEnd {
     match end {
         End::Client(disconnect) if disconnect.reason == ReasonCode::Success => WillEnd::Dropped,
-        End::Server(EndReason::ShuttingDown) => WillEnd::PublishedUnlessBack,
+        End::Server(EndReason::ShuttingDown | EndReason::Overloaded) => {
+            WillEnd::PublishedUnlessBack
+        }
         End::Client(_)
         | End::Lost
         | End::Error(_)

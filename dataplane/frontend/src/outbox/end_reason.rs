@@ -26,6 +26,8 @@ pub(crate) enum EndReason {
     Banned,
     /// The node is shutting down.
     ShuttingDown,
+    /// The node is overloaded, and another one has room for the client.
+    Overloaded,
     /// The node has lost its lease: other nodes may have taken its sessions over.
     LeaseLost,
     /// The node cannot read whether a stored message may be delivered. The message stays for the next connection.
@@ -52,6 +54,7 @@ impl EndReason {
             | Self::RightsUnreadable
             | Self::QueueUnreadable
             | Self::ConfigBehind
+            | Self::Overloaded
             | Self::ShuttingDown => false,
         }
     }
@@ -69,7 +72,8 @@ impl EndReason {
                 ReasonCode::AdministrativeAction
             }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
-            Self::LeaseLost
+            Self::Overloaded
+            | Self::LeaseLost
             | Self::RightsUnreadable
             | Self::QueueUnreadable
             | Self::ConfigBehind => ReasonCode::ServerBusy,
@@ -88,6 +92,7 @@ impl EndReason {
             Self::EndedByOperator => "ended_by_operator",
             Self::Banned => "banned",
             Self::ShuttingDown => "server_shutdown",
+            Self::Overloaded => "server_overloaded",
             Self::LeaseLost
             | Self::RightsUnreadable
             | Self::QueueUnreadable
@@ -108,6 +113,7 @@ impl EndReason {
             Self::EndedByOperator => "an operator ended the connection",
             Self::Banned => "the client is banned",
             Self::ShuttingDown => "the server is shutting down",
+            Self::Overloaded => "this node is overloaded; connect again to get another one",
             Self::LeaseLost => "this node was cut off from the others",
             Self::RightsUnreadable => "this node cannot read the rights of a message's publisher",
             Self::QueueUnreadable => "this node cannot read the queue of the session",

@@ -1,5 +1,6 @@
 //! Wills of clients over real connections.
 
+use futures_util::future::select_all;
 use tessera_mqtt::{
     Disconnect, ForwardedProperties, ForwardedProperty, Packet, PayloadFormat, ProtocolVersion,
     Publish, Qos, ReasonCode, SubscriptionOptions, Will,
@@ -421,4 +422,33 @@ async fn a_will_that_matches_many_subscriptions_comes_once_and_before_the_next_m
     }
     client.subscribe(&topic, QOS1).await;
     assert_eq!(client.receive_payload().await, "bye");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_overloaded_node_ends_one_part_of_its_connections_and_publishes_no_will_of_those_that_return()
+ {
+    let harness = Harness::start().await;
+    let hellos = [Hello::new(ACME, "a"), Hello::new(BETA, "b")];
+    let mut devices = Vec::new();
+    for hello in &hellos {
+        let will = will("bye", QOS1, true, 0);
+        devices.push(with_will(&harness, hello, will).await);
+    }
+    harness.frontend.shed_connections(0, 2);
+    let endings = devices
+        .iter_mut()
+        .map(|device| Box::pin(device.ended_with()));
+    let (reason, ended, others) = select_all(endings).await;
+    drop(others);
+    let stayed = 1 - ended;
+    assert_eq!(reason, ReasonCode::ServerBusy);
+    assert!(devices[stayed].is_served().await);
+    harness.frontend.shed_connections(1, 2);
+    assert_eq!(devices[stayed].ended_with().await, ReasonCode::ServerBusy);
+    for hello in &hellos {
+        let mut returned = harness.connected(hello).await;
+        returned.subscribe("gone/#", QOS1).await;
+        returned.expect_nothing().await;
+    }
+    harness.stop().await;
 }

@@ -173,7 +173,7 @@ impl OperatorRequests {
         TenantPlacement::new(&Vec::from_iter(present.into_iter().zip(reports)))
     }
 
-    async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {
+    pub(super) async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {
         let report = timeout(REPORT_MAX, self.send_to(node, MemberRequest::Report)).await;
         serde_json::from_value(report.ok()?.ok()?).ok()
     }
@@ -183,6 +183,10 @@ impl OperatorRequests {
         let shards = self.serving.engine.shards();
         let relayed = self.link.relay().relayed().into_iter();
         MemberReport {
+            devices_load: self
+                .serving
+                .takes_devices()
+                .then(|| self.serving.load.get()),
             relayed: relayed.map(RelayedMember::new).collect(),
             connections: metrics.connections.get().unsigned_abs(),
             connections_passed_on: metrics.connections_forwarded.get().unsigned_abs(),

@@ -14,6 +14,7 @@ use super::catch_up::{CatchUp, Ports};
 use super::member_info::{ClusterLevel, Disk, OwnMemberInfo, REPLACED_MAX};
 use super::view::ClusterView;
 use crate::acceptance::Acceptance;
+use crate::load::DevicesLoad;
 
 /// Pause between two rounds.
 const ROUND_PAUSE: Duration = ServedSlots::ROUND_PAUSE;
@@ -34,6 +35,7 @@ pub(super) struct Serving {
     pub(super) config: Config,
     pub(super) frontend: Frontend,
     pub(super) acceptance: Acceptance,
+    pub(super) load: DevicesLoad,
     /// Cancelled when the node begins to stop.
     pub(super) withdrawn: CancellationToken,
 }
@@ -104,12 +106,21 @@ impl Serving {
                 .all(|shard| layout.is_placed(shard))
     }
 
-    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
+    /// Whether a device that is sent to this node would be served.
+    pub(super) fn takes_devices(&self) -> bool {
+        self.may_serve() && self.view.obstacle().is_none()
+    }
+
+    fn may_serve(&self) -> bool {
         // Without a configuration it would refuse every device, and drop every will.
         let is_configured = self.config.position().0.is_some();
         // Other nodes must forward no device to a node that does not belong.
         let belongs = self.acceptance.verdict().opens_ports();
-        let ready = if !self.withdrawn.is_cancelled() && is_configured && belongs {
+        !self.withdrawn.is_cancelled() && is_configured && belongs
+    }
+
+    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
+        let ready = if self.may_serve() {
             self.stores.ready_groups(&self.view.layout())
         } else {
             PlacementGroups::NONE

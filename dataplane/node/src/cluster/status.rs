@@ -29,6 +29,9 @@ pub(super) struct MemberReport {
     pub(super) replicas: Vec<ReplicaReport>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) relayed: Vec<RelayedMember>,
+    /// `None`: it takes no devices now, or has an older version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) devices_load: Option<f64>,
 }
 
 /// A member that another one reaches only through a relay.
@@ -276,6 +279,7 @@ impl Member {
             connections_passed_on,
             replicas,
             relayed,
+            ..
         } = report.unwrap_or(&silent);
         let with_newest = replicas
             .iter()
