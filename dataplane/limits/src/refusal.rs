@@ -29,7 +29,7 @@ pub struct Refusal {
     /// Why it was refused.
     pub cause: RefusalCause,
     /// The same request passes after this time if there is no other meanwhile. `None`: waiting does not help.
-    /// A node with only a share of a rate names a short time, because that share may grow.
+    /// A node that shares a rate with others names a short time, because its share may grow.
     pub retry_after: Option<Duration>,
 }
 

@@ -89,21 +89,13 @@ pub struct Demand {
 /// What a node knows of all nodes, for one tenant.
 #[derive(Debug, Default)]
 pub(crate) struct Shares {
-    told: Option<Told>,
+    /// When this node last told, and what it had spent until then.
+    told: Option<(Instant, PerRate<u64>)>,
     heard: BTreeMap<NodeId, Heard>,
     /// All that the others have told.
     pub(crate) spent_elsewhere: PerRate<u64>,
     /// What all nodes have told, charged at the tenant's whole rate.
     of_tenant: PerRate<Meter>,
-}
-
-/// This node's last round.
-#[derive(Debug)]
-struct Told {
-    at: Instant,
-    /// Since the node started.
-    spent: PerRate<u64>,
-    wants_more: PerRate<bool>,
 }
 
 #[derive(Debug)]
@@ -153,12 +145,7 @@ impl Shares {
         now: Instant,
     ) -> PerRate<Demand> {
         self.forget_silent(now);
-        let former = self.told.replace(Told {
-            at: now,
-            spent,
-            wants_more,
-        });
-        let (since, before) = former.map_or((now, [0; _]), |told| (told.at, told.spent));
+        let (since, before) = self.told.replace((now, spent)).unwrap_or((now, [0; _]));
         let time = now.saturating_duration_since(since).max(SHARE_EVERY);
         let demands = std::array::from_fn(|at| {
             let spent = spent[at].wrapping_sub(before[at]);
@@ -172,10 +159,9 @@ impl Shares {
         demands
     }
 
-    /// Whether this node wanted more in its last round.
-    pub(crate) fn has_wanted_more(&self, rate: TenantRate) -> bool {
-        let told = self.told.as_ref();
-        told.is_some_and(|told| told.wants_more[rate as usize])
+    /// Whether all nodes together have used more than half of the tenant's burst.
+    pub(crate) fn is_tenant_low(&self, rate: TenantRate, now: Instant) -> bool {
+        self.of_tenant[rate as usize].is_low(now)
     }
 
     /// What this node may spend of `limit`. Never less than an equal part, so that a device is served at once
@@ -209,9 +195,9 @@ impl Shares {
         let of_tenant = &self.of_tenant[rate as usize];
         of_tenant.limit_debt(own.debt(now).max(EXCESS_MAX), now);
         let mut debt = of_tenant.debt(now);
-        // Another node may be spending the tenant's burst just now, and tells that only in its next round.
+        // Another node may be spending the tenant's burst just now, and tells that only in its next round. So this one takes only half.
         if self.demands_of_others(rate).any(|other| other.wants_more) {
-            debt = debt.max(share.burst());
+            debt = debt.max(share.burst() / 2);
         }
         own.limit_debt(debt, now);
     }

@@ -13,6 +13,7 @@ use tokio::time::sleep;
 
 use super::Connection;
 use super::completions::detail_of;
+use super::rate::debt_pause;
 use crate::clock::Clock;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{is_allowed, without_large_messages};
@@ -129,7 +130,7 @@ impl Drop for Connecting<'_> {
 }
 
 /// Charges a CONNECT to the rates of its tenant and its client. In a cluster, this node's share may be used up while the tenant
-/// is far below its limit. Then the CONNECT waits for the next share, instead of being refused.
+/// is far below its limit. Then the CONNECT waits for a larger share, instead of being refused.
 pub(super) async fn charge_connect(
     limits: &TenantLimits,
     clock: Clock,
@@ -138,23 +139,22 @@ pub(super) async fn charge_connect(
 ) -> Result<(), Refusal> {
     // With the principal, so that no other credential can use up the connections of a client.
     let client = client_id.map(|id| (principal, id.as_bytes()));
-    let began = clock.now();
+    let give_up_at = clock.instant_at(clock.now()) + SHARE_WAIT_MAX;
     loop {
-        let may_wait = limits.may_get_larger_share(TenantRate::Connects);
-        let now = clock.now();
-        let Err(refusal) = limits.admit_connect(client, clock.instant_at(now)) else {
+        let now = clock.instant_at(clock.now());
+        let Err(refusal) = limits.admit_connect(client, now) else {
             return Ok(());
         };
-        let may_wait = may_wait && refusal.limit == LimitCode::ConnectsPerSecond;
-        match refusal.retry_after {
-            Some(wait) if may_wait && now + wait <= began + SHARE_WAIT_MAX => sleep(wait).await,
-            Some(_) | None => {
-                return Err(Refusal {
-                    reason: ReasonCode::ConnectionRateExceeded,
-                    ..at_limit(&refusal)
-                });
-            }
-        }
+        let may_wait = refusal.limit == LimitCode::ConnectsPerSecond
+            && now < give_up_at
+            && limits.has_room_elsewhere(TenantRate::Connects, now);
+        let Some(wait) = refusal.retry_after.filter(|_| may_wait) else {
+            return Err(Refusal {
+                reason: ReasonCode::ConnectionRateExceeded,
+                ..at_limit(&refusal)
+            });
+        };
+        sleep(debt_pause(wait)).await;
     }
 }
 

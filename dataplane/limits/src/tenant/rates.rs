@@ -228,16 +228,11 @@ impl TenantLimits {
         shares.hear((node, round), demands, &self.terms.load().rates, now);
     }
 
-    /// Whether this node has only a share of a rate, and has not wanted more yet. If that share is used up, the tenant may
-    /// still be far below its limit, and the node's next round gives it more.
-    pub fn may_get_larger_share(&self, rate: TenantRate) -> bool {
-        self.has_only_share(&self.terms.load(), rate)
-            && !self.rates().shares.lock().has_wanted_more(rate)
-    }
-
-    fn has_only_share(&self, terms: &Terms, rate: TenantRate) -> bool {
-        let share = self.metered(terms, rate).map(|(_, share)| share);
-        share < terms.rates[rate as usize]
+    /// Whether several nodes share a rate, and have together left the tenant more than half of its burst. If this node's share is
+    /// used up then, it is better to wait for its next round than to refuse.
+    pub fn has_room_elsewhere(&self, rate: TenantRate, now: Instant) -> bool {
+        self.terms.load().nodes > NonZeroU32::MIN
+            && !self.rates().shares.lock().is_tenant_low(rate, now)
     }
 
     fn admit_with_client_rates(
@@ -321,8 +316,8 @@ impl TenantLimits {
         if terms.limits.get(code).is_none() {
             return Ok(());
         }
-        let wait_max = match self.has_only_share(terms, rate) {
-            // The next round may give this node more.
+        let wait_max = match terms.nodes > NonZeroU32::MIN {
+            // The next round may give this node a larger share.
             true => SHARE_EVERY / 2,
             false => Duration::MAX,
         };

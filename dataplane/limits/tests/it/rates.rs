@@ -199,6 +199,49 @@ fn a_large_message_is_owed_at_the_tenants_rate_and_not_at_one_nodes_part() {
 }
 
 #[test]
+fn connects_below_the_limit_are_never_refused_on_whichever_of_many_nodes_they_arrive() {
+    let rate = TenantRate::Connects;
+    for (count, limit, percent) in [
+        (3, 20, 70),
+        (9, 20, 70),
+        (24, 20, 50),
+        (24, 20, 70),
+        (24, 2, 30),
+    ] {
+        let mut nodes = Nodes::with_limit(rate, count, limit);
+        let (mut waiting, mut refused, mut longest) = (Vec::new(), 0, Duration::ZERO);
+        let mut random = 1_u64;
+        let mut next = |below: u64| {
+            random = random
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1);
+            (random >> 33) % below
+        };
+        for _step in 0..6_000 {
+            nodes.pause(STEP);
+            if next(10_000) < limit * percent {
+                waiting.push((usize::try_from(next(count.into())).unwrap(), nodes.now));
+            }
+            waiting.retain(|&(node, since)| {
+                let limits = &nodes.nodes[node].limits;
+                let may_wait = limits.has_room_elsewhere(rate, nodes.now);
+                let passes = spend(limits, rate, nodes.now);
+                refused += u32::from(!passes && !may_wait);
+                longest = longest.max(nodes.now - since);
+                !passes && may_wait
+            });
+        }
+        let case = format!("{percent} % of {limit} on {count} nodes");
+        assert_eq!(refused, 0, "{case}");
+        assert!(longest < 4 * SHARE_EVERY, "{case}: {longest:?}");
+        // In a flood, waiting would not help.
+        nodes.window(&vec![limit; nodes.nodes.len()]);
+        let has_room = |node: &Bench| node.limits.has_room_elsewhere(rate, nodes.now);
+        assert!(!nodes.nodes.iter().any(has_room), "{case}");
+    }
+}
+
+#[test]
 fn floods_that_pause_or_change_their_node_gain_nothing_in_the_long_run() {
     let second = Duration::from_secs(1);
     for count in [3, 8] {
