@@ -161,7 +161,7 @@ impl Meter {
     }
 
     /// Forgets what is owed beyond `debt`.
-    pub(crate) fn limit_debt(&self, debt: Duration, now: Instant) {
+    pub(crate) fn cap_debt(&self, debt: Duration, now: Instant) {
         let whole_at = self.since_epoch(now) + nanos(debt);
         self.whole_at.fetch_min(whole_at, Ordering::AcqRel);
     }

@@ -192,14 +192,21 @@ impl Shares {
 
     /// Lowers the debt of this node, whose share has grown, to that of the tenant.
     pub(crate) fn lower_debt(&self, rate: TenantRate, own: &Meter, share: Rate, now: Instant) {
-        let of_tenant = &self.of_tenant[rate as usize];
-        of_tenant.limit_debt(own.debt(now).max(EXCESS_MAX), now);
-        let mut debt = of_tenant.debt(now);
+        let mut debt = self.of_tenant[rate as usize].debt(now);
         // Another node may be spending the tenant's burst just now, and tells that only in its next round. So this one takes only half.
         if self.demands_of_others(rate).any(|other| other.wants_more) {
             debt = debt.max(share.burst() / 2);
         }
-        own.limit_debt(debt, now);
+        own.cap_debt(debt, now);
+    }
+
+    /// Caps the tenant's debt at [`EXCESS_MAX`]. It stays larger while this node owes more, as after one very large message.
+    pub(crate) fn forget_excess(&self, own: PerRate<&Meter>, now: Instant) {
+        for (of_tenant, own) in self.of_tenant.iter().zip(own) {
+            if of_tenant.debt(now) > EXCESS_MAX {
+                of_tenant.cap_debt(own.debt(now).max(EXCESS_MAX), now);
+            }
+        }
     }
 
     /// Forgets what the tenant owes under a former limit.

@@ -71,6 +71,11 @@ impl Terms {
         }
     }
 
+    /// Whether this node has only a share of each rate.
+    pub(crate) fn has_shared_rates(&self) -> bool {
+        self.nodes > NonZeroU32::MIN
+    }
+
     /// Whether what is sent to a connection is limited.
     pub(crate) fn limits_sending(&self) -> bool {
         OF_SENDING

@@ -147,7 +147,7 @@ pub(super) async fn charge_connect(
         };
         let may_wait = refusal.limit == LimitCode::ConnectsPerSecond
             && now < give_up_at
-            && limits.has_room_elsewhere(TenantRate::Connects, now);
+            && limits.should_wait_for_share(TenantRate::Connects, now);
         let Some(wait) = refusal.retry_after.filter(|_| may_wait) else {
             return Err(Refusal {
                 reason: ReasonCode::ConnectionRateExceeded,

@@ -206,8 +206,9 @@ impl TenantLimits {
         // Locked first: no share of a former limit is set after a change has cleared them.
         let mut shares = rates.shares.lock();
         let terms = self.terms.load();
-        let wants_more = rates.each.each_ref().map(|each| each.meter.is_low(now));
+        let wants_more = rates.meters().map(|meter| meter.is_low(now));
         let demands = shares.tell(rates.spent(), wants_more, &terms.rates, now);
+        shares.forget_excess(rates.meters(), now);
         for (at, rate) in TenantRate::ALL.into_iter().enumerate() {
             let (Some(limit), spending) = (terms.rates[at], &rates.each[at]) else {
                 continue;
@@ -226,13 +227,13 @@ impl TenantLimits {
     pub fn hear_demand(&self, node: NodeId, round: u64, demands: &PerRate<Demand>, now: Instant) {
         let mut shares = self.rates().shares.lock();
         shares.hear((node, round), demands, &self.terms.load().rates, now);
+        shares.forget_excess(self.rates().meters(), now);
     }
 
     /// Whether several nodes share a rate, and have together left the tenant more than half of its burst. If this node's share is
     /// used up then, it is better to wait for its next round than to refuse.
-    pub fn has_room_elsewhere(&self, rate: TenantRate, now: Instant) -> bool {
-        self.terms.load().nodes > NonZeroU32::MIN
-            && !self.rates().shares.lock().is_tenant_low(rate, now)
+    pub fn should_wait_for_share(&self, rate: TenantRate, now: Instant) -> bool {
+        self.terms.load().has_shared_rates() && !self.rates().shares.lock().is_tenant_low(rate, now)
     }
 
     fn admit_with_client_rates(
@@ -316,7 +317,7 @@ impl TenantLimits {
         if terms.limits.get(code).is_none() {
             return Ok(());
         }
-        let wait_max = match terms.nodes > NonZeroU32::MIN {
+        let wait_max = match terms.has_shared_rates() {
             // The next round may give this node a larger share.
             true => SHARE_EVERY / 2,
             false => Duration::MAX,
@@ -363,6 +364,10 @@ impl Rates {
                 }
             }
         }
+    }
+
+    fn meters(&self) -> PerRate<&Meter> {
+        self.each.each_ref().map(|each| &each.meter)
     }
 
     fn spent(&self) -> PerRate<u64> {

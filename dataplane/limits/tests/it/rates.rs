@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use tessera_limits::{ClientRates, SHARE_EVERY, TenantLimits, TenantRate};
+use tessera_limits::{ClientRates, Demand, SHARE_EVERY, TenantLimits, TenantRate};
 use tessera_tenancy::{LIMITS, LimitCode, LimitKind, LimitValues, NodeId, TenantRecord};
 
 use crate::{Bench, TENANT, n, origin, record};
@@ -224,7 +224,7 @@ fn connects_below_the_limit_are_never_refused_on_whichever_of_many_nodes_they_ar
             }
             waiting.retain(|&(node, since)| {
                 let limits = &nodes.nodes[node].limits;
-                let may_wait = limits.has_room_elsewhere(rate, nodes.now);
+                let may_wait = limits.should_wait_for_share(rate, nodes.now);
                 let passes = spend(limits, rate, nodes.now);
                 refused += u32::from(!passes && !may_wait);
                 longest = longest.max(nodes.now - since);
@@ -236,9 +236,38 @@ fn connects_below_the_limit_are_never_refused_on_whichever_of_many_nodes_they_ar
         assert!(longest < 4 * SHARE_EVERY, "{case}: {longest:?}");
         // In a flood, waiting would not help.
         nodes.window(&vec![limit; nodes.nodes.len()]);
-        let has_room = |node: &Bench| node.limits.has_room_elsewhere(rate, nodes.now);
-        assert!(!nodes.nodes.iter().any(has_room), "{case}");
+        let should_wait = |node: &Bench| node.limits.should_wait_for_share(rate, nodes.now);
+        assert!(!nodes.nodes.iter().any(should_wait), "{case}");
     }
+}
+
+#[test]
+fn a_node_without_devices_forgets_a_long_flood_elsewhere_within_about_a_minute() {
+    let rate = TenantRate::Connects;
+    let mut nodes = Nodes::new(rate, 3);
+    let mut demands = [Demand::default(); _];
+    // For an hour, the others pass 10 % too much. This node has no device of the tenant, so it has no rounds.
+    demands[rate as usize].spent = LIMIT * 11 / 20;
+    let limits = &nodes.nodes[0].limits;
+    for round in 0..7_200 {
+        nodes.now += SHARE_EVERY;
+        limits.hear_demand(NodeId(1), round, &demands, nodes.now);
+    }
+    let after = |seconds| nodes.now + Duration::from_secs(seconds);
+    assert!(!limits.should_wait_for_share(rate, after(55)));
+    assert!(limits.should_wait_for_share(rate, after(61)));
+}
+
+#[test]
+fn a_message_worth_many_minutes_stays_owed_when_its_node_gets_a_larger_share() {
+    let rate = TenantRate::InboundBytes;
+    let mut nodes = Nodes::new(rate, 3);
+    nodes.nodes[0].limits.pay(&[(rate, 600 * LIMIT)], nodes.now);
+    // The share grows a second time when the other node falls silent.
+    nodes.offer(&[0, 10, 0], Duration::from_secs(5));
+    nodes.pause(Duration::from_secs(5));
+    let wait = nodes.nodes[0].limits.wait_for(rate, nodes.now).unwrap();
+    assert!((580..=600).contains(&wait.as_secs()), "{wait:?}");
 }
 
 #[test]
