@@ -9,7 +9,7 @@ pub const REQUEST_ID: &str = "x-request-id";
 /// Answer to a write: the number that `config_revision` holds where there is a body.
 pub const CONFIG_REVISION: &str = "tessera-config-revision";
 /// Requests of nodes: the frame key's signature.
-pub const SIGNATURE: &str = "x-tessera-signature";
+pub const SIGNATURE: &str = tessera_tenancy::FrameKey::SIGNATURE_HEADER;
 /// The media type of every refusal (RFC 9457).
 pub const PROBLEM_JSON: &str = "application/problem+json";
 /// The media type of a PATCH (RFC 7396). `application/json` is taken as well.

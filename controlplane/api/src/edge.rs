@@ -13,7 +13,7 @@ use futures_util::FutureExt as _;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
 use tessera_http_server::Peer;
-use tessera_tenancy::encode_hex;
+use tessera_tenancy::{FrameKey, encode_hex};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Instrument as _;
@@ -34,8 +34,6 @@ const READ_LIMIT: Duration = Duration::from_millis(1_900);
 const REQUEST_ID_LEN_MAX: usize = 128;
 /// Longest path that a problem repeats.
 const INSTANCE_LEN_MAX: usize = 256;
-/// The header in which a node signs the method and the path of its request.
-const HEAD_SIGNATURE: &str = "x-tessera-head-signature";
 /// The one path below `/internal/` that is not for nodes. It checks an API key before it reads the body.
 pub(crate) const BACKUPS_PATH: &str = "/internal/v1/backups";
 
@@ -145,11 +143,8 @@ fn permits_for<'a>(app: &'a App, request: &Request) -> &'a Arc<Semaphore> {
         return &app.requests;
     }
     let target = uri.path_and_query().map_or("", |target| target.as_str());
-    let signature = request.headers().get(HEAD_SIGNATURE);
-    let verifies = |given: &str| {
-        app.push_key
-            .verifies(format!("{method} {target}").as_bytes(), given)
-    };
+    let signature = request.headers().get(FrameKey::HEAD_SIGNATURE_HEADER);
+    let verifies = |given: &str| app.push_key.verifies_head(method.as_str(), target, given);
     match signature.is_some_and(|given| given.to_str().is_ok_and(verifies)) {
         true => &app.signed_node_requests,
         false => &app.unsigned_node_requests,

@@ -36,11 +36,6 @@ pub(crate) use self::reports::channel as report_channel;
 pub(crate) use self::reports::{ReportError, ReportSender, Reporter};
 pub(crate) use self::requests::{RequestHandler, RequestPoller};
 
-/// The header with the signature of a request or a response.
-const SIGNATURE: &str = "x-tessera-signature";
-/// The header with the signature of a request's method and path. With it, the control plane can tell a node from a stranger
-/// before the body has arrived.
-const HEAD_SIGNATURE: &str = "x-tessera-head-signature";
 /// A control plane that is away for longer is logged.
 const OUTAGE_TOLERATED: Duration = Duration::from_secs(1);
 /// One kind of request that fails for longer is logged. An outage of the whole control plane is noticed sooner.
@@ -96,22 +91,25 @@ impl ControlPlane {
         let body = serde_json::to_vec(body).unwrap_or_default();
         let request = self
             .request(Method::POST, path)
-            .header(SIGNATURE, self.key.sign(&body))
+            .header(FrameKey::SIGNATURE_HEADER, self.key.sign(&body))
             .header(CONTENT_TYPE, "application/json");
         request.timeout(timeout).body(body).send().await
     }
 
     /// Gets `path`. The request has no body, so the signature covers its method, its path and its query.
     async fn get_signed(&self, path: &str) -> Result<Response, reqwest::Error> {
-        let signature = self.key.sign(format!("GET {path}").as_bytes());
+        let signature = self.key.sign_head("GET", path);
         let request = self.request(Method::GET, path);
-        request.header(SIGNATURE, signature).send().await
+        request
+            .header(FrameKey::SIGNATURE_HEADER, signature)
+            .send()
+            .await
     }
 
     fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let signature = self.key.sign(format!("{method} {path}").as_bytes());
+        let signature = self.key.sign_head(method.as_str(), path);
         let request = self.http.request(method, self.endpoint.at(path));
-        request.header(HEAD_SIGNATURE, signature)
+        request.header(FrameKey::HEAD_SIGNATURE_HEADER, signature)
     }
 }
 

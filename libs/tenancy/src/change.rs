@@ -262,6 +262,12 @@ impl SignedFrame {
 }
 
 impl FrameKey {
+    /// The header with the signature of a node's request, or of the response to it.
+    pub const SIGNATURE_HEADER: &str = "x-tessera-signature";
+    /// The header with the signature of a request's method and target. With it, the control plane can tell a node from a
+    /// stranger before the body has arrived.
+    pub const HEAD_SIGNATURE_HEADER: &str = "x-tessera-head-signature";
+
     /// The key that these bytes are.
     pub const fn from_bytes(bytes: [u8; 32]) -> Self {
         Self {
@@ -282,6 +288,16 @@ impl FrameKey {
         };
         let mut keys = std::iter::once(&self.current).chain(&self.others);
         keys.any(|key| given.ct_eq(&mac(key, text)).into())
+    }
+
+    /// Signs the method of a request and its target, which is the path with its query.
+    pub fn sign_head(&self, method: &str, target: &str) -> String {
+        self.sign(&request_head(method, target))
+    }
+
+    /// Whether `signature` is what [`sign_head`](Self::sign_head) returns.
+    pub fn verifies_head(&self, method: &str, target: &str, signature: &str) -> bool {
+        self.verifies(&request_head(method, target), signature)
     }
 
     /// A name for each key, for operators.
@@ -309,6 +325,10 @@ impl FrameKey {
         }
         serde_json::from_str(json).map_err(|error| FrameOpenError::Json(error.to_string()))
     }
+}
+
+fn request_head(method: &str, target: &str) -> Vec<u8> {
+    format!("{method} {target}").into_bytes()
 }
 
 impl FromStr for FrameKey {

@@ -11,11 +11,11 @@ use tessera_cluster::{Membership, Standing};
 use tessera_config::Config;
 use tessera_outage::{Outage, with_causes};
 use tessera_shard::NodeIdentity;
-use tessera_tenancy::{CheckIn, CheckInResponse, KeyFingerprint, NodeId, NodeProfile};
+use tessera_tenancy::{CheckIn, CheckInResponse, FrameKey, KeyFingerprint, NodeId, NodeProfile};
 use tracing::warn;
 
 use super::backoff::Backoff;
-use super::{ControlPlane, SIGNATURE, nonce};
+use super::{ControlPlane, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
 
 /// Pause between two check-ins.
@@ -108,7 +108,7 @@ impl CheckInClient {
             }
             status => return Err(CheckInError::Status(status)),
         }
-        let signature = response.headers().get(SIGNATURE).cloned();
+        let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
         let mut body = Vec::new();
         while let Some(chunk) = response.chunk().await? {
             body.extend_from_slice(&chunk);

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use reqwest::{Response, StatusCode};
 use tessera_tenancy::{
-    NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
+    FrameKey, NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
 };
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -20,7 +20,7 @@ use tokio_util::task::TaskTracker;
 use tracing::debug;
 
 use super::backoff::Backoff;
-use super::{ControlPlane, SIGNATURE, nonce};
+use super::{ControlPlane, nonce};
 
 /// Requests that are handled at once. While there are so many, no more are fetched.
 const HANDLED_MAX: usize = RequestBatch::REQUESTS_MAX;
@@ -113,7 +113,7 @@ impl<H: RequestHandler> RequestPoller<H> {
         if response.status() != StatusCode::OK {
             return Err(PollError::Status(response.status()));
         }
-        let signature = response.headers().get(SIGNATURE).cloned();
+        let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
         let mut body = Vec::new();
         while let Some(chunk) = response.chunk().await? {
             body.extend_from_slice(&chunk);
@@ -160,7 +160,7 @@ mod tests {
 
     use axum::Router;
     use axum::routing::post;
-    use tessera_tenancy::{FrameKey, NodeRequestId, NodeRequestKind};
+    use tessera_tenancy::{NodeRequestId, NodeRequestKind};
 
     use super::*;
     use crate::control_plane::Endpoint;
