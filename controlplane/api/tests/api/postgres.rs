@@ -5,17 +5,28 @@ use std::io::Read as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{LazyLock, Mutex};
 use std::time::Duration;
 
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::OnceCell;
 
-/// Where the cluster's socket is: short, since a socket's path has at most 107 bytes.
 static CLUSTER: LazyLock<Cluster> = LazyLock::new(|| Cluster::start(None));
 static MIGRATED: OnceCell<Database> = OnceCell::const_new();
 static DATABASES: AtomicU32 = AtomicU32::new(0);
+/// The databases of tests that have ended. If they stayed, they would take gigabytes, and autovacuum would visit each.
+static UNUSED: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+/// A socket's path has at most 107 bytes, so a longer `TMPDIR` cannot have the cluster.
+const PARENT_PATH_LEN_MAX: usize = 64;
+/// No test crashes the server. Few buffers make a new connection cheaper, because its process maps fewer pages.
+const SETTINGS: [&str; 4] = [
+    "fsync=off",
+    "full_page_writes=off",
+    "shared_buffers=32MB",
+    "max_connections=400",
+];
 
 /// Stops the server and removes its folder as soon as the pipe at its input closes: however this
 /// process ends.
@@ -74,15 +85,24 @@ pub(crate) struct Database {
     name: String,
 }
 
+/// Adds the name of a database to [`UNUSED`] when it is dropped.
+struct InUse(String);
+
+impl Drop for InUse {
+    fn drop(&mut self) {
+        UNUSED.lock().unwrap().push(std::mem::take(&mut self.0));
+    }
+}
+
 impl Database {
     pub(crate) async fn create() -> Self {
-        Self::copy_of("template1").await
+        Self::copy_of("template1").await.until_test_ends()
     }
 
     /// A database with all tables. It is copied, because migrating takes longer than most tests do.
     pub(crate) async fn migrated() -> Self {
         let migrate = async || {
-            let template = Self::create().await;
+            let template = Self::copy_of("template1").await;
             tessera_store::migrate(&template.url()).await.unwrap();
             template
         };
@@ -90,7 +110,17 @@ impl Database {
         let own_timeline = "update config_head set timeline = uuid_send(gen_random_uuid())";
         let mut owner = database.owner().await;
         sqlx::query(own_timeline).execute(&mut owner).await.unwrap();
-        database
+        database.until_test_ends()
+    }
+
+    /// A test may keep only the address. So the database lives as long as the test's runtime, and not as long as this value.
+    fn until_test_ends(self) -> Self {
+        let in_use = InUse(self.name.clone());
+        tokio::spawn(async move {
+            let _in_use = in_use;
+            std::future::pending::<()>().await;
+        });
+        self
     }
 
     async fn copy_of(template: &str) -> Self {
@@ -99,6 +129,12 @@ impl Database {
         let mut owner = PgConnection::connect(&cluster.url("postgres"))
             .await
             .unwrap();
+        let unused = std::mem::take(&mut *UNUSED.lock().unwrap());
+        for unused in unused {
+            let delete = AssertSqlSafe(format!("drop database {unused} with (force)"));
+            // If this fails, the database only stays until the cluster ends. That is no fault of the present test.
+            drop(sqlx::query(delete).execute(&mut owner).await);
+        }
         let create = AssertSqlSafe(format!("create database {name} template {template}"));
         sqlx::query(create).execute(&mut owner).await.unwrap();
         Self { name }
@@ -196,7 +232,7 @@ impl Cluster {
         let programs = programs();
         let folder = tempfile::Builder::new()
             .prefix("tessera-")
-            .tempdir_in("/tmp")
+            .tempdir_in(parent_folder())
             .unwrap()
             .keep();
         let runner = runner(&folder);
@@ -241,7 +277,7 @@ impl Cluster {
             .args(words)
             .arg("-D")
             .arg(data)
-            .args(["-c", "fsync=off", "-c", "max_connections=400"])
+            .args(SETTINGS.iter().flat_map(|setting| ["-c", setting]))
             .arg("-c")
             .arg(format!("unix_socket_directories={}", folder.display()))
             .current_dir(folder)
@@ -274,6 +310,16 @@ impl Cluster {
             "postgres://tessera@localhost/{database}?host={}",
             self.folder.display()
         )
+    }
+}
+
+/// `TMPDIR`, which may be in memory. The server may run as another user, who must be able to enter it.
+fn parent_folder() -> PathBuf {
+    let folder = std::env::temp_dir();
+    let is_open = |path: &Path| std::fs::metadata(path).is_ok_and(|it| it.mode() & 0o001 != 0);
+    match folder.as_os_str().len() <= PARENT_PATH_LEN_MAX && folder.ancestors().all(is_open) {
+        true => folder,
+        false => PathBuf::from("/tmp"),
     }
 }
 
