@@ -18,9 +18,9 @@ static DATABASES: AtomicU32 = AtomicU32::new(0);
 /// The databases of tests that have ended. If they stayed, they would take gigabytes, and autovacuum would visit each.
 static UNUSED: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// A socket's path has at most 107 bytes, so a longer `TMPDIR` cannot have the cluster.
+/// The cluster's socket is below its parent folder, and a socket's path has at most 107 bytes.
 const PARENT_PATH_LEN_MAX: usize = 64;
-/// No test crashes the server. Few buffers make a new connection cheaper, because its process maps fewer pages.
+/// No test needs the server to survive a loss of power, and only a few small databases exist at a time.
 const SETTINGS: [&str; 4] = [
     "fsync=off",
     "full_page_writes=off",
@@ -313,7 +313,7 @@ impl Cluster {
     }
 }
 
-/// `TMPDIR`, which may be in memory. The server may run as another user, who must be able to enter it.
+/// Prefers `TMPDIR`, which may be in memory. Returns `/tmp` if that path is too long, or if the user `postgres` cannot enter it.
 fn parent_folder() -> PathBuf {
     let folder = std::env::temp_dir();
     let is_open = |path: &Path| std::fs::metadata(path).is_ok_and(|it| it.mode() & 0o001 != 0);
