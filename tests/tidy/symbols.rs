@@ -35,9 +35,9 @@ fn the_symbols_that_pages_name_exist() {
 
 #[test]
 fn each_part_of_a_path_is_checked() {
-    assert!(symbol_exists("frontend::stores"));
+    assert!(symbol_exists("frontend::outbox"));
     assert!(symbol_exists("frontend::Stores::open"));
-    assert!(symbol_exists("frontend::stores::Stores::inbox"));
+    assert!(symbol_exists("frontend::frontend::stores::Stores::inbox"));
     assert!(!symbol_exists("backend::Stores"));
     assert!(!symbol_exists("cluster::Stores"));
     assert!(!symbol_exists("frontend::outbox::Stores"));

@@ -1,5 +1,8 @@
 //! Starting and stopping the front end.
 
+pub(crate) mod served_slots;
+pub(crate) mod stores;
+
 use std::num::NonZeroU32;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, Weak};
@@ -37,7 +40,6 @@ use crate::peers::forward::Forwarder;
 use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
 use crate::state::FrontendState;
-use crate::stores::Stores;
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
 use crate::tenant::connection_limits;
@@ -45,6 +47,7 @@ use crate::tenant::publisher_rights::PublisherRights;
 use crate::usage::UsageMeter;
 use crate::usage::event_counts;
 use crate::usage::meter_reader::MeterReader;
+use stores::Stores;
 
 /// How long connections may take to end at shutdown.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);

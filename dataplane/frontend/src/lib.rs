@@ -4,14 +4,14 @@
 //! Start reading at [`Stores::open`] and [`Frontend::start`], then at `Connection::run`.
 //!
 //! Setting up:
-//! - `stores` opens the three stores of a node ([`Stores`]).
-//! - `frontend` starts and stops the [`Frontend`], and applies changes of the configuration.
-//! - `state` holds what all connections and tasks use.
+//! - `frontend` opens the [`Stores`], and starts and stops the [`Frontend`]. It applies changes of the configuration, and gives up
+//!   the tenants that have moved to other nodes ([`ServedSlots`]).
+//! - `state` holds what all connections and tasks use. It checks bans, and whether another node has a newer configuration.
 //! - `clock` provides time and random numbers, which a simulation replaces ([`Environment`]).
 //!
 //! The path of a message:
-//! - `stream` defines the byte stream to a device, over TCP or another protocol ([`DeviceStream`]).
-//! - `connection` is the task that serves one device. `http_login` tells the HTTP requests on a connection who they are.
+//! - `stream` defines the byte stream to a device, over TCP or another protocol ([`DeviceStream`], [`HttpLogin`]).
+//! - `connection` is the task that serves one device.
 //! - `publish` finds the receivers of a message and hands it to them. It also publishes wills and `$SYS` topics.
 //! - `outbox` holds the messages that wait for one client.
 //! - `tenant` holds what this node keeps in memory for each tenant.
@@ -20,8 +20,6 @@
 //! Other nodes:
 //! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
 //! - `cluster` handles their calls, and renews this node's leases.
-//! - `config_lag` makes sure that nothing is dropped because another node has a newer configuration.
-//! - `served_slots` gives up the tenants that have moved to other nodes ([`ServedSlots`]).
 //!
 //! Operating:
 //! - `connected` finds this node's connections from outside their tasks.
@@ -58,10 +56,8 @@
 //!   publishes are refused with the reason until the tenant has kept the rate for a second.
 
 mod background;
-mod bans;
 mod clock;
 mod cluster;
-mod config_lag;
 mod connected;
 mod connection;
 mod counts;
@@ -69,15 +65,12 @@ mod diagnostics;
 mod event_log;
 mod fairness;
 mod frontend;
-mod http_login;
 mod management;
 mod metrics;
 mod outbox;
 mod peers;
 mod publish;
-mod served_slots;
 mod state;
-mod stores;
 mod stream;
 mod tenant;
 mod usage;
@@ -86,17 +79,17 @@ pub use background::Background;
 pub use clock::Environment;
 pub use event_log::LogError;
 pub use event_log::render::{LastEnd, LastSeen};
+pub use frontend::served_slots::ServedSlots;
+pub use frontend::stores::{OpeningStores, Stores, StoresError};
 pub use frontend::{Frontend, Services, TenantLive};
-pub use http_login::HttpLogin;
 pub use management::error::RequestError;
 pub use management::event_log::{EventPage, EventQuery, LastSeenPage, ReaderStatus};
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
 pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
-pub use served_slots::ServedSlots;
-pub use stores::{OpeningStores, Stores, StoresError};
 pub use stream::DeviceStream;
+pub use stream::http_login::HttpLogin;
 pub use tessera_events::{Events, LogEvent, LogReaders};
 pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails};
 pub use usage::meter_reader::MeterReader;

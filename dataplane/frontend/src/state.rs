@@ -1,5 +1,8 @@
 //! The state that all connections and tasks of a front end have in common.
 
+mod bans;
+pub(crate) mod config_lag;
+
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,7 @@
 //! The connection to a device, whatever protocol carries its bytes.
 
+pub(crate) mod http_login;
+
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::io;
@@ -9,7 +11,7 @@ use futures_util::FutureExt as _;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, Ready};
 use tokio::net::TcpStream;
 
-use crate::http_login::HttpLogin;
+use http_login::HttpLogin;
 
 /// A connection to a device. It can be waited for without a read buffer.
 ///

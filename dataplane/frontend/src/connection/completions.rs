@@ -17,7 +17,7 @@ use tessera_mqtt::{PacketId, ReasonCode, UserProperties};
 use tessera_session::{Detail, Ticket};
 
 use super::replay::{Page, TopicReplay};
-use crate::config_lag::ConfigLag;
+use crate::state::config_lag::ConfigLag;
 use crate::tenant::store_batch::{Added, Outcomes};
 use crate::tenant::store_future::{DeliveryError, StoreOutcome, or_never_submitted};
 

@@ -33,13 +33,13 @@ use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
 use super::turn::{CONNECT_COST, STORED_CONNECT_COST};
 use super::{Connection, End, WritePosition};
-use crate::http_login::HttpLogin;
 use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
 use crate::outbox::{EndReason, Outbox, Recipient};
 use crate::publish::route::Transient;
 use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
+use crate::stream::http_login::HttpLogin;
 use crate::tenant::Tenant;
 
 /// A client that is banned, or above a rate of connections, is told so after this time. So one that tries again at once

@@ -10,8 +10,8 @@ use tessera_mqtt::Message;
 use tessera_tenancy::Action;
 
 use super::session::{CachedDecision, Session};
-use crate::config_lag::ConfigLag;
 use crate::outbox::{EndReason, Outbox};
+use crate::state::config_lag::ConfigLag;
 
 impl Session {
     /// The policy is evaluated only if the topic or the policy has changed since the last call.

@@ -9,9 +9,9 @@ use tessera_mqtt::Qos;
 use super::completions::Completion;
 use super::rights::end_behind;
 use super::session::Session;
-use crate::config_lag::ConfigLag;
 use crate::outbox::WillPath;
 use crate::state::FrontendState;
+use crate::state::config_lag::ConfigLag;
 use crate::tenant::publisher_rights::RightsUnreadable;
 
 /// Skipped messages of one fetch that the inbox is told of. More than that count as sent.

@@ -16,12 +16,12 @@ use tessera_shard::ReadError;
 use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
-use crate::config_lag::ConfigLag;
 use crate::publish::route::{
     DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, route,
 };
 use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
+use crate::state::config_lag::ConfigLag;
 use crate::tenant::Tenant;
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::RetainedPublish;
