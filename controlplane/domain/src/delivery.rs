@@ -3,13 +3,13 @@
 //! [`explain_delivery`] goes through the checks in the order of a publish, and draws a verdict from them. A check that lacks a
 //! fact says so. It never guesses.
 //!
-//! - `facts` is what the database and the nodes know.
+//! - `evidence` is what the database and the nodes know.
 //! - `sending` has the checks up to the publisher's acknowledgement, `receiver` those about the client and its rights, and
 //!   `transfer` those about the way to it.
 //! - `difference` says why a filter does not match, and `words` has the parts that sentences share.
 
 mod difference;
-mod facts;
+mod evidence;
 mod receiver;
 mod sending;
 #[cfg(test)]
@@ -17,9 +17,9 @@ mod tests;
 mod transfer;
 mod words;
 
-use self::facts::Case;
+use self::evidence::Case;
 
-pub use facts::{Facts, Publisher, Question, RefusedLogin, Standing, TenantFacts, Usage};
+pub use evidence::{Evidence, Publisher, Question, RefusedLogin, Standing, TenantEvidence, Usage};
 
 /// The answer to a [`Question`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,7 +65,7 @@ pub struct Check {
 pub struct Finding {
     /// What this means for the message.
     pub weight: Weight,
-    /// The facts, in whole sentences.
+    /// What was found, in whole sentences.
     pub detail: String,
     /// What to do about them.
     pub advice: Option<String>,
@@ -119,8 +119,8 @@ impl Finding {
 }
 
 /// Judges the state of now. It cannot tell what happened to a message in the past.
-pub fn explain_delivery(question: &Question, facts: &Facts) -> Explanation {
-    let case = Case::new(question, facts);
+pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation {
+    let case = Case::new(question, evidence);
     let checks = [
         ("tenant", sending::tenant(&case)),
         ("message", sending::message(&case)),
@@ -192,7 +192,7 @@ fn conclusion(case: &Case<'_>, decisive: Option<&Finding>) -> (Verdict, String) 
         ),
         Weight::Skipped | Weight::Passes => (Verdict::Delivered, delivered()),
     };
-    match case.facts.publisher {
+    match case.evidence.publisher {
         Some(_) => (verdict, summary),
         None => (
             verdict,

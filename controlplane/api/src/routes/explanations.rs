@@ -10,8 +10,8 @@ use tessera_api_types::{
 };
 use tessera_domain::Scope;
 use tessera_domain::delivery::{
-    self, Check, Explanation, Facts, Publisher, Question, RefusedLogin, Standing, TenantFacts,
-    Usage, Verdict,
+    self, Check, Evidence, Explanation, Publisher, Question, RefusedLogin, Standing,
+    TenantEvidence, Usage, Verdict,
 };
 use tessera_store::{REFUSALS_PER_TENANT_MAX, TenantRow, Tx};
 use tessera_tenancy::diagnosis::{self, DiagnosisRequest, DiagnosisResponse, Inspection};
@@ -62,9 +62,9 @@ async fn explain_delivery(
         retain: asked.retain.unwrap_or(false),
         publisher_client_id: asked.publisher_client_id,
     };
-    let reading = read_facts(&read, &tenant, &question, asked.publisher.as_deref());
+    let reading = read_evidence(&read, &tenant, &question, asked.publisher.as_deref());
     let stored = timeout_at(database_deadline(&parts), reading).await;
-    let (tenant, mut facts) = stored.unwrap_or_else(|_| Err(ApiError::unavailable()))?;
+    let (tenant, mut evidence) = stored.unwrap_or_else(|_| Err(ApiError::unavailable()))?;
     read.app.require_upgraded_nodes("an explanation")?;
     let request = DiagnosisRequest::Inspect {
         client_id: question.client_id.clone(),
@@ -75,30 +75,30 @@ async fn explain_delivery(
         .request_diagnosis(tenant, (request, NODES_LIMIT), inspection_of);
     let collected = asking.await?;
     let (now, drops) = (OffsetDateTime::now_utc(), drops_of(&collected.responses));
-    facts.now_ms = unix_ms(now);
-    facts.nodes_missing = collected.nodes_missing;
-    facts.inspections = collected.responses.into_iter().map(|(_, of)| of).collect();
-    let mut shown = shape(delivery::explain_delivery(&question, &facts), now);
-    (shown.drops, shown.nodes_missing) = (drops, facts.nodes_missing);
+    evidence.now_ms = unix_ms(now);
+    evidence.nodes_missing = collected.nodes_missing;
+    evidence.inspections = collected.responses.into_iter().map(|(_, of)| of).collect();
+    let mut shown = shape(delivery::explain_delivery(&question, &evidence), now);
+    (shown.drops, shown.nodes_missing) = (drops, evidence.nodes_missing);
     Ok(Json(shown))
 }
 
 /// What the database knows. The transaction ends before nodes are asked, so that its connection is free meanwhile.
-async fn read_facts(
+async fn read_evidence(
     read: &Read,
     tenant: &str,
     question: &Question,
     publisher: Option<&str>,
-) -> Result<(TenantId, Facts), ApiError> {
+) -> Result<(TenantId, Evidence), ApiError> {
     let (mut tx, tenant) = read.begin_tenant(Scope::CredentialsRead, tenant).await?;
     question.check().map_err(ApiError::invalid)?;
     let publisher = match publisher {
         None => None,
         Some(name) => Some(found(&mut tx, tenant.id, name).await?),
     };
-    let facts = Facts {
+    let evidence = Evidence {
         now_ms: 0,
-        tenant: tenant_facts(&mut tx, &tenant).await?,
+        tenant: tenant_evidence(&mut tx, &tenant).await?,
         publisher: publisher.map(|row| Publisher {
             policy: row.resolved_policy(),
             username: row.username,
@@ -108,10 +108,10 @@ async fn read_facts(
         nodes_missing: 0,
     };
     tx.commit().await?;
-    Ok((tenant.id, facts))
+    Ok((tenant.id, evidence))
 }
 
-async fn tenant_facts(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantFacts, ApiError> {
+async fn tenant_evidence(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantEvidence, ApiError> {
     let usage = tx.usage(tenant.id).await?.into_iter();
     let usage = usage.filter_map(|(name, row)| {
         let (used, exceeded) = (row.usage, row.exceeded);
@@ -126,7 +126,7 @@ async fn tenant_facts(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantFacts, Ap
         };
         Some(ban)
     });
-    Ok(TenantFacts {
+    Ok(TenantEvidence {
         slug: tenant.slug.clone(),
         standing: match (tenant.status, &tenant.stop) {
             (TenantStatus::Suspended, _) => Standing::Suspended,

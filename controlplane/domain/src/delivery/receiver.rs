@@ -5,7 +5,7 @@ use tessera_tenancy::object::BanSubject;
 use tessera_tenancy::{Action, EventLog, Policy, Presence, WideSubscriptions};
 
 use super::difference::difference;
-use super::facts::{Case, RefusedLogin};
+use super::evidence::{Case, RefusedLogin};
 use super::words::{action_name, denial, quoted, span};
 use super::{Finding, Weight};
 
@@ -57,14 +57,14 @@ fn refusal_since_last_connection<'a>(case: &Case<'a>) -> Option<&'a RefusedLogin
         Presence::Here { .. } | Presence::Elsewhere { .. } => None,
     });
     let ended_ms = offline_since.max(case.last_connection().map(|last| last.ended_ms));
-    case.facts
+    case.evidence
         .refused
         .as_ref()
         .filter(|refused| Some(refused.at_ms) >= ended_ms)
 }
 
 fn refusal(case: &Case<'_>, refused: &RefusedLogin, weight: Weight) -> Finding {
-    let (now_ms, cause) = (case.facts.now_ms, quoted(&refused.cause));
+    let (now_ms, cause) = (case.evidence.now_ms, quoted(&refused.cause));
     let detail = format!(
         "A connection of {} from {} was refused {} ago, with the cause {cause}.",
         case.client_name(),
@@ -79,7 +79,7 @@ fn refusal(case: &Case<'_>, refused: &RefusedLogin, weight: Weight) -> Finding {
 }
 
 pub(super) fn connection(case: &Case<'_>) -> Finding {
-    let (name, now_ms) = (case.client_name(), case.facts.now_ms);
+    let (name, now_ms) = (case.client_name(), case.evidence.now_ms);
     match case.client.map(|client| &client.state.presence) {
         Some(Presence::Here {
             since_ms,
@@ -107,7 +107,7 @@ pub(super) fn connection(case: &Case<'_>) -> Finding {
 fn offline(case: &Case<'_>, since_ms: Option<u64>, expires_ms: Option<u64>) -> Finding {
     let (name, now_ms, last) = (
         case.client_name(),
-        case.facts.now_ms,
+        case.evidence.now_ms,
         case.last_connection(),
     );
     let mut detail = match since_ms.or_else(|| Some(last?.ended_ms)) {
@@ -133,14 +133,17 @@ fn absent(case: &Case<'_>) -> Finding {
     let keep = "To get messages that come while it is away, it needs a persistent session (MQTT 5: a Session Expiry \
                 Interval; MQTT 3: no clean session) and QoS 1.";
     if let Some(last) = case.last_connection() {
-        let (ago, cause) = (span(last.ended_ms, case.facts.now_ms), quoted(&last.cause));
+        let (ago, cause) = (
+            span(last.ended_ms, case.evidence.now_ms),
+            quoted(&last.cause),
+        );
         let detail =
             format!("{detail} Its last connection ended {ago} ago, with the cause {cause}.");
         return Weight::Blocks
             .because(detail)
             .advising(format!("Connect it. {keep}"));
     }
-    let history = match case.facts.tenant.settings.event_log {
+    let history = match case.evidence.tenant.settings.event_log {
         EventLog::On => "No earlier connection of it is known.",
         EventLog::Off => {
             "When it was last seen is not known, because the setting `event_log` is off."
@@ -201,7 +204,7 @@ fn subscription_advice(case: &Case<'_>, client: &InspectedClient) -> String {
     let is_restricted =
         |rights: &ClientRights| rights.policy != Policy::AllowAll || rights.token_policy.is_some();
     if client.rights.as_ref().is_some_and(is_restricted)
-        && case.facts.tenant.settings.wide_subscriptions == WideSubscriptions::Refuse
+        && case.evidence.tenant.settings.wide_subscriptions == WideSubscriptions::Refuse
     {
         advice += " A filter that is wider than its policy is refused as a whole.";
     }

@@ -3,7 +3,7 @@
 use tessera_tenancy::object::BanSubject;
 use tessera_tenancy::{Action, LimitCode, MaximumQos, RetainAvailable};
 
-use super::facts::{Case, Publisher, Standing};
+use super::evidence::{Case, Publisher, Standing};
 use super::words::{action_name, counted, denial, quoted};
 use super::{Finding, Weight};
 
@@ -27,7 +27,7 @@ const NO_CLIENT_ID: &str = "\0";
 
 pub(super) fn tenant(case: &Case<'_>) -> Finding {
     let slug = case.slug();
-    match case.facts.tenant.standing {
+    match case.evidence.tenant.standing {
         Standing::Active => Weight::Passes.because("The tenant is active."),
         Standing::Suspended => Weight::Blocks
             .because("The tenant is suspended, so no device can connect.")
@@ -47,7 +47,7 @@ pub(super) fn message(case: &Case<'_>) -> Finding {
             .because(detail)
             .advising("Use another topic.");
     }
-    let (question, settings) = (case.question, &case.facts.tenant.settings);
+    let (question, settings) = (case.question, &case.evidence.tenant.settings);
     let qos_max = match settings.maximum_qos {
         MaximumQos::AtMostOnce => 0,
         MaximumQos::AtLeastOnce => 1,
@@ -64,7 +64,11 @@ pub(super) fn message(case: &Case<'_>) -> Finding {
             .because("The tenant's setting `retain_available` refuses retained messages.")
             .advising("Publish without the retain flag, or change the setting.");
     }
-    let bytes_max = case.facts.tenant.limits.at_most(LimitCode::PacketBytesMax);
+    let bytes_max = case
+        .evidence
+        .tenant
+        .limits
+        .at_most(LimitCode::PacketBytesMax);
     Weight::Passes.because(format!(
         "The tenant accepts this topic and QoS, in packets of up to {bytes_max} bytes."
     ))
@@ -78,7 +82,7 @@ fn topic_fault(case: &Case<'_>) -> Option<String> {
     }
     // The server publishes there itself, and no limit binds it.
     if first_level == "$SYS" {
-        let publisher = case.facts.publisher.as_ref();
+        let publisher = case.evidence.publisher.as_ref();
         return publisher.map(|_| "`$SYS` is reserved for the server".to_owned());
     }
     if topic.contains(char::is_control) {
@@ -89,14 +93,14 @@ fn topic_fault(case: &Case<'_>) -> Option<String> {
         (LimitCode::TopicLevelsMax, topic.split('/').count()),
     ];
     sizes.into_iter().find_map(|(limit, size)| {
-        let (max, unit) = (case.facts.tenant.limits.at_most(limit), limit.row().unit);
+        let (max, unit) = (case.evidence.tenant.limits.at_most(limit), limit.row().unit);
         (size as u64 > max)
             .then(|| format!("it has {size} {unit}, and the limit `{limit}` is {max}"))
     })
 }
 
 pub(super) fn publisher(case: &Case<'_>) -> Finding {
-    let Some(publisher) = &case.facts.publisher else {
+    let Some(publisher) = &case.evidence.publisher else {
         return Weight::Skipped
             .because("The question names no publisher, so no policy was checked.")
             .advising("Name the publisher's credential as `publisher`. With MQTT 3, a publisher is never told of a refusal.");
@@ -150,7 +154,7 @@ pub(super) fn publisher(case: &Case<'_>) -> Finding {
 }
 
 pub(super) fn limits(case: &Case<'_>) -> Finding {
-    let tenant = &case.facts.tenant;
+    let tenant = &case.evidence.tenant;
     let usage = |limit: LimitCode| tenant.usage.get(&limit).copied().unwrap_or_default();
     let reached = LIMITS.into_iter().filter_map(|limit| {
         let (used, max) = (usage(limit).used, tenant.limits.get(limit)?);

@@ -22,7 +22,7 @@ const MINUTE_MS: u64 = 60_000;
 #[derive(Clone)]
 struct Trial {
     question: Question,
-    facts: Facts,
+    evidence: Evidence,
 }
 
 fn policy(effect: &str, action: &str, topic: &str) -> Policy {
@@ -99,9 +99,9 @@ fn healthy() -> Trial {
             retain: false,
             publisher_client_id: None,
         },
-        facts: Facts {
+        evidence: Evidence {
             now_ms: NOW_MS,
-            tenant: TenantFacts {
+            tenant: TenantEvidence {
                 slug: "acme".parse().unwrap(),
                 standing: Standing::Active,
                 settings: TenantSettings::default(),
@@ -131,7 +131,7 @@ fn offline() -> Trial {
 }
 
 fn absent() -> Trial {
-    healthy().with(|trial| trial.facts.inspections[0].client = None)
+    healthy().with(|trial| trial.evidence.inspections[0].client = None)
 }
 
 impl Trial {
@@ -142,16 +142,16 @@ impl Trial {
     }
 
     fn client(&mut self) -> &mut InspectedClient {
-        self.facts.inspections[0].client.as_mut().unwrap()
+        self.evidence.inspections[0].client.as_mut().unwrap()
     }
 
     fn limit(&mut self, code: LimitCode, value: u64) {
-        let limits = &mut self.facts.tenant.limits;
+        let limits = &mut self.evidence.tenant.limits;
         *limits = limits.clone().with(code, Some(value));
     }
 
     fn explained(&self) -> Explanation {
-        explain_delivery(&self.question, &self.facts)
+        explain_delivery(&self.question, &self.evidence)
     }
 
     fn finding(&self, name: &str) -> Finding {
@@ -211,7 +211,7 @@ fn a_tenant_that_is_not_served_comes_before_all_else() {
         (Standing::Stopped, "spend limit"),
     ] {
         absent()
-            .with(|t| t.facts.tenant.standing = standing)
+            .with(|t| t.evidence.tenant.standing = standing)
             .gives(NotDelivered, "tenant", text);
     }
 }
@@ -232,14 +232,14 @@ fn a_message_that_the_tenant_never_accepts_is_named() {
             "11 bytes",
         ),
         (
-            healthy().with(|t| t.facts.tenant.settings.maximum_qos = MaximumQos::AtLeastOnce),
+            healthy().with(|t| t.evidence.tenant.settings.maximum_qos = MaximumQos::AtLeastOnce),
             "above QoS 1",
         ),
     ] {
         trial.gives(NotDelivered, "message", text);
     }
     let without_retain =
-        healthy().with(|t| t.facts.tenant.settings.retain_available = RetainAvailable::No);
+        healthy().with(|t| t.evidence.tenant.settings.retain_available = RetainAvailable::No);
     without_retain.gives(Delivered, "", "Yes.");
     without_retain.with(|t| t.question.retain = true).gives(
         NotDelivered,
@@ -247,18 +247,18 @@ fn a_message_that_the_tenant_never_accepts_is_named() {
         "`retain_available`",
     );
     to("$SYS/x")
-        .with(|t| t.facts.publisher = None)
+        .with(|t| t.evidence.publisher = None)
         .gives(Delivered, "", "Yes.");
 }
 
 #[test]
 fn the_publisher_is_judged_only_as_far_as_it_is_named() {
-    healthy().with(|t| t.facts.publisher = None).gives(
+    healthy().with(|t| t.evidence.publisher = None).gives(
         Delivered,
         "",
         "This assumes that its publisher",
     );
-    let by = |policy| healthy().with(|t| t.facts.publisher.as_mut().unwrap().policy = policy);
+    let by = |policy| healthy().with(|t| t.evidence.publisher.as_mut().unwrap().policy = policy);
     by(policy("allow", "publish", "plant/8/#")).gives(
         NotDelivered,
         "publisher",
@@ -284,7 +284,7 @@ fn the_publisher_is_judged_only_as_far_as_it_is_named() {
     named("7").gives(Delivered, "", "Yes.");
     named("8").gives(NotDelivered, "publisher", "no statement allows it");
     healthy()
-        .with(|t| t.facts.tenant.bans.push(ban("usernames", "backend")))
+        .with(|t| t.evidence.tenant.bans.push(ban("usernames", "backend")))
         .gives(NotDelivered, "publisher", "`floods`");
 }
 
@@ -294,7 +294,7 @@ fn a_limit_that_is_reached_warns_and_one_of_the_past_is_only_mentioned() {
         healthy().with(|t| {
             t.limit(LimitCode::PublishesPerSecond, 100);
             let usage = Usage { used, exceeded: 3 };
-            t.facts
+            t.evidence
                 .tenant
                 .usage
                 .insert(LimitCode::PublishesPerSecond, usage);
@@ -313,14 +313,14 @@ fn a_limit_that_is_reached_warns_and_one_of_the_past_is_only_mentioned() {
 #[test]
 fn a_ban_is_found_by_identifier_user_name_or_last_address_while_it_lasts() {
     let banned =
-        |trial: Trial, list, value| trial.with(|t| t.facts.tenant.bans.push(ban(list, value)));
+        |trial: Trial, list, value| trial.with(|t| t.evidence.tenant.bans.push(ban(list, value)));
     let by_id = banned(absent(), "client_ids", "pump");
     by_id.gives(
         NotDelivered,
         "admission",
         "`floods` applies to it for another 10 minutes, with the reason `loops`",
     );
-    by_id.with(|t| t.facts.now_ms += 10 * MINUTE_MS).gives(
+    by_id.with(|t| t.evidence.now_ms += 10 * MINUTE_MS).gives(
         NotDelivered,
         "connection",
         "not connected",
@@ -329,7 +329,7 @@ fn a_ban_is_found_by_identifier_user_name_or_last_address_while_it_lasts() {
     let by_address = banned(absent(), "addresses", "192.0.2.0/24");
     by_address.gives(NotDelivered, "connection", "not connected");
     let seen =
-        by_address.with(|t| t.facts.inspections[0].last_connection = Some(last_connection()));
+        by_address.with(|t| t.evidence.inspections[0].last_connection = Some(last_connection()));
     seen.gives(NotDelivered, "admission", "`floods`");
 }
 
@@ -344,7 +344,7 @@ fn last_connection() -> LastConnection {
 
 #[test]
 fn a_refused_login_counts_only_if_it_is_recent_and_the_client_was_not_connected_since() {
-    let after = |trial: Trial, minutes| trial.with(|t| t.facts.refused = Some(refused(minutes)));
+    let after = |trial: Trial, minutes| trial.with(|t| t.evidence.refused = Some(refused(minutes)));
     after(absent(), 2).gives(
         NotDelivered,
         "admission",
@@ -371,22 +371,27 @@ fn a_client_that_is_away_is_told_from_one_whose_node_is_silent() {
         "offline for 10 minutes. Its session expires in 50 minutes.",
     );
     absent().gives(NotDelivered, "connection", "the setting `event_log` is off");
-    let seen = absent().with(|t| t.facts.inspections[0].last_connection = Some(last_connection()));
+    let seen =
+        absent().with(|t| t.evidence.inspections[0].last_connection = Some(last_connection()));
     seen.gives(
         NotDelivered,
         "connection",
         "ended 3 minutes ago, with the cause `keep_alive_timeout`",
     );
     let silent =
-        absent().with(|t| (t.facts.nodes_missing, t.facts.refused) = (1, Some(refused(2))));
+        absent().with(|t| (t.evidence.nodes_missing, t.evidence.refused) = (1, Some(refused(2))));
     silent.gives(Unknown, "connection", "may be connected");
     absent()
-        .with(|t| t.facts.inspections[0].is_serving = false)
+        .with(|t| t.evidence.inspections[0].is_serving = false)
         .gives(Unknown, "connection", "may be connected");
     let elsewhere =
         healthy().with(|t| t.client().state.presence = Presence::Elsewhere { node: NodeId(2) });
     elsewhere.gives(Unknown, "connection", "has not confirmed");
-    let confirmed = elsewhere.with(|t| t.facts.inspections.extend(healthy().facts.inspections));
+    let confirmed = elsewhere.with(|t| {
+        t.evidence
+            .inspections
+            .extend(healthy().evidence.inspections)
+    });
     confirmed.gives(Delivered, "", "Yes.");
 }
 
@@ -474,7 +479,7 @@ fn a_full_queue_follows_the_setting() {
         t.client().state.queued_messages = 5;
     });
     full.gives(Queued, "queue", "oldest messages are dropped");
-    let by = |overflow| full.with(|t| t.facts.tenant.settings.queue_overflow = overflow);
+    let by = |overflow| full.with(|t| t.evidence.tenant.settings.queue_overflow = overflow);
     by(QueueOverflow::RefusePublisher).gives(NotDelivered, "queue", "publishers are refused");
     let newest = by(QueueOverflow::DropNewest);
     newest.gives(NotDelivered, "queue", "`queue_messages` is 5");
@@ -491,7 +496,7 @@ fn a_full_queue_follows_the_setting() {
 fn a_late_subscriber_is_told_whether_a_message_is_retained() {
     let finding = absent().finding("retained");
     assert!(finding.detail.contains("no retained message") && finding.advice.is_some());
-    let kept = absent().with(|t| t.facts.inspections[0].is_retained = true);
+    let kept = absent().with(|t| t.evidence.inspections[0].is_retained = true);
     assert!(
         kept.finding("retained")
             .detail
@@ -517,7 +522,7 @@ fn only_recent_drops_of_this_client_or_topic_warn() {
             reason: "too_large".to_owned(),
             detail: "it is too large".to_owned(),
         };
-        healthy().with(|t| t.facts.inspections[1].drops.push(drop))
+        healthy().with(|t| t.evidence.inspections[1].drops.push(drop))
     };
     let (pump, other, topic) = (Some("pump"), Some("other"), Some("plant/7/cmd"));
     dropped(false, pump, None, 2).gives(

@@ -3,7 +3,7 @@
 use tessera_tenancy::diagnosis::{InspectedClient, RecentDrop, Sharing};
 use tessera_tenancy::{LimitCode, QueueOverflow, SharedSubscriptionStrategy};
 
-use super::facts::Case;
+use super::evidence::Case;
 use super::words::{counted, quoted, span};
 use super::{Finding, Weight};
 
@@ -31,7 +31,7 @@ pub(super) fn group(case: &Case<'_>) -> Finding {
     };
     let strategy = match subscription.filter.starts_with("$oshare/") {
         true => SharedSubscriptionStrategy::Sticky,
-        false => case.facts.tenant.settings.shared_subscription_strategy,
+        false => case.evidence.tenant.settings.shared_subscription_strategy,
     };
     let choice = match strategy {
         _ if case.is_offline() => "Connected members come first, and this one is offline.",
@@ -104,7 +104,7 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
     if client.state.session_expiry_seconds == 0 {
         return None;
     }
-    let (name, tenant) = (case.client_name(), &case.facts.tenant);
+    let (name, tenant) = (case.client_name(), &case.evidence.tenant);
     let (has_room, consequence) = match tenant.settings.queue_overflow {
         QueueOverflow::DropOldest => (true, "its oldest messages are dropped to make room"),
         QueueOverflow::DropNewest => (false, "new messages are dropped"),
@@ -140,7 +140,7 @@ pub(super) fn retained(case: &Case<'_>) -> Finding {
         return Weight::Skipped
             .because("No node with the tenant's retained messages has responded.");
     }
-    let is_retained = case.facts.inspections.iter().any(|of| of.is_retained);
+    let is_retained = case.evidence.inspections.iter().any(|of| of.is_retained);
     let finding = Weight::Passes.because(match (case.question.retain, is_retained) {
         (true, _) => "The message would be retained, so a client that subscribes later gets it then.",
         (false, true) => "The topic has a retained message, which a client gets when it subscribes. This one would not replace it.",
@@ -155,7 +155,7 @@ pub(super) fn retained(case: &Case<'_>) -> Finding {
 }
 
 pub(super) fn drops(case: &Case<'_>) -> Finding {
-    let now_ms = case.facts.now_ms;
+    let now_ms = case.evidence.now_ms;
     let is_recent = |drop: &RecentDrop| now_ms.saturating_sub(drop.at_ms) <= DROP_COUNTS_FOR_MS;
     let relevant = case
         .drops()

@@ -54,11 +54,11 @@ impl Question {
 
 /// What the database and the nodes know.
 #[derive(Debug, Clone)]
-pub struct Facts {
+pub struct Evidence {
     /// Unix milliseconds.
     pub now_ms: u64,
     /// The tenant.
-    pub tenant: TenantFacts,
+    pub tenant: TenantEvidence,
     /// The credential that publishes, if the question names one.
     pub publisher: Option<Publisher>,
     /// The last refused connection with the client's identifier.
@@ -71,7 +71,7 @@ pub struct Facts {
 
 /// What the database knows of the tenant.
 #[derive(Debug, Clone)]
-pub struct TenantFacts {
+pub struct TenantEvidence {
     /// Its slug, for commands.
     pub slug: TenantSlug,
     /// Whether its devices are served.
@@ -128,17 +128,17 @@ pub struct RefusedLogin {
     pub explanation: String,
 }
 
-/// A question with its facts, and with the responses of all nodes put together.
+/// A question with its evidence, and with the responses of all nodes put together.
 pub(super) struct Case<'a> {
     pub(super) question: &'a Question,
-    pub(super) facts: &'a Facts,
+    pub(super) evidence: &'a Evidence,
     /// What the node says that knows most of the client.
     pub(super) client: Option<&'a InspectedClient>,
 }
 
 impl<'a> Case<'a> {
-    pub(super) fn new(question: &'a Question, facts: &'a Facts) -> Self {
-        let clients = facts.inspections.iter().flat_map(|of| &of.client);
+    pub(super) fn new(question: &'a Question, evidence: &'a Evidence) -> Self {
+        let clients = evidence.inspections.iter().flat_map(|of| &of.client);
         // If two nodes have a connection, the later one is about to replace the other.
         let client = clients.max_by_key(|client| match client.state.presence {
             Presence::Here { since_ms, .. } => (2, since_ms),
@@ -147,20 +147,20 @@ impl<'a> Case<'a> {
         });
         Self {
             question,
-            facts,
+            evidence,
             client,
         }
     }
 
     /// Whether a node with the tenant's data has responded.
     pub(super) fn is_served(&self) -> bool {
-        self.facts.inspections.iter().any(|of| of.is_serving)
+        self.evidence.inspections.iter().any(|of| of.is_serving)
     }
 
     /// Whether it is certain that the client has neither a connection nor a session. A node that did not respond could have
     /// a connection without a stored session.
     pub(super) fn is_absent(&self) -> bool {
-        self.client.is_none() && self.is_served() && self.facts.nodes_missing == 0
+        self.client.is_none() && self.is_served() && self.evidence.nodes_missing == 0
     }
 
     /// Whether the client has a stored session and no connection.
@@ -171,7 +171,7 @@ impl<'a> Case<'a> {
 
     pub(super) fn last_connection(&self) -> Option<&'a LastConnection> {
         let known = self
-            .facts
+            .evidence
             .inspections
             .iter()
             .flat_map(|of| &of.last_connection);
@@ -191,11 +191,14 @@ impl<'a> Case<'a> {
     }
 
     pub(super) fn drops(&self) -> impl Iterator<Item = &'a RecentDrop> + use<'a> {
-        self.facts.inspections.iter().flat_map(|of| &of.drops)
+        self.evidence.inspections.iter().flat_map(|of| &of.drops)
     }
 
     pub(super) fn ban_of(&self, subject: &BanSubject<'_>) -> Option<&'a Ban> {
-        let (mut bans, now_seconds) = (self.facts.tenant.bans.iter(), self.facts.now_ms / 1_000);
+        let (mut bans, now_seconds) = (
+            self.evidence.tenant.bans.iter(),
+            self.evidence.now_ms / 1_000,
+        );
         bans.find(|ban| ban.applies_to(subject, now_seconds))
     }
 
@@ -203,7 +206,7 @@ impl<'a> Case<'a> {
     pub(super) fn describe_ban(&self, ban: &Ban) -> String {
         let mut text = format!("the ban `{}` applies to it", ban.name);
         if let Some(seconds) = ban.expires_at_seconds {
-            let left = span(self.facts.now_ms, seconds.saturating_mul(1_000));
+            let left = span(self.evidence.now_ms, seconds.saturating_mul(1_000));
             text += &format!(" for another {left}");
         }
         if !ban.reason.is_empty() {
@@ -228,7 +231,7 @@ impl<'a> Case<'a> {
     }
 
     pub(super) const fn slug(&self) -> &'a TenantSlug {
-        &self.facts.tenant.slug
+        &self.evidence.tenant.slug
     }
 
     pub(super) fn trace_command(&self) -> String {
