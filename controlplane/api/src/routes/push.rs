@@ -57,7 +57,9 @@ async fn open_stream(
     params: Result<Params<StreamParams>, ApiError>,
 ) -> Result<Response, ApiError> {
     let target = uri.path_and_query().map_or("", |target| target.as_str());
-    check_signature(&app, &headers, format!("GET {target}").as_bytes())?;
+    require_signature(&headers, |given| {
+        app.push_key.verifies_head("GET", target, given)
+    })?;
     let Params(params) = params?;
     let position = position_of(&params)?;
     let source = app.push_source();
@@ -114,9 +116,13 @@ async fn take_report(
 
 /// Whether a node signed the text with the frame key.
 pub(super) fn check_signature(app: &App, headers: &HeaderMap, text: &[u8]) -> Result<(), ApiError> {
+    require_signature(headers, |given| app.push_key.verifies(text, given))
+}
+
+fn require_signature(headers: &HeaderMap, is_valid: impl Fn(&str) -> bool) -> Result<(), ApiError> {
     let given = headers.get(SIGNATURE).and_then(|value| value.to_str().ok());
     match given {
-        Some(given) if app.push_key.verifies(text, given) => Ok(()),
+        Some(given) if is_valid(given) => Ok(()),
         Some(_) | None => Err(ApiError::unauthenticated(
             "the signature of a node is needed",
         )),
