@@ -112,6 +112,7 @@ impl Shares {
         (node, round): (NodeId, u64),
         demands: &PerRate<Demand>,
         limits: &PerRate<Option<Rate>>,
+        own: PerRate<&Meter>,
         at: Instant,
     ) {
         self.forget_silent(at);
@@ -125,7 +126,7 @@ impl Shares {
         for (sum, demand) in self.spent_elsewhere.iter_mut().zip(demands) {
             *sum = sum.wrapping_add(demand.spent);
         }
-        self.charge_tenant(demands, limits, at);
+        self.charge_tenant(demands, limits, own, at);
         self.heard.insert(
             node,
             Heard {
@@ -140,8 +141,8 @@ impl Shares {
     pub(crate) fn tell(
         &mut self,
         spent: PerRate<u64>,
-        wants_more: PerRate<bool>,
         limits: &PerRate<Option<Rate>>,
+        own: PerRate<&Meter>,
         now: Instant,
     ) -> PerRate<Demand> {
         self.forget_silent(now);
@@ -152,10 +153,10 @@ impl Shares {
             Demand {
                 spent,
                 per_second: per_second(spent, time),
-                wants_more: wants_more[at],
+                wants_more: own[at].is_low(now),
             }
         });
-        self.charge_tenant(&demands, limits, now);
+        self.charge_tenant(&demands, limits, own, now);
         demands
     }
 
@@ -200,15 +201,6 @@ impl Shares {
         own.cap_debt(debt, now);
     }
 
-    /// Caps the tenant's debt at [`EXCESS_MAX`]. It stays larger while this node owes more, as after one very large message.
-    pub(crate) fn forget_excess(&self, own: PerRate<&Meter>, now: Instant) {
-        for (of_tenant, own) in self.of_tenant.iter().zip(own) {
-            if of_tenant.debt(now) > EXCESS_MAX {
-                of_tenant.cap_debt(own.debt(now).max(EXCESS_MAX), now);
-            }
-        }
-    }
-
     /// Forgets what the tenant owes under a former limit.
     pub(crate) fn forget_debt(&self, rate: TenantRate) {
         self.of_tenant[rate as usize].clear();
@@ -220,15 +212,22 @@ impl Shares {
             .map(move |heard| heard.demands[rate as usize])
     }
 
+    /// The debt is capped at [`EXCESS_MAX`]. It stays larger while this node's `own` debt is, as after one very large message.
     fn charge_tenant(
         &self,
         demands: &PerRate<Demand>,
         limits: &PerRate<Option<Rate>>,
+        own: PerRate<&Meter>,
         now: Instant,
     ) {
         for ((meter, demand), limit) in self.of_tenant.iter().zip(demands).zip(limits) {
             if let Some(limit) = limit.filter(|_| demand.spent > 0) {
                 meter.pay(demand.spent, limit, now);
+            }
+        }
+        for (meter, own) in self.of_tenant.iter().zip(own) {
+            if meter.debt(now) > EXCESS_MAX {
+                meter.cap_debt(own.debt(now).max(EXCESS_MAX), now);
             }
         }
     }

@@ -206,9 +206,7 @@ impl TenantLimits {
         // Locked first: no share of a former limit is set after a change has cleared them.
         let mut shares = rates.shares.lock();
         let terms = self.terms.load();
-        let wants_more = rates.meters().map(|meter| meter.is_low(now));
-        let demands = shares.tell(rates.spent(), wants_more, &terms.rates, now);
-        shares.forget_excess(rates.meters(), now);
+        let demands = shares.tell(rates.spent(), &terms.rates, rates.meters(), now);
         for (at, rate) in TenantRate::ALL.into_iter().enumerate() {
             let (Some(limit), spending) = (terms.rates[at], &rates.each[at]) else {
                 continue;
@@ -225,9 +223,10 @@ impl TenantLimits {
 
     /// Takes what another node's [`renew_shares`](Self::renew_shares) returned. `round` grows with each call there.
     pub fn hear_demand(&self, node: NodeId, round: u64, demands: &PerRate<Demand>, now: Instant) {
-        let mut shares = self.rates().shares.lock();
-        shares.hear((node, round), demands, &self.terms.load().rates, now);
-        shares.forget_excess(self.rates().meters(), now);
+        let rates = self.rates();
+        let mut shares = rates.shares.lock();
+        let terms = self.terms.load();
+        shares.hear((node, round), demands, &terms.rates, rates.meters(), now);
     }
 
     /// Whether several nodes share a rate, and have together left the tenant more than half of its burst. If this node's share is
