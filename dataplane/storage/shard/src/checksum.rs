@@ -50,11 +50,17 @@ pub(crate) fn insert_sealed(
     key: &[u8],
     parts: &[&[u8]],
 ) -> Result<(), redb::StorageError> {
+    let sealed = seal(tag, key, parts);
+    table.insert(key, sealed.as_slice()).map(drop)
+}
+
+/// The checksum, followed by the concatenated `parts`.
+pub(crate) fn seal(tag: Tag, key: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     let len = CHECK_LEN + parts.iter().map(|part| part.len()).sum::<usize>();
     let mut sealed = Vec::with_capacity(len);
     sealed.extend_from_slice(&checksum(tag, key, parts));
     parts.iter().for_each(|part| sealed.extend_from_slice(part));
-    table.insert(key, sealed.as_slice()).map(drop)
+    sealed
 }
 
 /// The length of the value inside `stored`.

@@ -120,6 +120,7 @@
 #![warn(missing_docs)]
 
 mod batch;
+mod bulk_write;
 mod bytes_io;
 mod checksum;
 mod clock;

@@ -10,7 +10,8 @@ use std::sync::Arc;
 use parking_lot::RwLock;
 use redb::{Builder, Database, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _};
 
-use crate::checksum::{Definition, Tag, insert_sealed, unseal};
+use crate::bulk_write::write_rows;
+use crate::checksum::{Definition, Tag, unseal};
 use crate::disk::Storage;
 use crate::folder::{folder_of, sync_names};
 use crate::machine::Visit;
@@ -157,14 +158,8 @@ impl LocalStore {
         txn.set_durability(Durability::Immediate).map_err(failed)?;
         txn.set_quick_repair(true);
         let mut table = txn.open_table(ROWS).map_err(failed)?;
-        for (key, value) in changes {
-            match value {
-                Some(value) => {
-                    insert_sealed(&mut table, Tag::LocalStore, &key, &[&value]).map_err(failed)?;
-                }
-                None => drop(table.remove(key.as_slice()).map_err(failed)?),
-            }
-        }
+        let writes = changes.iter().map(|(key, to)| (&key[..], to.as_deref()));
+        write_rows(&mut table, Tag::LocalStore, &Vec::from_iter(writes)).map_err(failed)?;
         drop(table);
         let committed = txn.commit();
         *self.current.write() = None;

@@ -16,7 +16,8 @@ use bytes::Bytes;
 use redb::{ReadOnlyTable, ReadTransaction, WriteTransaction};
 use tokio::time::Instant;
 
-use crate::checksum::{Definition, Tag, insert_sealed, unseal, value_len};
+use crate::bulk_write::write_rows;
+use crate::checksum::{Definition, Tag, unseal, value_len};
 use crate::error::RowError;
 use crate::machine::Visit;
 use crate::state::changes::{Change, ChangeKind, Changes, Range};
@@ -235,14 +236,9 @@ impl Table {
 
     fn save(&self, txn: &WriteTransaction, definition: Definition) -> Result<(), RowError> {
         let mut table = txn.open_table(definition).map_err(RowError::storage)?;
-        for change in self.saving.range(&[], None) {
-            let saved = match change.value() {
-                Some(value) => insert_sealed(&mut table, self.tag, change.key(), &[value]),
-                None => table.remove(change.key()).map(drop),
-            };
-            saved.map_err(RowError::storage)?;
-        }
-        Ok(())
+        let changes = self.saving.range(&[], None);
+        let writes = Vec::from_iter(changes.map(|change| (change.key(), change.value())));
+        write_rows(&mut table, self.tag, &writes).map_err(RowError::storage)
     }
 }
 
