@@ -120,7 +120,6 @@ pub(crate) fn decode_slug_owner(value: &[u8]) -> Result<TenantId, DiskError> {
     Ok(TenantId::from_bytes(bytes))
 }
 
-/// A row that this crate wrote and cannot read again.
 pub(crate) fn encode_object(object: &TenantObject) -> Vec<u8> {
     encode(object)
 }
@@ -129,6 +128,7 @@ pub(crate) fn decode_object(value: &[u8]) -> Result<TenantObject, DiskError> {
     decode("object", value)
 }
 
+/// A row that this crate wrote and cannot read again.
 pub(crate) fn damaged(row: &str) -> DiskError {
     DiskError(format!("a {row} row is damaged"))
 }

@@ -1,5 +1,7 @@
 //! Crockford base32 of 128 bits, lower case: 26 characters, no `i l o u`.
 
+use std::fmt;
+
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
 /// The digit of each byte.
@@ -15,15 +17,13 @@ const DIGITS: [Option<u8>; 256] = {
 /// Characters that 128 bits take.
 pub(crate) const TEXT_LEN: usize = 26;
 
-pub(crate) fn encode(bytes: [u8; 16]) -> String {
-    let value = u128::from_be_bytes(bytes);
-    (0..TEXT_LEN)
-        .map(|at| {
-            let shift = 5 * (TEXT_LEN - 1 - at);
-            let digit = usize::try_from((value >> shift) & 31).unwrap_or(0);
-            char::from(ALPHABET[digit])
-        })
-        .collect()
+pub(crate) fn encode(bytes: [u8; 16]) -> impl fmt::Display {
+    let (mut value, mut text) = (u128::from_be_bytes(bytes), [0; TEXT_LEN]);
+    for character in text.iter_mut().rev() {
+        *character = ALPHABET[(value & 31) as usize];
+        value >>= 5;
+    }
+    fmt::from_fn(move |f| f.write_str(str::from_utf8(&text).map_err(|_not_ascii| fmt::Error)?))
 }
 
 pub(crate) fn decode(text: &str) -> Option<[u8; 16]> {

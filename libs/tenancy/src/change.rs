@@ -11,6 +11,7 @@
 //! ```
 
 mod frame_key;
+mod frame_members;
 
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +25,7 @@ use crate::policy::Policy;
 use crate::secret::{KeyId, SecretDigest};
 use crate::settings::SettingValues;
 pub use frame_key::{FrameKey, FrameOpenError, SignedFrame};
+use frame_members::FrameMembers;
 
 /// What a tenant may do now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,7 +157,11 @@ pub enum ChangeBody {
 
 /// One message of a push stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "frame", rename_all = "snake_case")]
+#[serde(
+    tag = "frame",
+    rename_all = "snake_case",
+    try_from = "FrameMembers<Body>"
+)]
 pub enum Frame<Body = ChangeBody> {
     /// Opens every stream.
     Hello {
@@ -170,10 +176,10 @@ pub enum Frame<Body = ChangeBody> {
         revision: Revision,
         /// The node has applied changes that the database does not have: it was restored, or another
         /// server took its place.
-        #[serde(default, skip_serializing_if = "is_false")]
+        #[serde(skip_serializing_if = "is_false")]
         other_history: bool,
         /// An operator said that this database is right although it has no tenant.
-        #[serde(default, skip_serializing_if = "is_false")]
+        #[serde(skip_serializing_if = "is_false")]
         empty_allowed: bool,
     },
     /// Changes in ascending revision; inside a snapshot, in any order.
@@ -181,7 +187,7 @@ pub enum Frame<Body = ChangeBody> {
         /// At most [`Frame::CHANGES_MAX`].
         changes: Vec<Change<Body>>,
         /// The id of the last one; none inside a snapshot.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         last: Option<ChangeId>,
     },
     /// The snapshot is complete: what it did not name does not exist any more.
@@ -189,7 +195,7 @@ pub enum Frame<Body = ChangeBody> {
         /// The same revision as at its begin.
         revision: Revision,
         /// The id of the change with that revision.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(skip_serializing_if = "Option::is_none")]
         last: Option<ChangeId>,
     },
     /// There is no change; the connection works.

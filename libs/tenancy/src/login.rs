@@ -10,7 +10,7 @@ use crate::hex::{decode_hex, encode_hex};
 /// A password that was chosen or imported, as a hash. The text names the method, its costs and the salt:
 /// `$argon2id$v=19$m=19456,t=2,p=1$…$…`. `tessera_login_methods::password` verifies it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
+#[serde(try_from = "String")]
 pub struct PasswordHash(Box<str>);
 
 /// The text is not the hash of a password.
@@ -35,10 +35,7 @@ impl FromStr for PasswordHash {
     type Err = PasswordHashError;
 
     fn from_str(text: &str) -> Result<Self, PasswordHashError> {
-        let is_valid = text.starts_with('$')
-            && text.len() <= Self::LEN_MAX
-            && text.bytes().all(|byte| byte.is_ascii_graphic());
-        is_valid.then(|| Self(text.into())).ok_or(PasswordHashError)
+        text.to_owned().try_into()
     }
 }
 
@@ -46,7 +43,13 @@ impl TryFrom<String> for PasswordHash {
     type Error = PasswordHashError;
 
     fn try_from(text: String) -> Result<Self, PasswordHashError> {
-        text.parse()
+        // Unlike `all`, a fold has no early exit, so it is compiled to vector instructions.
+        let is_valid = text.starts_with('$')
+            && text.len() <= Self::LEN_MAX
+            && text
+                .bytes()
+                .fold(true, |all, byte| all & byte.is_ascii_graphic());
+        is_valid.then(|| Self(text.into())).ok_or(PasswordHashError)
     }
 }
 

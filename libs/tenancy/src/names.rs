@@ -127,12 +127,15 @@ pub const INVISIBLE: &[(char, char)] = &[
 /// Whether a character is [`INVISIBLE`].
 pub fn is_invisible(c: char) -> bool {
     let mut ranges = INVISIBLE.iter();
-    ranges.any(|(first, last)| (*first..=*last).contains(&c))
+    !matches!(c, ' '..='~') && ranges.any(|(first, last)| (*first..=*last).contains(&c))
 }
 
 /// The text with control characters, direction marks and other invisible characters spelled out: `\n`, `\u{1b}`.
 /// Backslashes stay, so that text that is escaped already does not change.
 pub fn escape(text: &str) -> String {
+    if !text.contains(is_invisible) {
+        return text.to_owned();
+    }
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
         if is_invisible(character) {

@@ -7,7 +7,7 @@ mod topic;
 mod tests;
 
 use base64::Engine as _;
-use base64::prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD};
+use base64::prelude::BASE64_STANDARD;
 use tessera_login_methods::password::check_hash;
 use tessera_tenancy::PasswordHash;
 
@@ -93,7 +93,7 @@ fn convert_hash(hash: &str) -> Option<PasswordHash> {
 }
 
 /// The same Base64 without `=` at its end, and how many bytes it stands for.
-fn without_padding(base64: &str) -> Option<(String, usize)> {
+fn without_padding(base64: &str) -> Option<(&str, usize)> {
     let bytes = BASE64_STANDARD.decode(base64).ok()?;
-    Some((BASE64_STANDARD_NO_PAD.encode(&bytes), bytes.len()))
+    Some((base64.trim_end_matches('='), bytes.len()))
 }
