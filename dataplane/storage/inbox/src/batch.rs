@@ -149,21 +149,32 @@ fn queued_qos(flags: u8) -> Option<Qos> {
 }
 
 /// One queued message: where its body is, and how it is delivered.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Reference {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Reference<'a> {
     pub(crate) chunk: u32,
     pub(crate) offset: u32,
     pub(crate) len: u32,
-    pub(crate) delivery: Delivery,
+    pub(crate) delivery: &'a Delivery,
+}
+
+/// A [`Reference`] that has the index of its delivery in [`Batch::deliveries`].
+#[derive(Debug, Clone, Copy)]
+struct IndexedReference {
+    chunk: u32,
+    offset: u32,
+    len: u32,
+    delivery: usize,
 }
 
 /// The messages of one log entry in one queue.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) struct Batch {
     /// The log index of the entry. It is the first half of the id of each block.
     pub(crate) index: u64,
     pub(crate) stored_at_ms: u64,
-    pub(crate) references: SmallVec<[Reference; 1]>,
+    references: SmallVec<[IndexedReference; 1]>,
+    /// Consecutive messages mostly have the same delivery, which is then decoded only once.
+    deliveries: SmallVec<[Delivery; 1]>,
 }
 
 impl Batch {
@@ -171,21 +182,45 @@ impl Batch {
     pub(crate) fn decode(value: &[u8]) -> Option<Self> {
         let header = Header::read(value)?;
         let mut reader = Reader::new(&value[HEADER_LEN..]);
-        let count = usize::try_from(header.count).ok()?;
-        let mut references = SmallVec::with_capacity(count);
-        for _ in 0..count {
-            references.push(Reference {
-                chunk: reader.varint_u32()?,
-                offset: reader.varint_u32()?,
-                len: reader.varint_u32()?,
-                delivery: Delivery::read(&mut reader)?,
+        let mut references = SmallVec::with_capacity(usize::try_from(header.count).ok()?);
+        let (mut deliveries, mut last_delivery) = (SmallVec::new(), None);
+        for _ in 0..header.count {
+            let (chunk, offset) = (reader.varint_u32()?, reader.varint_u32()?);
+            let (len, rest) = (reader.varint_u32()?, reader.rest());
+            if let Some(after) = last_delivery.and_then(|same| rest.strip_prefix(same)) {
+                reader = Reader::new(after);
+            } else {
+                deliveries.push(Delivery::read(&mut reader)?);
+                last_delivery = Some(&rest[..rest.len() - reader.rest().len()]);
+            }
+            references.push(IndexedReference {
+                chunk,
+                offset,
+                len,
+                delivery: deliveries.len() - 1,
             });
         }
         reader.end(Self {
             index: header.index,
             stored_at_ms: header.stored_at_ms,
             references,
+            deliveries,
         })
+    }
+
+    /// Its messages, the oldest first.
+    pub(crate) fn references(&self) -> impl Iterator<Item = Reference<'_>> {
+        self.references.iter().map(|indexed| Reference {
+            chunk: indexed.chunk,
+            offset: indexed.offset,
+            len: indexed.len,
+            delivery: &self.deliveries[indexed.delivery],
+        })
+    }
+
+    /// The same with their sequence numbers, if that of the last one is `last`.
+    pub(crate) fn numbered(&self, last: u64) -> impl Iterator<Item = (u64, Reference<'_>)> {
+        (self.first(last)..).zip(self.references())
     }
 
     /// The bytes of a batch in a backup: with a larger log index, and without the numbers of wills. They matter only to
@@ -194,9 +229,12 @@ impl Batch {
         let header = Header::read(value)?;
         let index = header.index.checked_add(index_offset)?;
         let mut bytes = Header { index, ..header }.write();
-        for mut reference in Self::decode(value)?.references {
-            reference.delivery.will = None;
-            add_reference(&mut bytes, &reference);
+        let mut batch = Self::decode(value)?;
+        for delivery in &mut batch.deliveries {
+            delivery.will = None;
+        }
+        for reference in batch.references() {
+            add_reference(&mut bytes, reference);
         }
         Some(bytes)
     }
@@ -263,7 +301,7 @@ pub(crate) struct BatchBytes(Vec<u8>);
 
 impl BatchBytes {
     /// A batch with one reference.
-    pub(crate) fn new(index: u64, stored_at_ms: u64, reference: &Reference) -> Self {
+    pub(crate) fn new(index: u64, stored_at_ms: u64, reference: Reference<'_>) -> Self {
         let header = Header {
             index,
             stored_at_ms,
@@ -284,7 +322,7 @@ impl BatchBytes {
 
     /// Adds a reference. Returns whether the batch did not refer to this block before. `None`: the
     /// batch is full, or from another log entry.
-    pub(crate) fn push(&mut self, index: u64, reference: &Reference) -> Option<bool> {
+    pub(crate) fn push(&mut self, index: u64, reference: Reference<'_>) -> Option<bool> {
         let header = Header::read(&self.0)?;
         let is_full = header.count >= BATCH_REFERENCES_MAX || self.0.len() >= BATCH_BYTES_MAX;
         if header.index != index || is_full {
@@ -302,7 +340,7 @@ impl BatchBytes {
     }
 }
 
-fn add_reference(batch: &mut Vec<u8>, reference: &Reference) {
+fn add_reference(batch: &mut Vec<u8>, reference: Reference<'_>) {
     let mut out = Writer::from(std::mem::take(batch));
     out.varint(u64::from(reference.chunk))
         .varint(u64::from(reference.offset));
@@ -314,41 +352,49 @@ fn add_reference(batch: &mut Vec<u8>, reference: &Reference) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::collection::vec;
     use proptest::prelude::*;
     use tessera_tenancy::encode_hex;
 
-    fn reference(chunk: u32, ids: &[u32]) -> Reference {
+    fn delivery(ids: &[u32]) -> Delivery {
+        Delivery {
+            qos: Qos::ExactlyOnce,
+            retain: true,
+            subscription_ids: ids
+                .iter()
+                .filter_map(|id| SubscriptionId::new(*id))
+                .collect(),
+            share: (ids.len() > 2).then(|| Share {
+                filter: b"$share/g/a".to_vec(),
+                qos: Qos::ExactlyOnce,
+                retain: false,
+            }),
+            will: None,
+        }
+    }
+
+    fn reference(chunk: u32, delivery: &Delivery) -> Reference<'_> {
         Reference {
             chunk,
             offset: 1,
             len: 300,
-            delivery: Delivery {
-                qos: Qos::ExactlyOnce,
-                retain: true,
-                subscription_ids: ids
-                    .iter()
-                    .filter_map(|id| SubscriptionId::new(*id))
-                    .collect(),
-                share: (ids.len() > 2).then(|| Share {
-                    filter: b"$share/g/a".to_vec(),
-                    qos: Qos::ExactlyOnce,
-                    retain: false,
-                }),
-                will: None,
-            },
+            delivery,
         }
     }
 
     #[test]
     fn a_batch_is_golden() {
-        let mut batch = BatchBytes::new(2, 3, &reference(0, &[]));
-        assert_eq!(batch.push(2, &reference(1, &[5, 200])), Some(true));
+        let mut batch = BatchBytes::new(2, 3, reference(0, &delivery(&[])));
+        assert_eq!(
+            batch.push(2, reference(1, &delivery(&[5, 200]))),
+            Some(true)
+        );
         assert_eq!(
             encode_hex(batch.as_bytes()),
             "0100000000000000020000000000000003000000020000000100 01ac0206 0101ac020e0205c801"
                 .replace(' ', "")
         );
-        let shared = BatchBytes::new(2, 3, &reference(0, &[5, 6, 7]));
+        let shared = BatchBytes::new(2, 3, reference(0, &delivery(&[5, 6, 7])));
         assert_eq!(
             encode_hex(shared.as_bytes()),
             "0100000000000000020000000000000003000000010000000000 01ac021e03050607 \
@@ -359,52 +405,54 @@ mod tests {
 
     #[test]
     fn the_number_of_a_will_is_golden_and_stays_out_of_backups() {
-        let mut will = reference(0, &[]);
-        will.delivery.will = Some(WillNumber(300));
-        let batch = BatchBytes::new(2, 3, &will);
+        let mut will = delivery(&[]);
+        will.will = Some(WillNumber(300));
+        let batch = BatchBytes::new(2, 3, reference(0, &will));
         assert_eq!(
             encode_hex(&batch.as_bytes()[HEADER_LEN..]),
             "0001ac0226ac02"
         );
         assert_eq!(
-            Batch::decode(batch.as_bytes()).unwrap().references[..],
-            [will]
+            Vec::from_iter(Batch::decode(batch.as_bytes()).unwrap().references()),
+            [reference(0, &will)]
         );
         assert_eq!(
             Batch::for_backup(batch.as_bytes(), 10).unwrap(),
-            BatchBytes::new(12, 3, &reference(0, &[])).as_bytes()
+            BatchBytes::new(12, 3, reference(0, &delivery(&[]))).as_bytes()
         );
     }
 
     #[test]
     fn a_batch_takes_messages_of_one_entry_and_only_so_many() {
-        let mut batch = BatchBytes::new(2, 3, &reference(0, &[]));
-        assert_eq!(batch.push(3, &reference(0, &[])), None);
+        let mut batch = BatchBytes::new(2, 3, reference(0, &delivery(&[])));
+        assert_eq!(batch.push(3, reference(0, &delivery(&[]))), None);
         for _ in 1..BATCH_REFERENCES_MAX {
-            assert_eq!(batch.push(2, &reference(0, &[])), Some(false));
+            assert_eq!(batch.push(2, reference(0, &delivery(&[]))), Some(false));
         }
-        assert_eq!(batch.push(2, &reference(0, &[])), None);
+        assert_eq!(batch.push(2, reference(0, &delivery(&[]))), None);
         assert!(BatchBytes::of_entry(batch.as_bytes(), 3).is_none());
         assert_eq!(Batch::decode(batch.as_bytes()).unwrap().blocks().count(), 1);
     }
 
     proptest! {
         #[test]
-        fn a_batch_reads_back(chunks in prop::collection::vec((0_u32..3, 0_u32..300), 1..20)) {
-            let mut chunks = chunks;
+        fn a_batch_reads_back(mut chunks in vec((0_u32..3, vec(prop_oneof![Just(1), 0_u32..300], 0..4), 1..4_usize), 1..20)) {
             chunks.sort_unstable();
+            let runs = Vec::from_iter(chunks.iter().map(|(chunk, ids, count)| (*chunk, delivery(ids), *count)));
             let references: Vec<_> =
-                chunks.iter().map(|(chunk, id)| reference(*chunk, &[*id])).collect();
-            let mut batch = BatchBytes::new(9, 8, &references[0]);
+                runs.iter().flat_map(|(chunk, delivery, count)| vec![reference(*chunk, delivery); *count]).collect();
+            let mut batch = BatchBytes::new(9, 8, references[0]);
             let mut blocks = 1;
             for next in &references[1..] {
                 batch = BatchBytes::of_entry(batch.as_bytes(), 9).unwrap();
-                blocks += usize::from(batch.push(9, next).unwrap());
+                blocks += usize::from(batch.push(9, *next).unwrap());
             }
             let decoded = Batch::decode(batch.as_bytes()).unwrap();
             prop_assert_eq!(decoded.blocks().count(), blocks);
             prop_assert_eq!(decoded.first(100), 101 - references.len() as u64);
-            prop_assert_eq!(decoded, Batch { index: 9, stored_at_ms: 8, references: references.into() });
+            prop_assert_eq!((decoded.index, decoded.stored_at_ms), (9, 8));
+            prop_assert_eq!(Vec::from_iter(decoded.references()), references);
+            prop_assert!(decoded.deliveries.len() <= runs.len());
         }
 
         #[test]

@@ -189,45 +189,11 @@ pub(crate) fn fetch(
         },
     };
     fetch.skip_dropped(from, start.min(session.next));
-    for (last, batch) in batches(rows, tenant, of, start, until, bounds.messages_max)? {
-        if !fetch.take_batch(last, &batch, start)? {
-            break;
-        }
+    if start < until {
+        fetch.take_batches(of, start..until)?;
     }
     fetch.fetched.is_last = fetch.fetched.next >= session.next;
     Ok(fetch.fetched)
-}
-
-/// The batches that hold sequence numbers of `start..until`; at most `batches_max`.
-fn batches(
-    rows: &dyn Rows,
-    tenant: TenantId,
-    of: SessionPrefix<'_>,
-    start: u64,
-    until: u64,
-    batches_max: usize,
-) -> Result<Vec<(u64, Batch)>, RowError> {
-    let mut found = Vec::new();
-    let mut damaged = false;
-    if start >= until {
-        return Ok(found);
-    }
-    let (from, end) = queue_from(tenant, of, start);
-    rows.scan(&from, &end, &mut |key, value| {
-        let Some((last, batch)) = read_batch(key, value) else {
-            damaged = true;
-            return ControlFlow::Break(());
-        };
-        if batch.first(last) >= until || found.len() >= batches_max {
-            return ControlFlow::Break(());
-        }
-        found.push((last, batch));
-        match last + 1 < until {
-            true => ControlFlow::Continue(()),
-            false => ControlFlow::Break(()),
-        }
-    })?;
-    decoded((!damaged).then_some(found), "batch")
 }
 
 /// A batch and its last sequence number.
@@ -272,9 +238,38 @@ impl Fetch<'_> {
         self.skip(at..start);
     }
 
+    /// Reads the batches that hold these sequence numbers, until a limit is reached.
+    fn take_batches(
+        &mut self,
+        of: SessionPrefix<'_>,
+        sequences: Range<u64>,
+    ) -> Result<(), RowError> {
+        let (from, end) = queue_from(self.tenant, of, sequences.start);
+        // Expired messages take no room, so the batches need a limit of their own.
+        let (rows, mut batches_left) = (self.rows, self.bounds.messages_max);
+        let mut take_row = |key: &[u8], value: &[u8]| {
+            let (last, batch) = decoded(read_batch(key, value), "batch")?;
+            batches_left = batches_left.saturating_sub(1);
+            Ok(batch.first(last) < sequences.end
+                && self.take_batch(last, &batch, sequences.start)?
+                && self.fetched.next < sequences.end
+                && self.fetched.messages.len() < self.bounds.messages_max
+                && batches_left > 0)
+        };
+        let mut needs_more = Ok(true);
+        rows.scan(&from, &end, &mut |key, value| {
+            needs_more = take_row(key, value);
+            match needs_more {
+                Ok(true) => ControlFlow::Continue(()),
+                Ok(false) | Err(_) => ControlFlow::Break(()),
+            }
+        })?;
+        needs_more.map(drop)
+    }
+
     /// Reads the messages of one batch. `false`: a limit is reached.
     fn take_batch(&mut self, last: u64, batch: &Batch, start: u64) -> Result<bool, RowError> {
-        for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+        for (sequence, reference) in batch.numbered(last) {
             if sequence < start {
                 continue;
             }
@@ -291,7 +286,7 @@ impl Fetch<'_> {
         Ok(true)
     }
 
-    fn has_room(&self, reference: &Reference) -> bool {
+    fn has_room(&self, reference: Reference<'_>) -> bool {
         let len = usize::try_from(reference.len).unwrap_or(usize::MAX);
         self.fetched.to_load.is_none()
             && self.block_bytes < FETCH_BLOCK_BYTES_MAX
@@ -304,7 +299,7 @@ impl Fetch<'_> {
         &mut self,
         sequence: u64,
         batch: &Batch,
-        reference: &Reference,
+        reference: Reference<'_>,
     ) -> Result<(), RowError> {
         let (index, chunk) = (batch.index, reference.chunk);
         let id = BlockId { index, chunk };
@@ -328,13 +323,7 @@ impl Fetch<'_> {
         }
         self.bytes += usize::try_from(reference.len).unwrap_or(usize::MAX);
         self.fetched.to_load = large_payload;
-        let queued = Queued::new(
-            sequence,
-            body,
-            &reference.delivery,
-            batch.stored_at_ms,
-            left,
-        );
+        let queued = Queued::new(sequence, body, reference.delivery, batch.stored_at_ms, left);
         self.fetched.messages.push(queued);
         Ok(())
     }

@@ -5,7 +5,7 @@ use tessera_shard::RowError;
 use super::change::{Change, decoded};
 use crate::bounds::{ACKNOWLEDGED_SESSIONS_MAX, REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
 use crate::command::{Acknowledged, Fence};
-use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
+use crate::keys::{Row, SessionPrefix, marks_from};
 use crate::query::read_batch;
 use crate::reply::Reply;
 use crate::rows::{Mark, SessionRow};
@@ -118,11 +118,10 @@ pub(super) fn acknowledge_batches(
             return Ok(row.cursor < below);
         }
     }
-    let span = queue_from(change.tenant(), row.prefix(client), row.cursor);
-    let page = change.page(&span, REMOVED_ROWS_MAX, REMOVED_BYTES_MAX)?;
-    for (key, value) in &page.rows {
+    let batches = change.batches_with(row.prefix(client), row.cursor..below, REMOVED_ROWS_MAX)?;
+    for (key, value) in &batches {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
-        for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+        for (sequence, reference) in batch.numbered(last) {
             if (row.cursor..below).contains(&sequence) {
                 pass_message(change, row, sequence, reference.len);
             }

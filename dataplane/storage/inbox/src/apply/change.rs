@@ -149,6 +149,17 @@ impl<'a> Change<'a> {
         rows_max: usize,
         bytes_max: usize,
     ) -> Result<Page, RowError> {
+        self.page_until(span, rows_max, bytes_max, |_| false)
+    }
+
+    /// The same for a span that ends with the first key for which `is_last` holds.
+    fn page_until(
+        &mut self,
+        span: &Span,
+        rows_max: usize,
+        bytes_max: usize,
+        is_last: impl Fn(&[u8]) -> bool,
+    ) -> Result<Page, RowError> {
         self.buffer.write_batches(&mut self.rows)?;
         let mut page = Page::default();
         let mut bytes = 0;
@@ -159,7 +170,10 @@ impl<'a> Change<'a> {
             }
             bytes += key.len() + value.len();
             page.rows.push((key.to_vec(), value.to_vec()));
-            ControlFlow::Continue(())
+            match is_last(key) {
+                true => ControlFlow::Break(()),
+                false => ControlFlow::Continue(()),
+            }
         })?;
         Ok(page)
     }

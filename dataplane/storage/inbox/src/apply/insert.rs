@@ -392,14 +392,14 @@ impl Insertion<'_> {
             chunk: location.block.chunk,
             offset: location.offset,
             len: location.len,
-            delivery: recipient.delivery.as_ref().clone(),
+            delivery: &recipient.delivery,
         };
         let entry = change.entry();
         let body = self.insert.body;
         let is_handed_off = recipient.row.presence == Presence::Online
-            && Appended::is_simple(body, &reference.delivery);
+            && Appended::is_simple(body, reference.delivery);
         let copy = || Bytes::copy_from_slice(body);
         let body = is_handed_off.then(|| self.body.get_or_insert_with(copy).clone());
-        change.append(&recipient.name, &mut recipient.row, entry, &reference, body)
+        change.append(&recipient.name, &mut recipient.row, entry, reference, body)
     }
 }

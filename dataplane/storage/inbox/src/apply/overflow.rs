@@ -186,7 +186,7 @@ fn drop_from_batch(
     rows_left: &mut usize,
 ) -> Result<u32, RowError> {
     let mut dropped = 0;
-    for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+    for (sequence, reference) in batch.numbered(last) {
         if sequence < row.cursor {
             continue;
         }

@@ -166,25 +166,18 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
     if open_transfer(change, &name, &queue)?.is_some() {
         return Ok(Reply::Busy);
     }
-    let span = queue_from(change.tenant(), queue.prefix(&name), queue.cursor);
-    let page = change.page(&span, left, REMOVED_BYTES_MAX)?;
-    for (key, value) in &page.rows {
+    let wanted = queue.cursor..queue.cursor.saturating_add(left as u64);
+    for (key, value) in &change.batches_with(queue.prefix(&name), wanted, left)? {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
-        for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+        for (sequence, reference) in batch.numbered(last) {
             if sequence < queue.cursor || left == 0 {
                 continue;
             }
             let reference = Reference {
-                delivery: delivery_to_member(&reference.delivery, terms, filter),
-                ..reference.clone()
+                delivery: &delivery_to_member(reference.delivery, terms, filter),
+                ..reference
             };
-            change.append(
-                fence.client,
-                &mut member,
-                entry_of(&batch),
-                &reference,
-                None,
-            )?;
+            change.append(fence.client, &mut member, entry_of(&batch), reference, None)?;
             queue.cursor = sequence + 1;
             queue.queue_bytes = queue.queue_bytes.saturating_sub(u64::from(reference.len));
             change.count_out(reference.len);
@@ -213,7 +206,7 @@ pub(super) fn return_batch(
     last: u64,
     batch: &Batch,
 ) -> Result<(), RowError> {
-    for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+    for (sequence, reference) in batch.numbered(last) {
         if sequence >= row.cursor {
             return_message(change, client, row, sequence, (batch, reference))?;
         }
@@ -272,7 +265,7 @@ fn return_from(
     let mut next = from;
     for (key, value) in &page.rows {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
-        for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+        for (sequence, reference) in batch.numbered(last) {
             if sequence < from {
                 continue;
             }
@@ -295,7 +288,7 @@ fn return_message(
     client: &[u8],
     row: &SessionRow,
     sequence: u64,
-    (batch, reference): (&Batch, &Reference),
+    (batch, reference): (&Batch, Reference<'_>),
 ) -> Result<bool, RowError> {
     let Some(share) = &reference.delivery.share else {
         return Ok(false);
@@ -310,10 +303,10 @@ fn return_message(
     };
     let name = shared_queue_name(&share.filter);
     let reference = Reference {
-        delivery: share.published(),
-        ..reference.clone()
+        delivery: &share.published(),
+        ..reference
     };
-    change.append(&name, &mut queue, entry_of(batch), &reference, None)?;
+    change.append(&name, &mut queue, entry_of(batch), reference, None)?;
     change.put_session(&name, &queue);
     change.note_moved();
     Ok(true)

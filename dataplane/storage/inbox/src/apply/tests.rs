@@ -1,5 +1,6 @@
 //! `apply` and `query` over rows in memory.
 
+mod backlog;
 mod backups;
 mod dropping;
 mod event_log;
@@ -132,15 +133,18 @@ impl World {
     fn apply_in_same_entry(&mut self, tenant: TenantId, command: &Command<'_>) -> Reply {
         let bytes = command.encode();
         let command = Command::decode(&bytes).unwrap();
-        let cx = ApplyContext {
+        let (reply, _) = apply_command(&self.context(), &mut self.rows, tenant, &command).unwrap();
+        Reply::decode(&reply.encode()).unwrap()
+    }
+
+    fn context(&self) -> ApplyContext {
+        ApplyContext {
             shard: ShardId::from_u64(1),
             term: 1,
             index: self.index,
             ordinal: 0,
             time_ms: self.time_ms,
-        };
-        let (reply, _) = apply_command(&cx, &mut self.rows, tenant, &command).unwrap();
-        Reply::decode(&reply.encode()).unwrap()
+        }
     }
 
     fn attach_as(

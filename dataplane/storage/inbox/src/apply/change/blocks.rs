@@ -80,7 +80,7 @@ impl Change<'_> {
     }
 
     /// A batch refers to a block to which it did not refer before.
-    pub(super) fn refer_to(&mut self, entry: Entry, reference: &Reference) {
+    pub(super) fn refer_to(&mut self, entry: Entry, reference: Reference<'_>) {
         let (index, chunk) = (entry.index, reference.chunk);
         *self.references.entry(BlockId { index, chunk }).or_default() += 1;
     }

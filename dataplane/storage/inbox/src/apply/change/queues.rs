@@ -1,5 +1,7 @@
 //! Adds messages to the batches of a queue, and removes batches.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 use tessera_shard::RowError;
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
@@ -7,8 +9,9 @@ use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 use super::{Change, Entry, decoded};
 use crate::apply::write_buffer::OpenBatch;
 use crate::batch::{Batch, BatchBytes, Reference};
+use crate::bounds::REMOVED_BYTES_MAX;
 use crate::handoff::{Appended, QueueChange, QueueName};
-use crate::keys::{Row, SessionPrefix};
+use crate::keys::{Row, SessionPrefix, queue_from};
 use crate::queue::QueueUse;
 use crate::rows::SessionRow;
 use crate::session::Ownership;
@@ -21,7 +24,7 @@ impl Change<'_> {
         name: &[u8],
         row: &mut SessionRow,
         entry: Entry,
-        reference: &Reference,
+        reference: Reference<'_>,
         body: Option<Bytes>,
     ) -> Result<(), RowError> {
         if self.extend_last_batch(name, row, entry, reference)? {
@@ -39,7 +42,13 @@ impl Change<'_> {
         Ok(())
     }
 
-    fn note_appended(&mut self, name: &[u8], row: &SessionRow, body: Bytes, reference: &Reference) {
+    fn note_appended(
+        &mut self,
+        name: &[u8],
+        row: &SessionRow,
+        body: Bytes,
+        reference: Reference<'_>,
+    ) {
         let appended = Appended {
             ownership: Ownership {
                 incarnation: SessionIncarnation(row.incarnation),
@@ -68,7 +77,7 @@ impl Change<'_> {
         name: &[u8],
         row: &SessionRow,
         entry: Entry,
-        reference: &Reference,
+        reference: Reference<'_>,
     ) -> Result<bool, RowError> {
         self.open_last_batch(name, row, entry)?;
         if let Some(open) = self.buffer.batch(name)
@@ -113,6 +122,22 @@ impl Change<'_> {
         Ok(())
     }
 
+    /// The batches of a queue that hold these sequence numbers, as far as one step may read them.
+    pub(in crate::apply) fn batches_with(
+        &mut self,
+        of: SessionPrefix<'_>,
+        sequences: Range<u64>,
+        batches_max: usize,
+    ) -> Result<Vec<(Vec<u8>, Vec<u8>)>, RowError> {
+        let span = queue_from(self.tenant(), of, sequences.start);
+        // A key has the last number of its batch, so the last batch may have a key beyond the numbers.
+        let last = sequences.end.saturating_sub(1);
+        let last = Row::Queue { of, last }.key(self.tenant());
+        let is_last = |key: &[u8]| *key >= *last;
+        let page = self.page_until(&span, batches_max, REMOVED_BYTES_MAX, is_last)?;
+        Ok(page.rows)
+    }
+
     /// Removes a batch and its references to blocks.
     pub(in crate::apply) fn delete_batch(
         &mut self,
@@ -135,7 +160,8 @@ impl Change<'_> {
             return Ok(None);
         };
         let batch = decoded(Batch::decode(&value), "batch")?;
-        let [only] = &batch.references[..] else {
+        let mut references = batch.references();
+        let (Some(only), None) = (references.next(), references.next()) else {
             return Ok(None);
         };
         self.release_blocks(&batch);

@@ -129,7 +129,7 @@ impl Seen {
         for block in batch.blocks() {
             *self.references.entry(block).or_default() += 1;
         }
-        for (sequence, reference) in (batch.first(last)..).zip(&batch.references) {
+        for (sequence, reference) in batch.numbered(last) {
             let block = BlockId {
                 index: batch.index,
                 chunk: reference.chunk,
