@@ -40,6 +40,8 @@ pub(crate) enum Row {
     Shared,
     /// 50 publishers send 256 bytes at QoS 1 to one offline session each
     Offline,
+    /// The clients of those sessions come back, and get their queued messages
+    Backlog,
     /// 10 clients subscribe to 100,000 different filters with wildcards
     Subscribe,
     /// 10 publishers set the retained messages of 10,000 topics
@@ -96,7 +98,8 @@ impl Row {
             Self::PairsQos1 => pairs::run(pairs::QOS_1, broker, time),
             Self::FanOut => fan_out::run(broker, time),
             Self::Shared => shared::run(broker, time),
-            Self::Offline => offline::run(broker, time),
+            Self::Offline => offline::run(offline::Phase::Storing, broker, time),
+            Self::Backlog => offline::run(offline::Phase::Delivering, broker, time),
             Self::Subscribe => subscribe::run(broker, time),
             Self::Retain => retain::run(broker, time),
             Self::Connects => connects::run(broker, time),
@@ -148,6 +151,7 @@ impl Row {
             | Self::FanOut
             | Self::Shared
             | Self::Offline
+            | Self::Backlog
             | Self::Subscribe
             | Self::Retain
             | Self::Connects

@@ -6,12 +6,12 @@ use anyhow::Context as _;
 use tessera_mqtt::Qos;
 
 use super::pairs::{Load, PAIRS, Pairs, Subscribers};
-use super::workload;
+use super::workload::{self, Workload as _};
 use crate::compare::broker::Broker;
 use crate::compare::clients::arrivals::{self, hellos};
 use crate::compare::clients::connections::Connections;
 use crate::compare::clients::packets::Session;
-use crate::compare::figure::Figure;
+use crate::compare::figure::{CpuMeter, Figure};
 
 const LOAD: Load = Load {
     name: "Messages to one offline session each, QoS 1, 256 B",
@@ -19,10 +19,18 @@ const LOAD: Load = Load {
     payload_bytes: 256,
     subscribers: Subscribers::Offline,
 };
+const DELIVERED: &str = "Queued messages to 50 clients that have come back, QoS 1, 256 B";
 /// How long the clients may take to get everything. That may be more than a million messages.
 const FETCH_MAX: Duration = Duration::from_secs(120);
 
-pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
+/// Which part is measured.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Phase {
+    Storing,
+    Delivering,
+}
+
+pub(crate) fn run(phase: Phase, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
     let mut connections = Connections::new()?;
     // Three clients belong to each pair: the publisher, the session, and the session when it comes back.
     let (clean, stored) = (Session::Clean, Session::Stored);
@@ -33,8 +41,9 @@ pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>
     arrivals::disconnect(&mut connections, sessions)?;
 
     let mut pairs = Pairs::start(LOAD, PAIRS, &mut connections.out)?;
-    let figure = workload::measure(LOAD.name, broker, &mut connections, &mut pairs, time)?;
+    let stored_figure = workload::measure(LOAD.name, broker, &mut connections, &mut pairs, time)?;
 
+    let meter = CpuMeter::start(broker.pid)?;
     let back = 2 * PAIRS..3 * PAIRS;
     for hello in hellos(broker, stored, "session", PAIRS) {
         connections.open(&broker.port, &hello?)?;
@@ -42,6 +51,10 @@ pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>
     connections
         .serve_until(&mut pairs, FETCH_MAX, Pairs::is_received)
         .context("messages are missing")?;
+    let figure = match phase {
+        Phase::Storing => stored_figure,
+        Phase::Delivering => meter.figure(DELIVERED, pairs.done())?,
+    };
     arrivals::disconnect(&mut connections, back)?;
     end_sessions(&mut connections, broker)?;
     Ok(vec![figure])
