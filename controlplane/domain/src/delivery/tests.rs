@@ -390,7 +390,7 @@ fn a_client_that_is_away_is_told_from_one_whose_node_is_silent() {
     let confirmed = elsewhere.with(|t| {
         t.evidence
             .inspections
-            .extend(healthy().evidence.inspections)
+            .extend(healthy().evidence.inspections);
     });
     confirmed.gives(Delivered, "", "Yes.");
 }

@@ -1,4 +1,4 @@
-//! Writes many rows to a table, and builds whole pages for those that are neighbours.
+//! Writes many rows to a table, and builds whole pages for those that are adjacent.
 //!
 //! A run is a sequence of new rows in key order with no stored row between them, as in a queue, an import or a snapshot. A cursor
 //! fills the pages of a run one after the other. Single inserts would search the tree for each row, and leave pages partly empty.
@@ -9,7 +9,7 @@ use redb::{CursorError, ReadableTable as _, StorageError};
 
 use crate::checksum::{SealedTable, Tag, insert_sealed, seal};
 
-/// A cursor rebuilds the pages above a run, which costs about as much as eight single inserts.
+/// A cursor rebuilds the pages above a run, so a short run is cheaper with single inserts.
 const RUN_LEN_MIN: usize = 32;
 
 /// A key with its new value, or with `None` if the row is removed.

@@ -20,6 +20,7 @@
 //! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
 //! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
 //! - `purge`: how much of the log is kept for other replicas. `writeback`: syncing a large write in steps.
+//!   `bulk_write`: writing many rows to a table.
 //! - `replica`, `replicas`: one group on this node; all groups of a store. `open_store`: their files and
 //!   background tasks.
 //! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;

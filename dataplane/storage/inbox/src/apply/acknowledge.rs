@@ -118,8 +118,8 @@ pub(super) fn acknowledge_batches(
             return Ok(row.cursor < below);
         }
     }
-    let batches = change.batches_with(row.prefix(client), row.cursor..below, REMOVED_ROWS_MAX)?;
-    for (key, value) in &batches {
+    let page = change.batches_with(row.prefix(client), row.cursor..below, REMOVED_ROWS_MAX)?;
+    for (key, value) in &page.rows {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
         for (sequence, reference) in batch.numbered(last) {
             if (row.cursor..below).contains(&sequence) {

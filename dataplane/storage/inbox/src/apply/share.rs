@@ -167,7 +167,8 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
         return Ok(Reply::Busy);
     }
     let wanted = queue.cursor..queue.cursor.saturating_add(left as u64);
-    for (key, value) in &change.batches_with(queue.prefix(&name), wanted, left)? {
+    let page = change.batches_with(queue.prefix(&name), wanted, left)?;
+    for (key, value) in &page.rows {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
         for (sequence, reference) in batch.numbered(last) {
             if sequence < queue.cursor || left == 0 {

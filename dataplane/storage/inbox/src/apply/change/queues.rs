@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tessera_shard::RowError;
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
 
-use super::{Change, Entry, decoded};
+use super::{Change, Entry, Page, decoded};
 use crate::apply::write_buffer::OpenBatch;
 use crate::batch::{Batch, BatchBytes, Reference};
 use crate::bounds::REMOVED_BYTES_MAX;
@@ -128,14 +128,13 @@ impl Change<'_> {
         of: SessionPrefix<'_>,
         sequences: Range<u64>,
         batches_max: usize,
-    ) -> Result<Vec<(Vec<u8>, Vec<u8>)>, RowError> {
+    ) -> Result<Page, RowError> {
         let span = queue_from(self.tenant(), of, sequences.start);
         // A key has the last number of its batch, so the last batch may have a key beyond the numbers.
         let last = sequences.end.saturating_sub(1);
         let last = Row::Queue { of, last }.key(self.tenant());
         let is_last = |key: &[u8]| *key >= *last;
-        let page = self.page_until(&span, batches_max, REMOVED_BYTES_MAX, is_last)?;
-        Ok(page.rows)
+        self.page_until(&span, batches_max, REMOVED_BYTES_MAX, is_last)
     }
 
     /// Removes a batch and its references to blocks.
