@@ -177,6 +177,11 @@ impl Notices {
         self.kept.lock().visible
     }
 
+    /// Whether all notices after this index are still kept.
+    pub(crate) fn are_kept_after(&self, index: u64) -> bool {
+        index >= self.kept.lock().complete_after
+    }
+
     /// Returns when readers see the log up to this index.
     pub(crate) async fn until_visible(&self, index: u64) {
         loop {

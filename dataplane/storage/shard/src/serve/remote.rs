@@ -136,8 +136,11 @@ fn extract(replica: &Replica, tenant: TenantId, query: &Query) -> Result<Extract
     Ok(Extracted { extract, index })
 }
 
-async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watched {
+/// Waits for the node's next notices. It also responds when the notices after the node's `position` are not all kept any more,
+/// because [`has_notices`] cannot confirm anything until the node has a newer position.
+async fn watch(replica: &Replica, node: NodeId, position: Option<u64>) -> Watched {
     let (group, deadline) = (&replica.state.group, Instant::now() + WATCH_WAIT_MAX);
+    let mut after = position;
     loop {
         let page = group.notices.page(node, after);
         let index = page.index;
@@ -145,7 +148,8 @@ async fn watch(replica: &Replica, node: NodeId, mut after: Option<u64>) -> Watch
             return lost(replica, index);
         };
         let next_commit = group.notices.until_visible(index.saturating_add(1));
-        if !notices.is_empty() || timeout_at(deadline, next_commit).await.is_err() {
+        let is_outdated = position.is_some_and(|index| !group.notices.are_kept_after(index));
+        if !notices.is_empty() || is_outdated || timeout_at(deadline, next_commit).await.is_err() {
             return Watched::Notices { index, notices };
         }
         after = Some(index);

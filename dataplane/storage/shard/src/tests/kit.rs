@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
 use super::disk::TestDisk;
+use crate::notices::KEPT_BYTES_MAX;
 use crate::{
     ApplyContext, Engine, EngineOptions, NewNotices, OpenError, RowError, Rows, RowsMut, Scope,
     ShardId, StateMachine, Store, StoreKind,
@@ -39,6 +40,8 @@ pub(super) const ECHO: &[u8] = b"echo";
 
 /// A command that stores the bytes after a name of eight bytes.
 pub(super) const FILL: &[u8] = b"fill";
+/// A change of this counter leaves a large notice for a node that does not watch.
+pub(super) const LARGE_NOTICE: &[u8] = b"large notice";
 /// A command that removes what was stored under a name.
 pub(super) const ERASE: &[u8] = b"erase";
 
@@ -93,7 +96,10 @@ impl StateMachine for Counters {
 
     fn leave_notices(&self, _rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
         for key in self.changed.lock().iter() {
-            notices.add_for_all(key.clone());
+            match key.ends_with(LARGE_NOTICE) {
+                true => notices.add_for(NodeId(u64::MAX), vec![0; KEPT_BYTES_MAX / 3].into()),
+                false => notices.add_for_all(key.clone()),
+            }
         }
         Ok(())
     }

@@ -9,11 +9,11 @@ use futures_util::future::{join, join_all};
 use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, until};
 use super::determinism::simulate;
-use super::kit::{Counters, FILL, key_of, tenant};
+use super::kit::{Counters, FILL, LARGE_NOTICE, key_of, tenant};
 use crate::{
     Capacity, DiskState, DiskUse, Engine, Faults, Freshness, KeyRange, Layout, NodePlacement,
     PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind,
@@ -203,6 +203,25 @@ fn a_new_leader_has_the_notices_that_the_former_one_has_not_sent() {
             nodes.store.read(tenant(7), |_| Ok(())),
             Err(ReadError::NoReplica)
         );
+    });
+}
+
+#[test]
+fn a_flood_of_notices_for_other_nodes_does_not_delay_a_node_that_catches_up() {
+    simulate(async {
+        let nodes = WithRemote::begin(Cluster::simulated(1)).await;
+        // The next request of the watch begins after this notice.
+        nodes.add(7, b"first").await.unwrap();
+        nodes.until_told(7, b"first").await;
+        let lost = nodes.told.lost.lock().len();
+        for _ in 0..4 {
+            nodes.add(8, LARGE_NOTICE).await.unwrap();
+        }
+        let begun = Instant::now();
+        nodes.store.catch_up_for_index(tenant(7)).await.unwrap();
+        let simulated = begun.elapsed();
+        assert!(simulated < Duration::from_millis(100), "{simulated:?}");
+        assert_eq!(nodes.told.lost.lock().len(), lost);
     });
 }
 
