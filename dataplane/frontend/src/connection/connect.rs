@@ -31,7 +31,7 @@ use super::scram::Scram;
 use super::session::Session;
 use super::shared_memberships::SharedMemberships;
 use super::subscription_state::Subscriptions;
-use super::turn::{CONNECT_COST, STORED_CONNECT_COST};
+use super::turn::{CLUSTER_REQUEST_COST, CONNECT_COST, STORED_CONNECT_COST};
 use super::{Connection, End, WritePosition};
 use crate::outbox::bounds::OUTBOX_BOUNDS;
 use crate::outbox::keep_alive::KeepAlive;
@@ -249,6 +249,7 @@ impl Connection {
         let is_stored = self.inbound.will().is_some() || self.inbound.session_expiry_seconds() > 0;
         let cost = match is_stored {
             true => STORED_CONNECT_COST,
+            false if self.state.peers.is_some() => CLUSTER_REQUEST_COST,
             false => CONNECT_COST,
         };
         let counts = self.state.counts.ensure(limits);

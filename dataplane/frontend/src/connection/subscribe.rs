@@ -45,7 +45,10 @@ impl Connection {
                 .as_ref()
                 .map(|session| display(session.tenant.id)),
         );
-        self.pay_for_filters(request.entries.len()).await?;
+        let mut filters = request.entries.iter().map(|entry| &entry.target);
+        let has_shared = filters.any(|filter| filter.as_ref().is_ok_and(FilterSpec::is_shared));
+        self.pay_for_filters(request.entries.len(), has_shared)
+            .await?;
         let SubscribeResults {
             outcomes,
             refusal,
@@ -65,9 +68,15 @@ impl Connection {
         self.send_first_retained().await
     }
 
-    /// Waits while the tenant is over its rate of filters, then charges these.
-    async fn pay_for_filters(&mut self, count: usize) -> Result<(), End> {
+    /// Waits while the tenant is throttled or over its rate of filters, then charges these.
+    async fn pay_for_filters(&mut self, count: usize, has_shared: bool) -> Result<(), End> {
         self.turn.note_filters(count);
+        if self.state.peers.is_some() {
+            self.turn.note_cluster_request(has_shared);
+            if self.count_cost() {
+                Box::pin(self.rest()).await;
+            }
+        }
         while let Some(session) = &self.session {
             let (limits, clock) = (&session.tenant.limits, self.state.clock);
             let now = clock.instant_at(clock.now());
@@ -107,7 +116,9 @@ impl Connection {
     }
 
     pub(super) async fn unsubscribe(&mut self, request: UnsubscribeRequest) -> Result<(), End> {
-        self.pay_for_filters(request.entries.len()).await?;
+        let has_shared = request.entries.iter().flatten().any(FilterSpec::is_shared);
+        self.pay_for_filters(request.entries.len(), has_shared)
+            .await?;
         let codes = self.remove_subscriptions(&request).await?;
         self.inbound
             .write_unsuback(request.token, &codes, None, &mut self.unwritten);

@@ -31,6 +31,10 @@ const REMOTE_ROW_COST: usize = 8;
 pub(super) const CONNECT_COST: u16 = 100;
 /// The same if they need commands, for a will or a stored session.
 pub(super) const STORED_CONNECT_COST: u16 = 1_000;
+/// What a CONNECT, SUBSCRIBE or UNSUBSCRIBE costs at least in a cluster, where each needs requests to other nodes.
+pub(super) const CLUSTER_REQUEST_COST: u16 = 250;
+/// What a change of shared subscriptions costs there. Each is stored with the session, whatever its kind, and in the routes.
+const CLUSTER_SHARE_COST: u16 = 1_000;
 
 /// Counts the work of a connection since it last let other tasks run.
 #[derive(Debug, Default)]
@@ -85,6 +89,15 @@ impl Turn {
     /// The same for rows that came with a query.
     pub(super) fn note_remote_rows(&mut self, rows: usize) {
         self.note_rows(rows.saturating_mul(REMOTE_ROW_COST));
+    }
+
+    /// A SUBSCRIBE or UNSUBSCRIBE needs other nodes.
+    pub(super) fn note_cluster_request(&mut self, has_shared: bool) {
+        let cost = match has_shared {
+            true => CLUSTER_SHARE_COST,
+            false => CLUSTER_REQUEST_COST,
+        };
+        add(&mut self.cost, cost.into());
     }
 
     pub(super) fn take_cost(&mut self) -> u16 {

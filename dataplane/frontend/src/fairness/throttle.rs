@@ -24,6 +24,11 @@ use crate::metrics::Gauge;
 
 /// Time between two checks. There are none while no tenant does anything.
 const CHECK_EVERY: Duration = Duration::from_millis(10);
+/// While nobody is throttled, the next check waits until a tenant has done so many units. Each check wakes a thread, which
+/// is a large part of what a quiet node does.
+const BUSY_UNITS: u64 = 1_000;
+/// It waits for this long at most.
+const QUIET_WAIT_MAX: Duration = Duration::from_millis(500);
 /// A check is late if it waits this much longer than the fastest one. Up to a millisecond of it may be the rounding of
 /// tokio's timers.
 const DELAY_MAX: Duration = Duration::from_micros(1_250);
@@ -39,6 +44,8 @@ const REST_MAX: Duration = Duration::from_millis(250);
 pub(crate) struct Throttle {
     active: Mutex<Vec<Arc<TenantWork>>>,
     has_active: Notify,
+    /// Notified when a tenant reaches [`BUSY_UNITS`].
+    has_busy: Notify,
 }
 
 /// How much one tenant does, and may do.
@@ -58,14 +65,24 @@ pub(crate) struct TenantWork {
 impl Throttle {
     /// Counts work of a tenant. `true`: the tenant is throttled, and the caller has to [rest](TenantWork::rest).
     pub(crate) fn add(&self, work: &Arc<TenantWork>, units: u16) -> bool {
-        if units > 0 && work.units.fetch_add(units.into(), Ordering::Relaxed) == 0 {
-            self.active.lock().push(Arc::clone(work));
-            self.has_active.notify_one();
+        if units > 0 {
+            self.count(work, units.into());
         }
         let rate_max = work.rate_max.load(Ordering::Relaxed);
         let nanos = (u64::from(units) * 1_000_000_000).checked_div(rate_max);
         nanos.inspect(|nanos| work.spend(Duration::from_nanos(*nanos)));
         nanos.is_some()
+    }
+
+    fn count(&self, work: &Arc<TenantWork>, units: u64) {
+        let before = work.units.fetch_add(units, Ordering::Relaxed);
+        if before == 0 {
+            self.active.lock().push(Arc::clone(work));
+            self.has_active.notify_one();
+        }
+        if before < BUSY_UNITS && before + units >= BUSY_UNITS {
+            self.has_busy.notify_one();
+        }
     }
 
     /// Checks for ever. `throttled_count` shows how many tenants are throttled.
@@ -76,6 +93,8 @@ impl Throttle {
         loop {
             if throttled.is_empty() {
                 self.has_active.notified().await;
+                let busy = timeout(QUIET_WAIT_MAX, self.has_busy.notified());
+                busy.await.unwrap_or_default();
             }
             let (took, is_late) = checks.next().await;
             let active = std::mem::take(&mut *self.active.lock());
@@ -193,6 +212,26 @@ mod tests {
         };
         let turns = join_all((0..10).map(|_| connection())).await;
         assert!(turns.iter().all(|n| (39..=42).contains(n)), "{turns:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quiet_node_checks_seldom_and_a_busy_one_often() {
+        let (throttle, count, work) = (Throttle::default(), Gauge::default(), tenant(1));
+        let checks_in_a_second = async |units_per_ms| {
+            let mut checks = 0;
+            for _ in 0..1_000 {
+                throttle.add(&work, units_per_ms);
+                sleep(Duration::from_millis(1)).await;
+                checks += usize::from(throttle.active.lock().is_empty());
+            }
+            checks
+        };
+        let working = async { [checks_in_a_second(5).await, checks_in_a_second(1_000).await] };
+        tokio::select! {
+            biased;
+            () = throttle.watch(&count) => unreachable!(),
+            [quiet, busy] = working => assert!(quiet <= 5 && busy >= 90, "{quiet}, {busy}"),
+        }
     }
 
     #[tokio::test(start_paused = true)]
