@@ -178,7 +178,13 @@ impl StorageBackend for ReservedFile {
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.reserve.with_room(|| self.file.write(offset, data))?;
         if self.steps.note_write(data.len()) {
+            let began = Instant::now();
             self.sync_data()?;
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "only the thread that writes a real file pauses"
+            )]
+            std::thread::sleep(self.steps.take_pause(began.elapsed()));
         }
         Ok(())
     }

@@ -1,9 +1,14 @@
 //! Syncs a large write of a database in steps.
 //!
-//! A sync of the log waits for what the disk is writing. If that is a whole checkpoint, every command waits for it.
+//! A sync of the log waits for what the disk is writing. If that is a whole checkpoint, every command waits for it. And all
+//! replicas begin their checkpoints at the same entry, so no faster majority hides that. Therefore steps keep a distance while
+//! the checkpoint has time to spare.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 /// The bytes that are written between two syncs, on the fastest disks and on the slowest.
 const STEP_BYTES_MIN: usize = 256 * 1024;
@@ -11,14 +16,36 @@ const STEP_BYTES_MAX: usize = 1024 * 1024;
 /// In between, a step has so many bytes for each microsecond of the file's fastest sync. With smaller steps, a slow disk
 /// would spend much of its time on syncs.
 const STEP_BYTES_PER_MICROSECOND: u128 = 512;
+/// The pause after a step is this many times as long as its sync took.
+const PAUSE_FACTOR: u32 = 8;
+/// The longest pause. Somebody who begins to wait for the commit has to wait for this too.
+const PAUSE_MAX: Duration = Duration::from_millis(15);
 
 /// When the writes of a database go to the disk. Either way, only its commits make anything durable.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) enum Writeback {
     /// All at once. This is faster, and for a file whose commits somebody waits for.
     AtCommit,
     /// In steps, so that syncs of other files can come in between.
-    InSteps,
+    InSteps(PauseBudget),
+}
+
+/// The time for which the current write may still pause between its steps. All clones show the same.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PauseBudget(Arc<Mutex<Duration>>);
+
+impl PauseBudget {
+    pub(crate) fn set(&self, time: Duration) {
+        *self.0.lock() = time;
+    }
+
+    /// Takes up to this much.
+    pub(crate) fn take(&self, wanted: Duration) -> Duration {
+        let mut left = self.0.lock();
+        let taken = wanted.min(*left);
+        *left = left.saturating_sub(taken);
+        taken
+    }
 }
 
 /// Decides which writes of a file are followed by a sync.
@@ -41,8 +68,17 @@ impl SyncSteps {
     /// Counts a write. Returns whether it completes a step, so that the file has to be synced.
     pub(crate) fn note_write(&self, bytes: usize) -> bool {
         let unsynced_bytes = self.unsynced_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        self.writeback == Writeback::InSteps
+        matches!(self.writeback, Writeback::InSteps(_))
             && unsynced_bytes >= self.step_bytes.load(Ordering::Relaxed)
+    }
+
+    /// How long to pause after a step whose sync took this long.
+    pub(crate) fn take_pause(&self, sync_took: Duration) -> Duration {
+        let wanted = sync_took.saturating_mul(PAUSE_FACTOR).min(PAUSE_MAX);
+        match &self.writeback {
+            Writeback::InSteps(budget) => budget.take(wanted),
+            Writeback::AtCommit => Duration::ZERO,
+        }
     }
 
     /// Begins a new step.
@@ -72,7 +108,7 @@ mod tests {
 
     #[test]
     fn only_a_large_write_in_steps_is_synced_before_its_commit() {
-        let steps = SyncSteps::new(Writeback::InSteps);
+        let steps = SyncSteps::new(Writeback::InSteps(PauseBudget::default()));
         assert_eq!(syncs(&steps, 8 * MIB), 8);
         for _ in 0..2 {
             assert_eq!(syncs(&steps, MIB - PAGE_BYTES), 0);
@@ -82,10 +118,19 @@ mod tests {
     }
 
     #[test]
+    fn steps_pause_until_the_budget_is_used_up() {
+        let budget = PauseBudget::default();
+        let steps = SyncSteps::new(Writeback::InSteps(budget.clone()));
+        budget.set(Duration::from_millis(25));
+        let pause_ms = |sync_ms| steps.take_pause(Duration::from_millis(sync_ms)).as_millis();
+        assert_eq!([1, 100, 1, 1].map(pause_ms), [8, 15, 2, 0]);
+    }
+
+    #[test]
     fn the_fastest_sync_that_has_written_something_decides_the_size_of_steps() {
         for (written, micros, expected) in [(1, 100, 32), (1, 1_024, 16), (1, 8_000, 8), (0, 1, 8)]
         {
-            let steps = SyncSteps::new(Writeback::InSteps);
+            let steps = SyncSteps::new(Writeback::InSteps(PauseBudget::default()));
             steps.note_write(written);
             steps.note_sync(Duration::from_micros(micros));
             assert_eq!(syncs(&steps, 8 * MIB), expected, "{micros} µs");

@@ -22,9 +22,12 @@ use crate::state::group::{Group, Progress};
 use crate::state::rows::Tables;
 use crate::state::table::{LOCAL, ROWS, Version};
 use crate::workers::WorkQueue;
+use crate::writeback::PauseBudget;
 
 /// Replaying a change of a row takes about as long as replaying this many bytes of the log.
 const BYTES_PER_CHANGE: usize = 64;
+/// A checkpoint stops pausing when the next one has one part in this many of its bytes, so that the journal has room for both.
+const PAUSING_PART: usize = 3;
 
 /// When to make a checkpoint.
 #[derive(Debug, Clone, Copy)]
@@ -37,6 +40,9 @@ pub(crate) struct CheckpointPolicy {
 /// A state file, as its groups, readers and writers share it.
 pub(super) struct StateFile {
     database: SharedDatabase,
+    /// A checkpoint may pause for half of the time for which the file was idle before it. So a busy file never pauses.
+    pauses: PauseBudget,
+    idle_since: Mutex<Instant>,
     policy: CheckpointPolicy,
     pub(super) fence: Fence,
     pub(super) groups: Mutex<Vec<Arc<Group>>>,
@@ -80,6 +86,7 @@ pub(super) struct ChangeLock<'f> {
 impl StateFile {
     pub(super) fn new(
         database: SharedDatabase,
+        pauses: PauseBudget,
         policy: CheckpointPolicy,
         fence: Fence,
         checkpoint_writer: WorkQueue<()>,
@@ -88,6 +95,8 @@ impl StateFile {
         let stored = read_stored(&*database.get_open()?)?;
         Ok(Self {
             database,
+            pauses,
+            idle_since: Mutex::new(Instant::now()),
             policy,
             fence,
             groups: Mutex::default(),
@@ -165,15 +174,18 @@ impl StateFile {
 
     /// Makes all changes so far durable. Blocks.
     pub(super) fn checkpoint(&self) -> Result<(), RowError> {
+        self.end_pauses();
         let mut saving = self.saving.lock();
         if self.unsaved.lock().since.is_some() {
             self.begin_checkpoint(&mut saving)?;
         }
+        self.end_pauses();
         self.finish(&mut saving)
     }
 
     /// Moves all changes so far from memory to the file, where they are durable after the next checkpoint. Blocks.
     pub(super) fn spill(&self) -> Result<(), RowError> {
+        self.end_pauses();
         let mut saving = self.saving.lock();
         self.finish(&mut saving)?;
         self.lock().set_aside()?;
@@ -221,6 +233,11 @@ impl StateFile {
         }
     }
 
+    /// Lets the checkpoint that has begun go on at full speed.
+    fn end_pauses(&self) {
+        self.pauses.set(Duration::ZERO);
+    }
+
     fn wake_checkpoint_writer(&self) {
         // If the writer has ended, the file is being closed, which makes a checkpoint too.
         let _closed = self.checkpoint_writer.push((), true);
@@ -231,6 +248,7 @@ impl StateFile {
         let mut lock = self.lock();
         lock.set_aside()?;
         *lock.unsaved = Unsaved::default();
+        self.pauses.set(self.idle_since.lock().elapsed() / 2);
         let groups = self.groups.lock();
         let progress = |group: &Arc<Group>| (Arc::clone(group), group.progress());
         *saving = Some(Saving::Checkpoint(groups.iter().map(progress).collect()));
@@ -260,6 +278,7 @@ impl StateFile {
             }
         }
         *saving = None;
+        *self.idle_since.lock() = Instant::now();
         Ok(())
     }
 
@@ -308,7 +327,11 @@ impl ChangeLock<'_> {
         unsaved.log_bytes += tables.log_bytes;
         unsaved.changes += tables.changes;
         let to_replay = unsaved.log_bytes.max(unsaved.changes * BYTES_PER_CHANGE);
-        unsaved.is_full = to_replay.max(tables.version.cost()) >= self.file.policy.bytes;
+        let bytes = to_replay.max(tables.version.cost());
+        if bytes >= self.file.policy.bytes / PAUSING_PART {
+            self.file.end_pauses();
+        }
+        unsaved.is_full = bytes >= self.file.policy.bytes;
         if (unsaved.since, unsaved.is_full) != before {
             self.file.wake_checkpoint_writer();
         }

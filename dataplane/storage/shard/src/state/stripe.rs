@@ -27,7 +27,7 @@ use crate::state::rows::View;
 use crate::state::snapshot_file::{SnapshotFile, SnapshotWriter};
 use crate::state::table::Version;
 use crate::workers::{WorkQueue, Worker, Workers};
-use crate::writeback::Writeback;
+use crate::writeback::{PauseBudget, Writeback};
 
 /// A state file. Cheap to clone.
 #[derive(Clone)]
@@ -57,12 +57,14 @@ impl Stripe {
         fence: Fence,
         checkpointed: Arc<Notify>,
     ) -> Result<Self, OpenError> {
-        let database =
-            SharedDatabase::open(storage, path, cache_bytes, Writeback::InSteps, make_tables)?;
+        let pauses = PauseBudget::default();
+        let writeback = Writeback::InSteps(pauses.clone());
+        let database = SharedDatabase::open(storage, path, cache_bytes, writeback, make_tables)?;
         let (queue, checkpoint_queue) = (WorkQueue::new(workers), WorkQueue::new(workers));
         let wakeups = checkpoint_queue.clone();
         let file = Arc::new(StateFile::new(
             database,
+            pauses,
             policy,
             fence,
             wakeups,

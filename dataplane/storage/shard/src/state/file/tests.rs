@@ -12,16 +12,25 @@ const POLICY: CheckpointPolicy = CheckpointPolicy {
 
 fn open(folder: &Path) -> StateFile {
     let path = folder.join("state");
+    let pauses = PauseBudget::default();
     let database = SharedDatabase::open(
         &Storage::files(),
         &path,
         1 << 20,
-        Writeback::InSteps,
+        Writeback::InSteps(pauses.clone()),
         make_tables,
     )
     .unwrap();
     let writer = WorkQueue::new(Workers::Threads);
-    StateFile::new(database, POLICY, Fence::new(), writer, Arc::default()).unwrap()
+    StateFile::new(
+        database,
+        pauses,
+        POLICY,
+        Fence::new(),
+        writer,
+        Arc::default(),
+    )
+    .unwrap()
 }
 
 fn put(file: &StateFile, key: &[u8], value: &[u8]) {
@@ -78,4 +87,18 @@ fn a_checkpoint_frees_the_pages_that_it_replaces() {
     };
     let [first, second, third] = [1, 2, 3].map(pages_after);
     assert!(second.max(third) < first + 50, "{first}, {second}, {third}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_checkpoint_may_pause_only_after_an_idle_time_and_while_the_next_one_is_far() {
+    let temp = tempfile::tempdir().unwrap();
+    let file = open(temp.path());
+    for (idle_ms, next_bytes, pauses_ms) in [(800, 1, 400), (0, 1, 0), (800, POLICY.bytes / 2, 0)] {
+        tokio::time::advance(Duration::from_millis(idle_ms)).await;
+        put(&file, b"key", &vec![0; POLICY.bytes]);
+        file.make_room().unwrap();
+        put(&file, b"next", &vec![0; next_bytes]);
+        assert_eq!(file.pauses.take(Duration::MAX).as_millis(), pauses_ms);
+        file.advance_checkpoint().unwrap();
+    }
 }
