@@ -69,6 +69,8 @@ impl ClusterLevel {
     pub const COMPARED_CONFIG: Self = Self(4);
     /// The store of retained messages remembers only a bounded number of a tenant's publishers for long.
     pub const COUNTED_PUBLISHERS: Self = Self(4);
+    /// A follower asks its leader how much of the log all replicas have, and purges that.
+    pub const REPLICATED_INDEX: Self = Self(4);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self::LARGE_MESSAGES;
 }

@@ -116,7 +116,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
 }
 
 /// One request of each kind.
-fn requests(shard: ShardId) -> [Request; 9] {
+fn requests(shard: ShardId) -> [Request; 10] {
     let (vote, last) = (Vote::new_committed(3, 1), log_id(2, 7));
     let proposer = ProposerId {
         node: NodeId(1),
@@ -165,6 +165,7 @@ fn requests(shard: ShardId) -> [Request; 9] {
         Request::TransferLeader(TransferLeaderRequest::new(vote, 2, Some(last))),
         Request::Forward(vec![batch]),
         Request::ReadIndex,
+        Request::ReplicatedIndex,
         Request::CreateReplica(record, 7),
         Request::RemoveReplica(last),
         Request::Snapshot(SnapshotPart {

@@ -5,18 +5,22 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
+use tessera_tenancy::{ClusterLevel, NodeId};
 
 use crate::raft::Inner;
 use crate::raft_types::{LogId, Metrics};
 use crate::range::FIRST_EPOCH;
 use crate::replica::Replica;
+use crate::wire::Request;
 
 /// How long a purge waits until Raft knows the new snapshot. After that, the next purge tries
 /// again.
 const SNAPSHOT_WAIT: Duration = Duration::from_secs(5);
 
-/// Bytes of its log that a follower keeps for other replicas.
+/// Bytes of its log that a follower keeps for replicas that may lack them.
 const FOLLOWER_LOG_BYTES_KEPT: u64 = 64 * 1024 * 1024;
+/// A purge costs a sync. So a follower asks for none while its log has less than one part in this many of a checkpoint's bytes.
+const SHORT_LOG_PART: u64 = 32;
 /// Bytes of its log that a leader keeps for a learner that is down. It gets a snapshot later. A
 /// learner that answers may be receiving a snapshot, and then needs all entries after it.
 const ABSENT_LEARNER_LOG_BYTES_MAX: u64 = 64 * 1024 * 1024;
@@ -56,7 +60,8 @@ impl Replica {
             )
             .await;
         let Ok(metrics) = metrics else { return };
-        let upto = durable.min(self.purgeable(&metrics));
+        let replicated = self.request_replicated_index(&metrics).await.unwrap_or(0);
+        let upto = durable.min(self.purgeable(&metrics).max(replicated));
         if self.state.log.purged().unwrap_or(0) >= upto {
             return;
         }
@@ -73,6 +78,28 @@ impl Replica {
         if replication.is_some_and(|replication| self.has_member_for_snapshot(&replication)) {
             self.purge().await;
         }
+    }
+
+    /// The index up to which all replicas have the log. 0 unless this node is the leader.
+    pub(crate) fn replicated_index(&self) -> u64 {
+        let replication = self.raft.metrics().borrow_watched().replication.clone();
+        let matched = replication.into_iter().flat_map(BTreeMap::into_values);
+        let indexes = matched.map(|matched| matched.map_or(0, |id| id.index));
+        indexes.min().unwrap_or(0)
+    }
+
+    /// Asks the leader for that index. Without it, a follower's log would outgrow the journal, and each entry would be written
+    /// again, to the archive, while appends wait.
+    async fn request_replicated_index(&self, metrics: &Metrics) -> Option<u64> {
+        let leader = metrics.current_leader.filter(|node| *node != metrics.id)?;
+        let short_bytes = self.checkpoint_bytes / SHORT_LOG_PART;
+        let is_short = self.state.log.index_before_last(short_bytes) == 0;
+        if is_short || !self.level.allows(ClusterLevel::REPLICATED_INDEX) {
+            return None;
+        }
+        let (request, within) = (Request::ReplicatedIndex, self.timing.heartbeat);
+        let response = self.link.call_member(NodeId(leader), &request, within);
+        response.await.ok()
     }
 
     fn has_member_for_snapshot(&self, replication: &BTreeMap<u64, Option<LogId>>) -> bool {

@@ -20,6 +20,7 @@ use crate::error::{OpenError, ReadError, RowError};
 use crate::fence::Fence;
 use crate::figures::Figures;
 use crate::lag::LagTracker;
+use crate::level::KnownLevel;
 use crate::link::{CallError, GroupLink, NodeLink};
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
@@ -96,6 +97,8 @@ pub(crate) struct Replica {
     pub(crate) link: GroupLink,
     pub(crate) timing: RaftTiming,
     pub(crate) laggard_log_bytes_max: u64,
+    pub(crate) checkpoint_bytes: u64,
+    pub(crate) level: KnownLevel,
     pub(crate) fence: Fence,
     /// Locked while members are changed or the range is split.
     pub(crate) change_lock: tokio::sync::Mutex<()>,
@@ -151,6 +154,8 @@ impl Replica {
             link,
             timing: options.timing,
             laggard_log_bytes_max: options.laggard_log_bytes_max,
+            checkpoint_bytes: options.checkpoint_bytes as u64,
+            level: options.level.clone(),
             change_lock: tokio::sync::Mutex::default(),
             fence: setup.fence.clone(),
             unsplittable_bytes: AtomicU64::new(0),

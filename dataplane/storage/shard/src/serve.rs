@@ -39,6 +39,7 @@ pub(crate) async fn serve(
         | Request::TransferLeader(_)
         | Request::Forward(_)
         | Request::ReadIndex
+        | Request::ReplicatedIndex
         | Request::Snapshot(_) => serve_replica(&store, shard, request).await,
     }
 }
@@ -85,6 +86,7 @@ async fn serve_replica(
                 .map(|index| answer(&index))
                 .ok_or(Refusal::Unavailable)
         }
+        Request::ReplicatedIndex => Ok(answer(&replica.replicated_index())),
         Request::Snapshot(part) => {
             let received = replica.receiver.receive(raft, part).await;
             received.map(|vote| answer(&WireVote::from(vote)))

@@ -20,6 +20,7 @@ mod lag;
 mod members;
 mod new_files;
 mod placement;
+mod purge;
 mod reading;
 mod rebalance;
 mod recover;

@@ -41,6 +41,8 @@ pub(crate) enum Request {
     Forward(Vec<EncodedBatch>),
     /// Asks for the log index that a linearizable read on another node must wait for.
     ReadIndex,
+    /// Asks the leader up to which index all replicas have the log.
+    ReplicatedIndex,
     /// Create an empty replica of this range. The number is the log index of the membership that
     /// the sender knows.
     CreateReplica(RangeRecord, u64),
@@ -133,6 +135,7 @@ const TAG_CREATE_REPLICA: u8 = 7;
 const TAG_SNAPSHOT: u8 = 8;
 const TAG_REMOVE_REPLICA: u8 = 9;
 const TAG_REMOTE: u8 = 10;
+const TAG_REPLICATED_INDEX: u8 = 11;
 
 impl Request {
     /// `None` if it cannot be encoded.
@@ -157,7 +160,7 @@ impl Request {
                     put_part(&mut out, batch.as_bytes());
                 }
             }
-            Self::ReadIndex => {}
+            Self::ReadIndex | Self::ReplicatedIndex => {}
             Self::CreateReplica(record, since) => {
                 out.extend_from_slice(&since.to_le_bytes());
                 out.extend_from_slice(&record.encode());
@@ -187,6 +190,7 @@ impl Request {
             Self::TransferLeader(_) => TAG_TRANSFER,
             Self::Forward(_) => TAG_FORWARD,
             Self::ReadIndex => TAG_READ_INDEX,
+            Self::ReplicatedIndex => TAG_REPLICATED_INDEX,
             Self::CreateReplica(..) => TAG_CREATE_REPLICA,
             Self::RemoveReplica(_) => TAG_REMOVE_REPLICA,
             Self::Snapshot(_) => TAG_SNAPSHOT,
@@ -203,6 +207,7 @@ impl Request {
             | Self::PreVote(_)
             | Self::TransferLeader(_)
             | Self::ReadIndex
+            | Self::ReplicatedIndex
             | Self::RemoveReplica(_) => Lane::Urgent,
             Self::Snapshot(_) => Lane::Bulk,
             Self::Remote(RemoteRequest::Ranges | RemoteRequest::Propose(_)) => Lane::Log,
@@ -229,6 +234,7 @@ impl Request {
             | Self::PreVote(_)
             | Self::TransferLeader(_)
             | Self::ReadIndex
+            | Self::ReplicatedIndex
             | Self::CreateReplica(..)
             | Self::RemoveReplica(_) => 0,
         }
@@ -302,7 +308,8 @@ fn read_request(whole: &Bytes, envelope: &Envelope, mut reader: Reader<'_>) -> O
         }
         TAG_SNAPSHOT => Request::Snapshot(read_snapshot(whole, reader)?),
         TAG_REMOTE => Request::Remote(read_serde(reader)?),
-        0 | 11.. => return None,
+        TAG_REPLICATED_INDEX => Request::ReplicatedIndex,
+        0 | 12.. => return None,
     })
 }
 
