@@ -43,7 +43,7 @@ impl TryFrom<String> for PasswordHash {
     type Error = PasswordHashError;
 
     fn try_from(text: String) -> Result<Self, PasswordHashError> {
-        // Unlike `all`, a fold has no early exit, so it is compiled to vector instructions.
+        // Unlike `all`, a fold has no early exit, so it needs no branch for each byte.
         let is_valid = text.starts_with('$')
             && text.len() <= Self::LEN_MAX
             && text
