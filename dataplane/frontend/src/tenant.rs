@@ -28,7 +28,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tessera_dist::{Dist, LoadError, NodeSession, TenantRoutes};
-use tessera_inbox::{Inbox, InsertRequest, WatchedTenant};
+use tessera_inbox::{ClientLocator, Inbox, InsertRequest};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{StepBudget, Walks};
@@ -57,7 +57,8 @@ pub(crate) struct Tenant {
     /// yet.
     pub(crate) connecting: Mutex<BTreeMap<PrincipalId, usize>>,
     pub(crate) routes: Arc<TenantRoutes>,
-    _watched: WatchedTenant,
+    /// `None`: this node has a replica of its sessions.
+    pub(crate) locator: Option<ClientLocator>,
     /// The transient sessions on this node.
     pub(crate) local: LocalMembers,
     /// What the other nodes know of them.
@@ -199,7 +200,6 @@ impl Tenants {
             return Ok(tenant);
         }
         let routes = dist.tenant(id).await?;
-        let watched = inbox.watch_tenant(id).await?;
         let mut known = self.known.lock();
         // Another connection may have created it meanwhile. All connections of a tenant must use the same one.
         if let Some(tenant) = live_in(&known, id, &limits) {
@@ -210,7 +210,7 @@ impl Tenants {
             counts: counts.ensure(&limits),
             limits,
             routes,
-            _watched: watched,
+            locator: inbox.locator(id),
             connection_limits: ConnectionLimits::default(),
             connecting: Mutex::default(),
             local: LocalMembers::default(),

@@ -7,10 +7,12 @@
 
 mod direct;
 mod local;
+mod locations;
 mod nodes;
 mod share;
 mod stored;
 
+pub(crate) use locations::{locate, until_located};
 pub(crate) use share::return_loan;
 pub(crate) use stored::{submit_batches, submit_batches_soon};
 
@@ -107,8 +109,8 @@ pub(crate) struct Publication {
     pub(crate) refusable: bool,
 }
 
-/// Hands a message to all `targets` at once. `retained`: the message is retained too; this must have been created
-/// before the targets were searched.
+/// Hands a message to all `targets` at once, which must be [located](locate). `retained`: the message is retained too; this
+/// must have been created before the targets were searched.
 pub(crate) fn route(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
@@ -132,6 +134,15 @@ pub(crate) async fn route_in_turns(
     targets: &Targets,
 ) -> Routed {
     let mut fan_out = FanOut::new(None);
+    if !locate(tenant, publication.message.qos, targets, 0..targets.len())
+        && let Err(error) = until_located(tenant).await
+    {
+        fan_out
+            .routed
+            .store_futures
+            .push(StoreFuture::failed(error));
+        return fan_out.routed;
+    }
     while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {
         tokio::task::yield_now().await;
     }
@@ -157,7 +168,7 @@ pub(crate) struct FanOut {
     /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
     pub(crate) is_in_burst: bool,
     /// The publisher can wait for the lease, and for room in the queue to a store or another node. Otherwise the message
-    /// fails without them.
+    /// fails without them. It also waits until the receivers are [located](locate), which other callers see to beforehand.
     pub(crate) can_wait: bool,
     /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
     pub(crate) is_room_checked: bool,
@@ -248,7 +259,16 @@ impl FanOut {
             }
             return !self.can_wait;
         }
-        self.is_blocked = self.must_wait_for_store(state, tenant, publication, targets);
+        let is_located = || {
+            locate(
+                tenant,
+                publication.message.qos,
+                targets,
+                self.done..span.end,
+            )
+        };
+        self.is_blocked = self.can_wait
+            && (self.must_wait_for_store(state, tenant, publication, targets) || !is_located());
         if self.is_blocked {
             return false;
         }
@@ -281,9 +301,6 @@ impl FanOut {
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        if !self.can_wait {
-            return false;
-        }
         let (checks_room, checks_order) = (!self.is_room_checked, self.has_pending_predecessor);
         let waits_for_retain = self.retained.is_some()
             && ((checks_room && !state.retain.accepts_more(tenant.id))

@@ -17,7 +17,8 @@ use tessera_tenancy::{TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
-    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, route,
+    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, locate, route,
+    until_located,
 };
 use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
@@ -181,7 +182,7 @@ async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), Deliv
         .map_err(|error| unavailable(&error))?;
     let routed = publish_to_receivers(state, &tenant, will).await;
     state.tenants.release(tenant);
-    let routed = routed.ok_or(Transient::ShuttingDown)?;
+    let routed = routed?;
     let mut outcome = Ok(());
     for pending in routed.store_futures {
         // Waits for all of them, also if one fails.
@@ -205,13 +206,27 @@ async fn renew_outdated_figures(state: &FrontendState, will: &DueWill) {
     }
 }
 
-/// Hands the will to all its receivers at once, because a second attempt must not find it half delivered. If they are many, that
-/// happens on a thread that serves no sockets. `None`: the front end is shutting down.
+/// Receivers are searched again after a wait for their locations, because they may have changed meanwhile.
 async fn publish_to_receivers(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     will: &DueWill,
-) -> Option<Routed> {
+) -> Result<Routed, Transient> {
+    loop {
+        match publish_if_located(state, tenant, will).await? {
+            Some(routed) => return Ok(routed),
+            None => Box::pin(until_located(tenant)).await?,
+        }
+    }
+}
+
+/// Hands the will to all its receivers at once, because a second attempt must not find it half delivered. If they are many, that
+/// happens on a thread that serves no sockets. `None`: none has got it, because some are not located yet.
+async fn publish_if_located(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    will: &DueWill,
+) -> Result<Option<Routed>, Transient> {
     let topic = &will.message.topic;
     let origin = Origin {
         client: &will.client,
@@ -219,14 +234,15 @@ async fn publish_to_receivers(
     };
     let retained = RetainedPublish::begin(&tenant.retained_in_flight, &will.message);
     if let Some(targets) = Targets::resolve(tenant, topic, origin, RECEIVERS_PER_TURN) {
-        return Some(route_will(state, tenant, will, targets, retained));
+        return Ok(route_will(state, tenant, will, targets, retained));
     }
     let owned = (Arc::clone(state), Arc::clone(tenant), will.clone());
     let route = move |targets| {
         let (state, tenant, will) = &owned;
         route_will(state, tenant, will, targets, retained)
     };
-    Box::pin(Targets::search(tenant, topic, origin, route)).await
+    let searched = Box::pin(Targets::search(tenant, topic, origin, route)).await;
+    searched.ok_or(Transient::ShuttingDown)
 }
 
 fn route_will(
@@ -235,7 +251,10 @@ fn route_will(
     will: &DueWill,
     mut targets: Targets,
     retained: Option<RetainedPublish>,
-) -> Routed {
+) -> Option<Routed> {
+    if !locate(tenant, will.message.qos, &targets, 0..targets.len()) {
+        return None;
+    }
     // No queue remembers which member got a copy of QoS 0. So each attempt must choose the same member.
     let gets_qos0 =
         |member: &InboxTarget| member.terms.qos.min(will.message.qos) == Qos::AtMostOnce;
@@ -251,5 +270,5 @@ fn route_will(
         origin: Some(will.origin()),
         refusable: false,
     };
-    route(state, tenant, &publication, &targets, retained)
+    Some(route(state, tenant, &publication, &targets, retained))
 }

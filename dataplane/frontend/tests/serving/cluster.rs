@@ -8,6 +8,7 @@ mod fan_out;
 mod large_messages;
 mod late;
 mod limits;
+mod locations;
 mod nodes;
 mod presence;
 mod refusals;

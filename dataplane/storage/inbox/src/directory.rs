@@ -1,7 +1,7 @@
-//! To which node each client of a tenant is connected, on a node that has no replica.
+//! To which node clients of a tenant are connected, on a node that has no replica.
 //!
-//! A message of QoS 0 for a stored session goes straight to the client's node, and cannot wait for a query. So a node
-//! copies the registrations of each tenant that it serves, and keeps them current with notices.
+//! A message of QoS 0 for a stored session goes straight to the client's node, and a query for each would be too slow. So a node
+//! copies the registrations that it [needs](crate::locator), and keeps them current with notices.
 
 use indexmap::IndexMap;
 use tessera_store_base::NodeSession;
@@ -9,11 +9,11 @@ use tessera_store_base::NodeSession;
 /// Entries that are looked at while publishers wait for the directory.
 const SWEPT_PER_STEP: usize = 512;
 
-/// One scan of all registrations. A later one has a larger number.
+/// One scan of the registrations. A later one has a larger number.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Scan(u64);
 
-/// The registrations of one tenant. No I/O.
+/// Registrations of one tenant. No I/O.
 ///
 /// Pages and notices arrive in any order. A notice wins over the pages of a scan that began before it: if a page is
 /// newer, another notice follows.

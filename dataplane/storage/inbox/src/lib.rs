@@ -28,7 +28,8 @@
 //!   limits.
 //! - `query`, `scan`, `full_scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
 //!   in memory. `wake`: tells connections of changed queues.
-//! - `lookup`, `notice`, `directory`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
+//! - `lookup`, `notice`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
+//! - [`ClientLocator`], `directories`, `directory`: how it knows where clients are connected.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
@@ -107,6 +108,7 @@ mod bounds;
 mod client_lock;
 mod clients;
 mod command;
+mod directories;
 mod directory;
 mod error;
 mod event_log;
@@ -115,6 +117,7 @@ mod full_scan;
 pub mod fuzzing;
 mod handoff;
 mod keys;
+mod locator;
 mod lookup;
 mod notice;
 mod owners;
@@ -147,6 +150,7 @@ pub use event_log::{
     GoneEvents, LogBounds, LogState, LoggedConnection, LoggedDevice, LoggedEvent, NewConnection,
     Note, ReaderCursor, SeenClient, SeenPage, event_origin,
 };
+pub use locator::ClientLocator;
 pub use queue::{
     Fetched, InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds,
     QueueUse, Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
@@ -155,7 +159,7 @@ pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
 pub use reservation::Reservation;
 pub use routes_walk::{RoutesCursor, SessionRoutes};
-pub use service::{Dropped, Inbox, LiveOutcome, PendingDisconnect, ShareMembers, WatchedTenant};
+pub use service::{Dropped, Inbox, LiveOutcome, PendingDisconnect, ShareMembers};
 pub use session::{
     AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
     NewSubscription, Owner, SessionKind, StoredSubscription, SubscriptionState, TenantFigures,

@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use tessera_shard::{NewNotices, RowError, Rows};
+use tessera_shard::{NewNotices, RowError, Rows, Subject};
 use tessera_store_base::{NodeSession, OwnerEpoch, Reader, SessionIncarnation, Writer};
 use tessera_tenancy::{NodeId, TenantId};
 
@@ -32,10 +32,29 @@ const REGISTRATION: u8 = 2;
 /// A change of one tenant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Notice {
-    /// For the node to which the queue's client is connected. For all nodes if the queue is shared.
+    /// For the node to which the queue's client is connected. If the queue is shared, for the nodes with a member.
     QueueChange(QueueChange),
-    /// For all nodes: a client is connected to this node session now, or to none.
+    /// For the nodes that watch it: a client is connected to this node session now, or to none.
     Registration(QueueName, Option<NodeSession>),
+}
+
+/// The clients of a tenant or a partition whose registrations a node watches.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Clients {
+    All,
+    One(QueueName),
+}
+
+/// No client has an empty identifier, and none has the name of a shared queue.
+pub(crate) fn registration_subject(tenant: TenantId, clients: &Clients) -> Subject {
+    match clients {
+        Clients::All => Subject::new(tenant.whole(), &[]),
+        Clients::One(client) => Subject::new(tenant.whole(), client),
+    }
+}
+
+pub(crate) fn shared_queue_subject(tenant: TenantId, name: &[u8]) -> Subject {
+    Subject::new(tenant.whole(), name)
 }
 
 /// The bytes of messages that each tenant has in the notices of one commit.
@@ -72,7 +91,9 @@ pub(crate) fn leave_notices(
             continue;
         }
         let notice = encode_registration(*tenant, client, owner(*tenant, client)?);
-        notices.add_for_all(notice);
+        let watched = [Clients::All, Clients::One(client.clone())];
+        let subjects = watched.map(|clients| registration_subject(*tenant, &clients));
+        notices.add_about(&subjects, notice);
     }
     let (mut shared_queues, mut budgets) = (BTreeSet::new(), BodyBudgets::default());
     for (tenant, changes) in queue_changes {
@@ -82,7 +103,8 @@ pub(crate) fn leave_notices(
         for change in changes {
             if is_shared_queue_name(&change.name) {
                 if shared_queues.insert((tenant, &change.name)) {
-                    notices.add_for_all(encode_change(*tenant, &change.name, None));
+                    let subject = shared_queue_subject(*tenant, &change.name);
+                    notices.add_about(&[subject], encode_change(*tenant, &change.name, None));
                 }
             } else if let Some(NodeSession { node, .. }) = owner(*tenant, &change.name)?
                 && notices.is_watcher(node, *tenant)

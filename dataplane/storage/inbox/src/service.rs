@@ -47,6 +47,7 @@ use crate::apply::Machine;
 use crate::attached::SessionRef;
 use crate::client_lock::ClientLocks;
 use crate::command::{Command, PUT_PART_PREFIX};
+use crate::directories::Directories;
 use crate::keys::Row;
 use crate::owners::{Owners, SessionKey};
 use crate::query;
@@ -63,8 +64,7 @@ use acknowledge::DelayedAcks;
 pub use browse::Dropped;
 pub use event_log::PendingDisconnect;
 use expire::Round;
-pub use remote::WatchedTenant;
-use remote::{NoticeHandler, WatchedTenants};
+use remote::NoticeHandler;
 pub use review::ShareMembers;
 
 /// How old the figures of a tenant may be on a node without a replica.
@@ -93,7 +93,7 @@ struct Inner {
     recent: RecentRows<Machine>,
     spread_figures: PartitionFigures<Machine, TenantFigures>,
     share_members: OnceLock<Box<dyn ShareMembers>>,
-    watched: Arc<WatchedTenants>,
+    directories: Arc<Directories>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
     owners: Arc<Owners>,
@@ -166,7 +166,7 @@ impl Inbox {
             recent: RecentRows::new(store.clone()),
             spread_figures: PartitionFigures::new(store.clone()),
             share_members: OnceLock::new(),
-            watched: memory.watched,
+            directories: memory.directories,
             store,
             bounds_of: OnceLock::new(),
             owners: memory.owners,
@@ -266,8 +266,8 @@ impl Inbox {
         shard.split(tenant.as_bytes()).await
     }
 
-    /// The node that has the connection of a client, as far as this node knows. The tenant must be
-    /// [watched](Self::watch_tenant). `None`: the client is not connected, or there is only one node.
+    /// The node that has the connection of a client, as far as this node's replica knows. Without one, use a
+    /// [`locator`](Self::locator). `None`: the client is not connected, or there is only one node.
     pub fn owner_node(
         &self,
         tenant: TenantId,
@@ -278,9 +278,6 @@ impl Inbox {
         }
         let client = client.as_bytes();
         let tenant = tenant.partition_of(client);
-        if self.inner.store.is_remote(tenant) {
-            return Ok(self.inner.watched.owner_node(tenant, client));
-        }
         let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
         Ok(row.map(|row| row.owner))
     }
@@ -447,7 +444,7 @@ struct Memory {
     ended: Arc<DueTenants>,
     logs_due: Arc<DueTenants>,
     full_scan_due: Arc<AtomicBool>,
-    watched: Arc<WatchedTenants>,
+    directories: Arc<Directories>,
 }
 
 impl Memory {

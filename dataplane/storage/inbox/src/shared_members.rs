@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
+use tessera_shard::Interest;
 use tessera_tenancy::{Partition, TenantId};
+use tokio::task::JoinSet;
 
 use crate::owners::SessionKey;
 use crate::session::Owner;
@@ -26,7 +28,11 @@ pub(crate) struct SharedMembers {
     next_number: AtomicU64,
 }
 
+/// The task that declares this node's interest in a shared queue. Its result keeps that interest until this is dropped.
+pub(crate) type QueueWatch = JoinSet<Interest>;
+
 struct Group {
+    _watch: Option<QueueWatch>,
     ring: Ring,
     /// Of a spread tenant, the partitions whose queues may have messages and that no member here is looking at.
     unchecked: VecDeque<Partition>,
@@ -52,10 +58,12 @@ pub struct SharedMembership {
 }
 
 impl SharedMembers {
+    /// `watch` is called for the first member of a subscription.
     pub(crate) fn join(
         self: &Arc<Self>,
         share: SessionKey,
         owner: Arc<dyn Owner>,
+        watch: impl FnOnce(&SessionKey) -> Option<QueueWatch>,
     ) -> SharedMembership {
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let mut members = self.members.lock();
@@ -65,6 +73,7 @@ impl SharedMembers {
             let first = number.checked_rem(unchecked.len() as u64).unwrap_or(0);
             unchecked.rotate_left(usize::try_from(first).unwrap_or(0));
             Group {
+                _watch: watch(&share),
                 ring: Ring::new(),
                 unchecked,
             }

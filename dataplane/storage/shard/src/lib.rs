@@ -28,7 +28,7 @@
 //! - [`Engine::keep_placed`], `layout`, `placement`: which nodes have replicas, vote and lead.
 //!   [`Engine::rebalance`], `rebalance`, `work`: how ranges follow their load and size.
 //! - [`Engine::open_remote_store`], `remote`, `remote_range`: using a store without a replica. [`Query`], [`Extract`]: how
-//!   such a node reads rows. [`Watcher`], `notices`: how it learns of commits.
+//!   such a node reads rows. [`Watcher`], `notices`, `interests`: how it learns of commits.
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
 //!   each other, the format of the messages, both ends, and a transport for engines in one process.
 //! - `raft_formats`: the formats in which Raft's values are sent and stored. [`Lag`]: whether a replica
@@ -113,8 +113,8 @@
 //! - *A node that goes on alone begins with a much later term*, because the lost nodes may have
 //!   reached terms that it has not heard of.
 //! - *A leader cannot remove itself from its group*: leadership must be transferred first.
-//! - *A follower keeps the last 64 mebibytes of its log*, because it does not know the positions of
-//!   the other followers and may become the leader.
+//! - *A follower keeps up to 64 mebibytes of its log*, because it may become the leader. From level 4 on, it asks the leader
+//!   what all replicas have, and purges that.
 //! - *Group time is the largest time of any batch.* So one wrong time would expire everything for
 //!   ever, and a member with a [`ClusterClock`] forms no batch before that clock is set.
 
@@ -144,6 +144,7 @@ pub mod fuzzing;
 mod growth;
 mod handle;
 mod identity;
+mod interests;
 mod lag;
 mod layout;
 mod level;
@@ -207,6 +208,7 @@ pub use figures::StoreFigures;
 pub use frozen::Frozen;
 pub use handle::Shard;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
+pub use interests::{Interest, Subject};
 pub use lag::{CAUGHT_UP_WITHIN, Lag};
 pub use layout::{
     Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,

@@ -10,9 +10,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use smallvec::SmallVec;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 
+use crate::interests::{Subject, SubjectFilter};
 use crate::range::KeyRange;
 
 /// The default of [`EngineOptions::notice_bytes_max`](crate::EngineOptions::notice_bytes_max).
@@ -47,19 +49,24 @@ pub struct NewNotices {
     notices: Vec<(Recipients, Bytes)>,
 }
 
+/// The subjects of one notice. No store needs more than two.
+type Subjects = SmallVec<[Subject; 2]>;
+
 #[derive(Debug)]
 enum Recipients {
     All,
     One(NodeId),
     Several(Arc<[NodeId]>),
+    Interested(Subjects),
 }
 
 impl Recipients {
-    fn include(&self, node: NodeId) -> bool {
+    fn include(&self, node: NodeId, interests: &SubjectFilter) -> bool {
         match self {
             Self::All => true,
             Self::One(one) => *one == node,
             Self::Several(nodes) => nodes.contains(&node),
+            Self::Interested(subjects) => subjects.iter().any(|one| interests.passes(*one)),
         }
     }
 }
@@ -83,6 +90,13 @@ impl NewNotices {
     /// Leaves a notice for each of these nodes. It is kept once.
     pub fn add_for_each(&mut self, nodes: &Arc<[NodeId]>, notice: Bytes) {
         let nodes = Recipients::Several(Arc::clone(nodes));
+        self.notices.push((nodes, notice));
+    }
+
+    /// Leaves a notice for the nodes with an [`Interest`](crate::Interest) in any of these subjects. A node that
+    /// [catches up](crate::Store::catch_up_to) does not wait for it.
+    pub fn add_about(&mut self, subjects: &[Subject], notice: Bytes) {
+        let nodes = Recipients::Interested(subjects.into());
         self.notices.push((nodes, notice));
     }
 
@@ -148,7 +162,7 @@ impl Notices {
     pub(crate) fn keep_for(&self, audience: Option<Audience>, bytes_max: usize) {
         let mut kept = self.kept.lock();
         kept.bytes_max = bytes_max;
-        kept.set_audience(audience);
+        self.set_audience(&mut kept, audience);
     }
 
     /// Begins the notices of a commit. `None`: nobody needs them.
@@ -184,9 +198,19 @@ impl Notices {
 
     /// Returns when readers see the log up to this index.
     pub(crate) async fn until_visible(&self, index: u64) {
+        self.until(|kept| kept.visible >= index).await;
+    }
+
+    /// Returns when readers see more of the log than `index`, or when the notices after `position` are not all kept any more.
+    pub(crate) async fn until_changed(&self, index: u64, position: u64) {
+        self.until(|kept| kept.visible > index || kept.complete_after > position)
+            .await;
+    }
+
+    async fn until(&self, is_reached: impl Fn(&Kept) -> bool) {
         loop {
             let changed = pin!(self.changed.notified());
-            if self.visible() >= index {
+            if is_reached(&self.kept.lock()) {
                 return;
             }
             changed.await;
@@ -194,38 +218,47 @@ impl Notices {
     }
 
     /// The notices for a node after an index. `None` as `after`: it has had none. From now on, notices are kept.
-    pub(crate) fn page(&self, node: NodeId, after: Option<u64>) -> NoticePage {
+    pub(crate) fn page(
+        &self,
+        node: NodeId,
+        interests: &SubjectFilter,
+        after: Option<u64>,
+    ) -> NoticePage {
         let mut kept = self.kept.lock();
         let known = kept.audience.as_ref();
         if known.is_none_or(|known| !known.has_others && !known.with_replicas.contains(&node)) {
             let with_replicas = known.map(|known| Arc::clone(&known.with_replicas));
-            kept.set_audience(Some(Audience {
-                with_replicas: with_replicas.unwrap_or_default(),
-                has_others: true,
-            }));
+            self.set_audience(
+                &mut kept,
+                Some(Audience {
+                    with_replicas: with_replicas.unwrap_or_default(),
+                    has_others: true,
+                }),
+            );
         }
         let index = kept.visible.max(after.unwrap_or(0));
         let notices = after.filter(|after| *after >= kept.complete_after);
         let notices = notices.map(|after| {
             let first = kept.notices.partition_point(|one| one.index <= after);
             let new = kept.notices.range(first..);
-            let own = new.filter(|one| one.to.include(node));
+            let own = new.filter(|one| one.to.include(node, interests));
             own.map(|one| one.notice.clone()).collect()
         });
         NoticePage { index, notices }
     }
+
+    fn set_audience(&self, kept: &mut Kept, audience: Option<Audience>) {
+        let has_others = |audience: &Option<Audience>| audience.as_ref().map(|all| all.has_others);
+        if has_others(&kept.audience) == Some(false) && has_others(&audience) == Some(true) {
+            // Only the notices of partitions were kept so far.
+            kept.complete_after = kept.visible;
+            self.changed.notify_waiters();
+        }
+        kept.audience = audience;
+    }
 }
 
 impl Kept {
-    fn set_audience(&mut self, audience: Option<Audience>) {
-        let has_others = |audience: &Option<Audience>| audience.as_ref().map(|all| all.has_others);
-        if has_others(&self.audience) == Some(false) && has_others(&audience) == Some(true) {
-            // Only the notices of partitions were kept so far.
-            self.complete_after = self.visible;
-        }
-        self.audience = audience;
-    }
-
     fn add(&mut self, new: NewNotices) {
         let index = self.visible;
         for (to, notice) in new.notices {
@@ -243,6 +276,8 @@ impl Kept {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt as _;
+
     use super::*;
 
     const NODE: NodeId = NodeId(7);
@@ -257,20 +292,35 @@ mod tests {
     }
 
     fn after(notices: &Notices, index: u64) -> (u64, Option<Vec<u8>>) {
-        let page = notices.page(NODE, Some(index));
+        let page = notices.page(NODE, &SubjectFilter::ALL, Some(index));
         (page.index, page.notices.map(|notices| notices.concat()))
     }
 
     #[test]
     fn a_node_gets_its_own_notices_and_those_for_all_after_its_index() {
         let notices = Notices::new(4);
-        assert_eq!(notices.page(NODE, None).notices, None);
+        assert_eq!(notices.page(NODE, &SubjectFilter::ALL, None).notices, None);
         commit(&notices, 5, Some(NODE), b"a");
         commit(&notices, 6, Some(NodeId(8)), b"b");
         commit(&notices, 8, None, b"c");
         assert_eq!(after(&notices, 4), (8, Some(b"ac".to_vec())));
         assert_eq!(after(&notices, 7), (8, Some(b"c".to_vec())));
         assert_eq!(after(&notices, 9), (9, Some(Vec::new())), "it is behind");
+    }
+
+    #[test]
+    fn a_waiting_watch_is_woken_when_the_first_node_without_replicas_outdates_its_position() {
+        let notices = Notices::new(4);
+        let audience = |has_others| Audience {
+            with_replicas: Arc::new([NODE].into()),
+            has_others,
+        };
+        notices.keep_for(Some(audience(false)), KEPT_BYTES_MAX);
+        commit(&notices, 5, Some(NodeId(8)), b"a");
+        let mut waiting = pin!(notices.until_changed(5, 4));
+        assert_eq!(waiting.as_mut().now_or_never(), None);
+        notices.keep_for(Some(audience(true)), KEPT_BYTES_MAX);
+        assert_eq!(waiting.now_or_never(), Some(()));
     }
 
     #[test]

@@ -27,6 +27,7 @@ use tokio::task::JoinSet;
 
 use crate::dedupe::second_sender;
 use crate::error::ProposeError;
+use crate::interests::Interests;
 use crate::notices::Watcher;
 use crate::proposer::{Proposer, ProposerContext};
 use crate::range::{KeyRange, ShardId, StoreKind};
@@ -38,6 +39,7 @@ use crate::spread::Layouts;
 use crate::status::RangeStatus;
 
 pub(crate) use frozen::RemoteView;
+use watch::Watch;
 use watch_positions::WatchPositions;
 
 /// For which tenants a node uses a store without replicas.
@@ -54,6 +56,7 @@ pub(crate) struct RemoteStore {
     pub(crate) rerouting: Arc<Rerouting>,
     watcher: OnceLock<Arc<dyn Watcher>>,
     pub(crate) watch_positions: Arc<WatchPositions>,
+    pub(crate) interests: Arc<Interests>,
     /// The name under which groups remember the batches of these proposers.
     sender: NodeId,
     /// In the order of their first keys. Ranges never end, so none is removed.
@@ -102,6 +105,7 @@ impl RemoteStore {
             rerouting: Arc::default(),
             watcher: OnceLock::new(),
             watch_positions: Arc::default(),
+            interests: Arc::default(),
             ranges: RwLock::default(),
             version: AtomicU64::new(0),
             disk: tokio::sync::watch::Sender::default(),
@@ -130,12 +134,13 @@ impl RemoteStore {
 
     fn start_watch(&self, range: &Arc<RemoteRange>) {
         if let Some(watcher) = self.watcher.get() {
-            let positions = Arc::clone(&self.watch_positions);
-            self.spawn(watch::watch(
-                Arc::clone(range),
-                Arc::clone(watcher),
-                positions,
-            ));
+            let watch = Watch {
+                range: Arc::clone(range),
+                watcher: Arc::clone(watcher),
+                positions: Arc::clone(&self.watch_positions),
+                interests: Arc::clone(&self.interests),
+            };
+            self.spawn(watch.run());
         }
     }
 

@@ -11,6 +11,7 @@ use tessera_tenancy::NodeId;
 use tokio::sync::Notify;
 
 use crate::batch::EncodedBatch;
+use crate::interests::FilterInUse;
 use crate::link::{CallError, NodeLink};
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::space::DiskRoom;
@@ -50,6 +51,7 @@ pub(crate) struct RemoteRange {
     /// The largest log index that an answer has named. The range's log goes on from that of the range from which it was
     /// split, so every replica of it shows what this node has seen there.
     seen: AtomicU64,
+    pub(crate) filter_in_use: FilterInUse,
 }
 
 #[derive(Debug)]
@@ -73,6 +75,7 @@ impl RemoteRange {
             known: Mutex::new(known),
             leader: Watched::channel(None).0,
             seen: AtomicU64::new(0),
+            filter_in_use: FilterInUse::default(),
         }
     }
 

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 
 use crate::error::ProposeError;
 use crate::handle::{Shard, ShardInner};
+use crate::interests::{Interest, Interests, Subject};
 use crate::level::KnownLevel;
 use crate::machine::{Scope, StateMachine};
 use crate::notices::Watcher;
@@ -168,6 +169,23 @@ impl<M: StateMachine> Store<M> {
     pub fn watch_with(&self, watcher: Arc<dyn Watcher>) {
         if let Some(remote) = self.0.replicas.for_spread().remote() {
             remote.watch_with(watcher);
+        }
+    }
+
+    /// Asks for the notices [about](crate::NewNotices::add_about) a subject. They are sure to come only after
+    /// [`until_in_force`](Self::until_in_force).
+    pub fn declare_interest(&self, subject: Subject) -> Interest {
+        match self.0.replicas.for_spread().remote() {
+            Some(remote) => remote.interests.declare(subject),
+            None => Arc::<Interests>::default().declare(subject),
+        }
+    }
+
+    /// Returns when the watch of a tenant or a partition has this interest. From then on, each commit is either shown by
+    /// new queries, or its notices about the subject reach the watcher. This waits for as long as the range is not known.
+    pub async fn until_in_force(&self, tenant: TenantId, interest: &Interest) {
+        if let Some(remote) = self.remote_for(tenant) {
+            remote.until_in_force(tenant.as_bytes(), interest).await;
         }
     }
 

@@ -18,7 +18,7 @@ mod request;
 
 pub(crate) use remote::{
     Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, RemoteRequest,
-    Watched, WeightReport,
+    WatchOptions, Watched, WeightReport,
 };
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,

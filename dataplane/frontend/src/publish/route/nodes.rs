@@ -102,8 +102,10 @@ impl Walk<'_> {
 
     /// The node session of the other node that the client is connected to.
     pub(super) fn elsewhere(&self, client: &ClientId) -> Option<NodeSession> {
-        let owner = self.state.inbox.owner_node(self.tenant.id, client);
-        let session = owner.ok()??;
+        let session = match &self.tenant.locator {
+            Some(locator) => locator.node_of(client)?,
+            None => self.state.inbox.owner_node(self.tenant.id, client).ok()??,
+        };
         (!self.tenant.is_own(session) && self.tenant.is_live(session)).then_some(session)
     }
 

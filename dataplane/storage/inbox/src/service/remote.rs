@@ -1,54 +1,23 @@
 //! The inbox as a node uses it without a replica: on nodes that keep no sessions, and for partitions. Notices take the place
 //! of the commits that a replica would apply.
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::future::try_join_all;
-use parking_lot::{Mutex, RwLock};
-use tessera_shard::{
-    Engine, Freshness, KeyRange, Layout, OpenError, ReadError, Store, StoreKind, Watcher,
-};
-use tessera_store_base::NodeSession;
+use futures_util::future::join_all;
+use tessera_shard::{Engine, KeyRange, Layout, OpenError, StoreKind, Watcher};
 use tessera_tenancy::TenantId;
-use tokio::sync::{OnceCell, watch};
-use tokio::time::sleep;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 use super::{Inbox, Memory};
-use crate::apply::Machine;
-use crate::directory::{Directory, Scan};
-use crate::lookup::{Lookup, registrations};
-use crate::notice::Notice;
-use crate::owners::Owners;
+use crate::directories::Directories;
+use crate::locator::ClientLocator;
+use crate::notice::{Notice, shared_queue_subject};
+use crate::owners::{Owners, SessionKey};
 use crate::registration::Nodes;
-use crate::shared_members::SharedMembers;
+use crate::shared_members::{QueueWatch, SharedMembers};
 use crate::wake::{wake_all, wake_readers};
-
-/// Pause before registrations are read again after an error.
-const RETRY_PAUSE: Duration = Duration::from_millis(100);
-
-/// A node without connections of a spread tenant still publishes its wills and events. It must not read all registrations
-/// again for each of them.
-const PARTITION_KEPT_MIN: Duration = Duration::from_mins(1);
-
-/// While this exists, [`Inbox::owner_node`] knows the clients of its tenant.
-#[derive(Debug)]
-pub struct WatchedTenant(#[expect(dead_code, reason = "keeps it")] Vec<Arc<TenantDirectory>>);
-
-/// The tenants and partitions whose registrations this node watches.
-#[derive(Default)]
-pub(super) struct WatchedTenants(RwLock<BTreeMap<TenantId, Weak<TenantDirectory>>>);
-
-struct TenantDirectory {
-    tenant: TenantId,
-    store: Store<Machine>,
-    directory: Mutex<Directory>,
-    first_scan: OnceCell<()>,
-    all: Arc<WatchedTenants>,
-}
 
 /// Takes the notices for this node.
 pub(super) struct NoticeHandler {
@@ -56,7 +25,7 @@ pub(super) struct NoticeHandler {
     has_no_replicas: bool,
     owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
-    watched: Arc<WatchedTenants>,
+    directories: Arc<Directories>,
 }
 
 impl Inbox {
@@ -81,111 +50,35 @@ impl Inbox {
         tenant.partitions().any(|id| self.inner.store.is_remote(id))
     }
 
-    /// Call it before this node routes messages of a tenant. Without a replica, it reads the tenant's registrations.
-    pub async fn watch_tenant(&self, tenant: TenantId) -> Result<WatchedTenant, ReadError> {
-        let partitions = tenant.partitions().filter(|_| self.is_remote(tenant));
-        let all =
-            Vec::from_iter(partitions.map(|id| self.inner.watched.ensure(id, &self.inner.store)));
-        if !all.is_empty() {
-            Box::pin(try_join_all(all.iter().map(TenantDirectory::until_scanned))).await?;
+    /// What finds the nodes of the tenant's clients. `None`: [`owner_node`](Self::owner_node) reads them from a replica.
+    pub fn locator(&self, tenant: TenantId) -> Option<ClientLocator> {
+        let (store, directories) = (&self.inner.store, &self.inner.directories);
+        self.is_remote(tenant)
+            .then(|| ClientLocator::new(tenant, store.clone(), Arc::clone(directories)))
+    }
+
+    /// Asks for the notices of a shared queue, unless a replica wakes its members. A message may be stored without a notice
+    /// until that is in force, so the members are notified then.
+    pub(super) fn watch_shared_queue(&self, share: &SessionKey) -> Option<QueueWatch> {
+        let (tenant, share) = (share.tenant(), share.clone());
+        if !self.is_remote(tenant) {
+            return None;
         }
-        Ok(WatchedTenant(all))
-    }
-}
-
-impl WatchedTenants {
-    pub(super) fn owner_node(&self, tenant: TenantId, client: &[u8]) -> Option<NodeSession> {
-        self.get(tenant)?.directory.lock().get(client)
-    }
-
-    fn get(&self, tenant: TenantId) -> Option<Arc<TenantDirectory>> {
-        self.0.read().get(&tenant)?.upgrade()
-    }
-
-    fn ensure(self: &Arc<Self>, tenant: TenantId, store: &Store<Machine>) -> Arc<TenantDirectory> {
-        let mut all = self.0.write();
-        all.get(&tenant).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let new = Arc::new(TenantDirectory {
-                tenant,
-                store: store.clone(),
-                directory: Mutex::default(),
-                first_scan: OnceCell::new(),
-                all: Arc::clone(self),
-            });
-            all.insert(tenant, Arc::downgrade(&new));
-            new
-        })
-    }
-}
-
-impl TenantDirectory {
-    async fn until_scanned(self: &Arc<Self>) -> Result<(), ReadError> {
-        let first_scan = async || {
-            let scan = self.directory.lock().begin_scan();
-            self.read(scan).await?;
-            if self.tenant.is_partition() {
-                tokio::spawn(keep_for_a_while(Arc::clone(self)));
-            }
-            Ok(())
-        };
-        self.first_scan.get_or_try_init(first_scan).await.copied()
-    }
-
-    /// Reads all registrations, page by page.
-    async fn read(&self, scan: Scan) -> Result<(), ReadError> {
-        let mut after: Option<Box<[u8]>> = None;
-        loop {
-            let query = Lookup::Registrations {
-                after: after.as_deref(),
-            };
-            let rows = self
-                .store
-                .extract(self.tenant, Freshness::Seen, query.encode());
-            let page = registrations(&rows.await?, self.tenant, after.as_deref())?;
-            after = page.clients.last().map(|(client, _)| client.clone());
-            self.directory.lock().add_page(scan, page.clients);
-            if !page.has_more {
-                break;
-            }
-        }
-        while self.directory.lock().end_scan(scan) {
-            tokio::task::yield_now().await;
-        }
-        Ok(())
-    }
-}
-
-impl Drop for TenantDirectory {
-    fn drop(&mut self) {
-        let mut all = self.all.0.write();
-        if all
-            .get(&self.tenant)
-            .is_some_and(|one| one.strong_count() == 0)
-        {
-            all.remove(&self.tenant);
-        }
-    }
-}
-
-impl fmt::Debug for TenantDirectory {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the registrations of {}", self.tenant)
-    }
-}
-
-async fn keep_for_a_while(_watched: Arc<TenantDirectory>) {
-    sleep(PARTITION_KEPT_MIN).await;
-}
-
-/// Reads a tenant's registrations again, until that succeeds or is not needed any more.
-async fn read_again(watched: Weak<TenantDirectory>, scan: Scan) {
-    while let Some(watched) = watched.upgrade() {
-        let is_latest = watched.directory.lock().is_latest(scan);
-        if !is_latest || matches!(watched.read(scan).await, Ok(()) | Err(ReadError::Closed)) {
-            return;
-        }
-        drop(watched);
-        sleep(RETRY_PAUSE).await;
+        let (store, members) = (
+            self.inner.store.clone(),
+            Arc::clone(&self.inner.shared_members),
+        );
+        let mut task = JoinSet::new();
+        task.spawn(async move {
+            let interest = store.declare_interest(shared_queue_subject(tenant, share.client()));
+            join_all(tenant.partitions().map(async |id| {
+                store.until_in_force(id, &interest).await;
+                members.notify(&share, id.partition());
+            }))
+            .await;
+            interest
+        });
+        Some(task)
     }
 }
 
@@ -195,7 +88,7 @@ impl NoticeHandler {
             has_no_replicas,
             owners: Arc::clone(&memory.owners),
             shared_members: Arc::clone(&memory.shared_members),
-            watched: Arc::clone(&memory.watched),
+            directories: Arc::clone(&memory.directories),
         }
     }
 
@@ -213,9 +106,7 @@ impl Watcher for NoticeHandler {
                 _ if !self.relies_on_notices(tenant) => {}
                 Notice::QueueChange(change) => changes.push((tenant, change)),
                 Notice::Registration(client, session) => {
-                    if let Some(watched) = self.watched.get(tenant) {
-                        watched.directory.lock().set(&client, session);
-                    }
+                    self.directories.set(tenant, &client, session);
                 }
             }
         }
@@ -227,11 +118,6 @@ impl Watcher for NoticeHandler {
             |tenant: TenantId| self.relies_on_notices(tenant) && keys.contains(tenant.as_bytes());
         let has_rows_in_range = |tenant: TenantId| tenant.partitions().any(is_in_range);
         wake_all(&self.owners, &self.shared_members, has_rows_in_range);
-        let tenants: Vec<_> = self.watched.0.read().keys().copied().collect();
-        let tenants = tenants.into_iter().filter(|tenant| is_in_range(*tenant));
-        for watched in tenants.filter_map(|tenant| self.watched.get(tenant)) {
-            let scan = watched.directory.lock().begin_scan();
-            tokio::spawn(read_again(Arc::downgrade(&watched), scan));
-        }
+        self.directories.reload(is_in_range);
     }
 }

@@ -110,9 +110,8 @@ impl Inbox {
         filter: &FilterSpec,
         member: Arc<dyn Owner>,
     ) -> SharedMembership {
-        self.inner
-            .shared_members
-            .join(shared_queue_key(tenant, filter), member)
+        let (members, share) = (&self.inner.shared_members, shared_queue_key(tenant, filter));
+        members.join(share, member, |share| self.watch_shared_queue(share))
     }
 
     /// Whether messages may wait for a member that is connected here. It reads no more than one row.

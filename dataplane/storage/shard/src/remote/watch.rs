@@ -10,10 +10,11 @@ use tokio::time::{sleep, timeout};
 use super::RemoteStore;
 use super::watch_positions::{WatchPosition, WatchPositions};
 use crate::error::ReadError;
+use crate::interests::{Interest, Interests};
 use crate::notices::Watcher;
 use crate::range::KeyRange;
 use crate::remote_range::RemoteRange;
-use crate::wire::{NoticesAfter, RemoteRequest, Watched};
+use crate::wire::{NoticesAfter, RemoteRequest, WatchOptions, Watched};
 
 /// How long a call may take. A leader answers after half of this time at the latest.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
@@ -24,40 +25,52 @@ const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 /// Notices that the watcher gets before other tasks may run.
 const NOTICES_PER_TURN: usize = 256;
 
-/// Runs until it is dropped.
-pub(super) async fn watch(
-    range: Arc<RemoteRange>,
-    watcher: Arc<dyn Watcher>,
-    positions: Arc<WatchPositions>,
-) {
-    let (node, mut after) = (range.link.node_link.node.0, None);
-    let watch = Watch {
-        range,
-        watcher,
-        positions,
-    };
-    loop {
-        let request = RemoteRequest::Watch { node, after };
-        let answer = watch.range.call_leader(request, ANSWER_WAIT_MAX).await;
-        // A replica that has applied nothing may lack what happened before a split.
-        let Some(watched) = answer.filter(|watched: &Watched| watched.index() > 0) else {
-            sleep(RETRY_PAUSE).await;
-            continue;
-        };
-        // First, so that the queries which the watcher causes see these commits.
-        watch.range.note_seen(watched.index());
-        after = Some(watched.index());
-        watch.take(watched).await;
-    }
-}
-
-struct Watch {
-    range: Arc<RemoteRange>,
-    watcher: Arc<dyn Watcher>,
-    positions: Arc<WatchPositions>,
+/// Gives the notices of one range to the watcher.
+pub(super) struct Watch {
+    pub(super) range: Arc<RemoteRange>,
+    pub(super) watcher: Arc<dyn Watcher>,
+    pub(super) positions: Arc<WatchPositions>,
+    pub(super) interests: Arc<Interests>,
 }
 
 impl Watch {
+    /// Runs until it is dropped.
+    pub(super) async fn run(self) {
+        let mut after = None;
+        loop {
+            // A replica that has applied nothing may lack what happened before a split.
+            let Some(watched) = self.next(after).await.filter(|watched| watched.index() > 0) else {
+                sleep(RETRY_PAUSE).await;
+                continue;
+            };
+            // First, so that the queries which the watcher causes see these commits.
+            self.range.note_seen(watched.index());
+            after = Some(watched.index());
+            self.take(watched).await;
+        }
+    }
+
+    /// A new interest replaces the open request. The second one does not wait and is not replaced, so that a stream of
+    /// new interests cannot keep the notices from arriving.
+    async fn next(&self, after: Option<u64>) -> Option<Watched> {
+        tokio::select! {
+            biased;
+            watched = self.request(after, true) => watched,
+            () = self.range.filter_in_use.until_outdated() => self.request(after, false).await,
+        }
+    }
+
+    async fn request(&self, after: Option<u64>, waits: bool) -> Option<Watched> {
+        let (interests, version) = self.interests.filter();
+        self.range.filter_in_use.set(version);
+        let request = RemoteRequest::Watch {
+            node: self.range.link.node_link.node.0,
+            after,
+            options: WatchOptions { interests, waits },
+        };
+        self.range.call_leader(request, ANSWER_WAIT_MAX).await
+    }
+
     async fn take(&self, watched: Watched) {
         match watched {
             Watched::Notices { index, notices } => self.deliver(index, &notices).await,
@@ -98,6 +111,17 @@ impl Watch {
 }
 
 impl RemoteStore {
+    /// See [`Store::until_in_force`](crate::Store::until_in_force). If another watch takes the key meanwhile, that one begins
+    /// by reporting lost notices.
+    pub(crate) async fn until_in_force(&self, key: &[u8], interest: &Interest) {
+        loop {
+            if let Some(WatchPosition { range, .. }) = self.watch_positions.of(key) {
+                return range.filter_in_use.require(interest.since).await;
+            }
+            self.watch_positions.until_changed(key, None).await;
+        }
+    }
+
     /// Returns when the watcher has had all notices of a key's range up to a log index. `None`: up to all that was committed
     /// before the call. The result is such an index, and the range had the key at that index.
     pub(crate) async fn catch_up(

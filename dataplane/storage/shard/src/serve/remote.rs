@@ -12,6 +12,7 @@ use crate::batch::EncodedBatch;
 use crate::error::{ReadError, RowError};
 use crate::extract::{Extract, Query};
 use crate::frozen::{Frozen, Source};
+use crate::interests::SubjectFilter;
 use crate::machine::Rows;
 use crate::open_store::OpenStore;
 use crate::range::ShardId;
@@ -21,7 +22,7 @@ use crate::submission::DiskUse;
 use crate::walks::{StepBudget, Walks};
 use crate::wire::{
     Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, Refusal,
-    RemoteRequest, Watched, answer,
+    RemoteRequest, WatchOptions, Watched, answer,
 };
 
 /// How long a query waits for this replica to apply its log.
@@ -53,9 +54,11 @@ pub(super) async fn serve(
             let answered = walks.run(tenant, step).await.and_then(Result::ok);
             answered.ok_or(Refusal::Unavailable)?
         }
-        RemoteRequest::Watch { node, after } => {
-            answer(&watch(&*replica?, NodeId(node), after).await)
-        }
+        RemoteRequest::Watch {
+            node,
+            after,
+            options,
+        } => answer(&watch(&*replica?, NodeId(node), after, &options).await),
         RemoteRequest::HasNotices {
             node,
             after,
@@ -138,18 +141,26 @@ fn extract(replica: &Replica, tenant: TenantId, query: &Query) -> Result<Extract
 
 /// Waits for the node's next notices. It also responds when the notices after the node's `position` are not all kept any more,
 /// because [`has_notices`] cannot confirm anything until the node has a newer position.
-async fn watch(replica: &Replica, node: NodeId, position: Option<u64>) -> Watched {
-    let (group, deadline) = (&replica.state.group, Instant::now() + WATCH_WAIT_MAX);
+async fn watch(
+    replica: &Replica,
+    node: NodeId,
+    position: Option<u64>,
+    options: &WatchOptions,
+) -> Watched {
+    let (kept, deadline) = (
+        &replica.state.group.notices,
+        Instant::now() + WATCH_WAIT_MAX,
+    );
     let mut after = position;
     loop {
-        let page = group.notices.page(node, after);
+        let page = kept.page(node, &options.interests, after);
         let index = page.index;
-        let Some(notices) = page.notices else {
+        let (Some(notices), Some(position)) = (page.notices, position) else {
             return lost(replica, index);
         };
-        let next_commit = group.notices.until_visible(index.saturating_add(1));
-        let is_outdated = position.is_some_and(|index| !group.notices.are_kept_after(index));
-        if !notices.is_empty() || is_outdated || timeout_at(deadline, next_commit).await.is_err() {
+        let waits = options.waits && notices.is_empty() && kept.are_kept_after(position);
+        let changed = kept.until_changed(index, position);
+        if !waits || timeout_at(deadline, changed).await.is_err() {
             return Watched::Notices { index, notices };
         }
         after = Some(index);
@@ -175,7 +186,8 @@ async fn has_notices(
     at_least: Option<u64>,
 ) -> Result<NoticesAfter, Refusal> {
     until_applied(replica, at_least).await?;
-    let page = replica.state.group.notices.page(node, Some(after));
+    let (kept, no_interests) = (&replica.state.group.notices, SubjectFilter::default());
+    let page = kept.page(node, &no_interests, Some(after));
     Ok(match page.notices {
         Some(notices) if notices.is_empty() => NoticesAfter::NoneUpTo(page.index),
         Some(_) => NoticesAfter::SomeUpTo(page.index),

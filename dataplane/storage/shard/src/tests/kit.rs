@@ -12,7 +12,7 @@ use super::disk::TestDisk;
 use crate::notices::KEPT_BYTES_MAX;
 use crate::{
     ApplyContext, Engine, EngineOptions, NewNotices, OpenError, RowError, Rows, RowsMut, Scope,
-    ShardId, StateMachine, Store, StoreKind,
+    ShardId, StateMachine, Store, StoreKind, Subject,
 };
 
 /// Adds one to named counters. A command contains the key. Its answer is the new value in eight
@@ -42,6 +42,8 @@ pub(super) const ECHO: &[u8] = b"echo";
 pub(super) const FILL: &[u8] = b"fill";
 /// A change of this counter leaves a large notice for a node that does not watch.
 pub(super) const LARGE_NOTICE: &[u8] = b"large notice";
+/// A change of a counter whose name ends with this leaves a notice about its name.
+pub(super) const ON_DEMAND: &[u8] = b"?";
 /// A command that removes what was stored under a name.
 pub(super) const ERASE: &[u8] = b"erase";
 
@@ -98,6 +100,11 @@ impl StateMachine for Counters {
         for key in self.changed.lock().iter() {
             match key.ends_with(LARGE_NOTICE) {
                 true => notices.add_for(NodeId(u64::MAX), vec![0; KEPT_BYTES_MAX / 3].into()),
+                false if key.ends_with(ON_DEMAND) => {
+                    let (tenant, name) = key.split_first_chunk().unwrap();
+                    let subject = Subject::new(TenantId::from_bytes(*tenant), name);
+                    notices.add_about(&[subject], key.clone());
+                }
                 false => notices.add_for_all(key.clone()),
             }
         }

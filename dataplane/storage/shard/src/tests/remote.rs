@@ -16,7 +16,7 @@ use super::determinism::simulate;
 use super::kit::{Counters, FILL, LARGE_NOTICE, key_of, tenant};
 use crate::{
     Capacity, DiskState, DiskUse, Engine, Faults, Freshness, KeyRange, Layout, NodePlacement,
-    PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind,
+    PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind, Subject,
     Submission, Watcher,
 };
 
@@ -222,6 +222,76 @@ fn a_flood_of_notices_for_other_nodes_does_not_delay_a_node_that_catches_up() {
         let simulated = begun.elapsed();
         assert!(simulated < Duration::from_millis(100), "{simulated:?}");
         assert_eq!(nodes.told.lost.lock().len(), lost);
+    });
+}
+
+#[test]
+fn a_node_gets_the_notices_about_a_subject_only_while_it_has_an_interest() {
+    simulate(async {
+        let nodes = WithRemote::begin(Cluster::simulated(1)).await;
+        let is_told = async |number, name: &[u8]| {
+            nodes.told.keys.lock().clear();
+            nodes.cluster.add(1, number, name).await;
+            nodes.cluster.add(1, number, b"for all").await;
+            nodes.until_told(number, b"for all").await;
+            nodes.told.keys.lock().len() == 2
+        };
+        assert!(!is_told(7, b"a?").await);
+
+        let interest = nodes.store.declare_interest(Subject::new(tenant(7), b"a?"));
+        let begun = Instant::now();
+        nodes.store.until_in_force(tenant(7), &interest).await;
+        assert_eq!(
+            begun.elapsed(),
+            Duration::ZERO,
+            "the open request is replaced"
+        );
+        assert!(is_told(7, b"a?").await);
+        drop(interest);
+        // The request that is open now still has the interest.
+        assert!(!is_told(7, b"b?").await && !is_told(8, b"a?").await);
+        assert!(!is_told(7, b"a?").await);
+    });
+}
+
+#[test]
+fn a_commit_beside_a_new_interest_is_read_or_told_however_often_interests_change() {
+    simulate(async {
+        let nodes = WithRemote::begin(Cluster::simulated(1)).await;
+        nodes.cluster.network.set_faults(Faults {
+            lost_per_mille: 0,
+            doubled_per_mille: 0,
+            delay_max: Duration::from_millis(20),
+        });
+        let declare = async |name: &[u8]| {
+            let interest = nodes.store.declare_interest(Subject::new(tenant(7), name));
+            nodes.store.until_in_force(tenant(7), &interest).await;
+            interest
+        };
+        let race = async |number: u64| {
+            let name = format!("{number}?").into_bytes();
+            sleep(Duration::from_millis(7 * number)).await;
+            let reading = async {
+                sleep(Duration::from_millis(number % 40)).await;
+                let _interest = declare(&name).await;
+                let is_read = nodes.count(7, &name, Freshness::Seen).await == Ok(1);
+                if !is_read {
+                    nodes.until_told(7, &name).await;
+                }
+                is_read
+            };
+            join(reading, nodes.cluster.add(1, 7, &name)).await.0
+        };
+        let changing = async {
+            for number in 0_u64.. {
+                drop(declare(&number.to_le_bytes()).await);
+            }
+        };
+        tokio::select! {
+            biased;
+            are_read = join_all((0..80).map(race)) => assert_eq!(BTreeSet::from_iter(are_read).len(), 2),
+            () = changing => {}
+        }
     });
 }
 

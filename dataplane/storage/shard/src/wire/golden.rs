@@ -21,12 +21,14 @@ use super::{
 };
 use crate::batch::EncodedBatch;
 use crate::extract::{Extract, Query};
+use crate::interests::{Subject, SubjectFilter};
 use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
 use crate::raft_types::{
     BatchReply, Entry, Membership, SnapshotMeta, StoredMembership, Types, Vote, log_id,
 };
 use crate::range::{KeyRange, RangeRecord, ShardId, StoreKind};
 use crate::space::DiskRoom;
+use crate::wire::WatchOptions;
 
 const ENVELOPE: Envelope = Envelope {
     cluster: ClusterId::from_bytes([0xcc; 16]),
@@ -262,13 +264,7 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
         at_least,
         query,
     };
-    let (tenant, watch) = (
-        "aa".repeat(16),
-        RemoteRequest::Watch {
-            node: 4,
-            after: Some(5),
-        },
-    );
+    let tenant = "aa".repeat(16);
     for (request, fields) in [
         (RemoteRequest::Ranges, "00".to_owned()),
         (RemoteRequest::Weights, "06".to_owned()),
@@ -284,7 +280,6 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
             query(None, Query::OfStore(bytes(b"q"))),
             format!("02 {tenant} 00 01 0171"),
         ),
-        (watch, "03 04 0105".to_owned()),
         (
             RemoteRequest::HasNotices {
                 node: 4,
@@ -333,4 +328,30 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
     assert_answer(NoticesAfter::NoneUpTo(index), "00 06");
     assert_answer(NoticesAfter::SomeUpTo(index), "01 06");
     assert_answer(NoticesAfter::Lost, "02");
+}
+
+#[test]
+fn requests_of_watches_keep_their_bytes() {
+    let subject = Subject::new(tessera_tenancy::TenantId::from_bytes([0xaa; 16]), b"c");
+    let filtered = WatchOptions {
+        interests: SubjectFilter::of([subject].into_iter()),
+        waits: false,
+    };
+    for (options, fields) in [
+        (WatchOptions::default(), ""),
+        (filtered, "08 0000800000000000 00"),
+    ] {
+        let (node, after) = (4, Some(5));
+        let watch = RemoteRequest::Watch {
+            node,
+            after,
+            options,
+        };
+        assert_request(&Request::Remote(watch), &["0a 03 04 0105", fields]);
+    }
+}
+
+#[test]
+fn the_request_of_a_follower_before_a_purge_keeps_its_bytes() {
+    assert_request(&Request::ReplicatedIndex, &["0b"]);
 }

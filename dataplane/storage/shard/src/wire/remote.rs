@@ -1,10 +1,11 @@
 //! What nodes without a replica ask, and what they are answered. Encoded with postcard.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::ForwardOutcome;
 use crate::extract::{Extract, Query};
+use crate::interests::SubjectFilter;
 use crate::space::DiskRoom;
 
 /// A request for which its sender needs no replica.
@@ -22,7 +23,13 @@ pub(crate) enum RemoteRequest {
         query: Query,
     },
     /// Answered with [`Watched`], when there are notices or after a second.
-    Watch { node: u64, after: Option<u64> },
+    Watch {
+        node: u64,
+        after: Option<u64>,
+        /// A request may end before them.
+        #[serde(skip_serializing_if = "is_default", deserialize_with = "or_default")]
+        options: WatchOptions,
+    },
     /// Keeps the tenant's rows as they are with everything that is committed. Answered with [`FrozenView`].
     Freeze { tenant: [u8; 16] },
     /// Answered with an [`Extract`] of those rows. It is about no shard.
@@ -40,6 +47,32 @@ pub(crate) enum RemoteRequest {
         /// As in a query.
         at_least: Option<u64>,
     },
+}
+
+/// What a watch asks for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct WatchOptions {
+    pub(crate) interests: SubjectFilter,
+    /// Whether the response waits for notices.
+    pub(crate) waits: bool,
+}
+
+impl Default for WatchOptions {
+    fn default() -> Self {
+        Self {
+            interests: SubjectFilter::ALL,
+            waits: true,
+        }
+    }
+}
+
+fn is_default(options: &WatchOptions) -> bool {
+    *options == WatchOptions::default()
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "serde needs this signature")]
+fn or_default<'de, D: Deserializer<'de>>(rest: D) -> Result<WatchOptions, D::Error> {
+    Ok(WatchOptions::deserialize(rest).unwrap_or_default())
 }
 
 /// Names rows of one moment that a node keeps.

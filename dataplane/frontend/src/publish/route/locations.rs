@@ -1,0 +1,49 @@
+//! A node without a replica finds out where some receivers are connected before it routes a message to them.
+//!
+//! These are the persistent sessions that get it at QoS 0, and the members of shared subscriptions.
+
+use std::ops::Range;
+
+use tessera_mqtt::{ClientId, Qos};
+use tessera_session::delivered_qos;
+use tokio::time::timeout;
+
+use crate::publish::targets::Targets;
+use crate::tenant::Tenant;
+use crate::tenant::store_batch::STORE_TIMEOUT;
+use crate::tenant::store_future::Transient;
+
+/// Whether a message with this QoS can be routed to the receivers at these positions. If not, this begins to locate them.
+#[inline]
+pub(crate) fn locate(tenant: &Tenant, qos: Qos, targets: &Targets, span: Range<usize>) -> bool {
+    let locator = tenant.locator.as_ref();
+    locator.is_none_or(|locator| locator.prepare(clients_to_locate(qos, targets, &span)))
+}
+
+/// Returns when [`locate`] succeeds for all receivers that it was called for.
+pub(crate) async fn until_located(tenant: &Tenant) -> Result<(), Transient> {
+    let Some(locator) = &tenant.locator else {
+        return Ok(());
+    };
+    let located = timeout(STORE_TIMEOUT, locator.until_prepared()).await;
+    located.map_err(|_elapsed| Transient::Timeout)
+}
+
+fn clients_to_locate<'a>(
+    qos: Qos,
+    targets: &'a Targets,
+    span: &Range<usize>,
+) -> impl Iterator<Item = &'a ClientId> + Clone + use<'a> {
+    let inboxes = within(&targets.inboxes, targets.local.len(), span).iter();
+    let direct = inboxes.filter(move |one| delivered_qos(qos, one.terms.qos) == Qos::AtMostOnce);
+    let groups = within(&targets.groups, targets.len() - targets.groups.len(), span);
+    let members = groups.iter().flat_map(|group| &group.stored);
+    direct.chain(members).map(|target| &target.client)
+}
+
+/// Those of the receivers whose positions are in the span. The first one has the position `first`.
+fn within<'a, T>(receivers: &'a [T], first: usize, span: &Range<usize>) -> &'a [T] {
+    let index = |position: usize| position.saturating_sub(first).min(receivers.len());
+    let indexes = index(span.start)..index(span.end);
+    receivers.get(indexes).unwrap_or_default()
+}
