@@ -33,7 +33,7 @@ fn clients_to_locate<'a>(
     qos: Qos,
     targets: &'a Targets,
     span: &Range<usize>,
-) -> impl Iterator<Item = &'a ClientId> + Clone + use<'a> {
+) -> impl Iterator<Item = &'a ClientId> + use<'a> {
     let inboxes = within(&targets.inboxes, targets.local.len(), span).iter();
     let direct = inboxes.filter(move |one| delivered_qos(qos, one.terms.qos) == Qos::AtMostOnce);
     let groups = within(&targets.groups, targets.len() - targets.groups.len(), span);
