@@ -22,8 +22,9 @@ use crate::{message, refusal};
 
 /// How long a login may take, and how long the acknowledgements of a request.
 const WAIT_MAX: Duration = Duration::from_secs(20);
-/// An error leaves after this time. So a program that repeats its request at once costs little.
-const ERROR_DELAY: Duration = Duration::from_millis(20);
+/// An error leaves after this time, and so does the result of a batch in which every message has failed. So a program that
+/// repeats its request at once costs little.
+pub(crate) const ERROR_DELAY: Duration = Duration::from_millis(20);
 /// How long a large response of a device waits for its memory permit.
 const RESPONSE_MEMORY_WAIT_MAX: Duration = Duration::from_secs(1);
 /// What a request costs besides its MQTT, in the units of the front end's throttle.
@@ -192,6 +193,9 @@ impl Admitted<'_> {
         );
         let mut results = publisher.publish(client, messages, key, deadline).await?;
         if route == Route::Batch {
+            if results.iter().all(Result::is_err) {
+                tokio::time::sleep(ERROR_DELAY).await;
+            }
             return Ok(response::results(&results));
         }
         let result = results

@@ -61,6 +61,7 @@ impl Connection {
             message.payload = permit.attach_to(std::mem::take(&mut message.payload));
             *message = message.detached();
         }
+        self.note_bytes_if_refused(&event, len);
         self.handle_single_event(event)
     }
 

@@ -79,7 +79,8 @@ impl Connection {
                 return Ok(Admission::Paused(wait));
             }
             RateDecision::Refuse(refusal) => {
-                self.turn.note_useless();
+                self.turn.note_refusal();
+                self.turn.note_refused_bytes(bytes);
                 self.note_rate_limited(&refusal, &publish.message.topic);
                 if let Some(ticket) = publish.ticket {
                     self.complete_publish(ticket, PublishOutcome::at_limit(&refusal))?;
@@ -120,7 +121,7 @@ impl Connection {
             (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
             (None, _) => {}
         }
-        self.turn.note_useless();
+        self.turn.note_refusal();
         self.note_refused(reason, Some(&publish.message.topic));
         Ok(())
     }

@@ -37,9 +37,16 @@ impl Connection {
         let traces = self.traces();
         while self.wants_packets() {
             if self.turn.is_over() && !self.unread.is_empty() {
+                if self.turn.must_rest() {
+                    break;
+                }
                 return Ok(Some(Box::new(Step::Yield)));
             }
+            let unread_before = self.unread.len();
             let Some(packet) = self.decoder.decode(&mut self.unread)? else {
+                // The decoder takes a part of a packet only to skip it.
+                self.turn
+                    .note_refused_bytes(unread_before - self.unread.len());
                 if self.unread.len() > SMALL_PAYLOAD_BYTES_MAX {
                     self.pass_on_acknowledgements();
                     return Ok(Some(Box::new(Step::ReadLargePacket)));
@@ -48,9 +55,10 @@ impl Connection {
             };
             self.turn.note_work(1);
             if matches!(packet, Packet::PingReq) {
-                self.turn.note_useless();
+                self.turn.note_ping();
             }
             let event = self.handle_packet(packet, &traces)?;
+            self.note_bytes_if_refused(&event, unread_before - self.unread.len());
             if let Some(step) = self.handle_event(event, qos2)? {
                 if !step.is_next_turn() {
                     // The step can take long, and another connection may take the session over meanwhile.
@@ -61,7 +69,15 @@ impl Connection {
         }
         self.release_unread();
         self.pass_on_acknowledgements();
-        Ok(None)
+        Ok(self.turn.take_rest().map(Step::Rest).map(Box::new))
+    }
+
+    /// Counts the bytes of a message that is refused before the tenant's rates see it.
+    #[inline]
+    pub(super) fn note_bytes_if_refused(&mut self, event: &Event, bytes: usize) {
+        if matches!(event, Event::Refused(_) | Event::RefusedRepeat(_)) {
+            self.turn.note_refused_bytes(bytes);
+        }
     }
 
     /// Gives the client the acknowledgements that are ready for it, and the inbox those of the client.
@@ -136,7 +152,7 @@ impl Connection {
             Event::Unsubscribe(request) => Ok(Some(Box::new(Step::Unsubscribe(request)))),
             Event::Disconnect(disconnect) => Err(End::Client(disconnect)),
             Event::Refused(reason) => {
-                self.turn.note_useless();
+                self.turn.note_refusal();
                 self.note_refused(reason, None);
                 Ok(None)
             }

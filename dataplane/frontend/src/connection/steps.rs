@@ -9,7 +9,6 @@ use tessera_mqtt::PacketId;
 use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeRequest};
 
 use super::delivery_recorder::DeliveryRecorder;
-use super::turn::REST;
 use super::{Connection, End};
 use crate::publish::route::{FanOut, Publication};
 use crate::publish::targets::Targets;
@@ -32,6 +31,8 @@ pub(crate) enum Step {
     ReadLargePacket,
     /// The client has more to do than fits in one turn.
     Yield,
+    /// The client has sent much that no rate counts, so it is not read for this long.
+    Rest(Duration),
 }
 
 impl Step {
@@ -115,12 +116,8 @@ impl Connection {
             Step::ReadLargePacket => return Box::pin(self.read_large_packet()).await,
             Step::Subscribe(request) => self.subscribe(request).await?,
             Step::Unsubscribe(request) => self.unsubscribe(request).await?,
-            Step::Yield => {
-                if self.turn.take_rest() {
-                    self.write_during(tokio::time::sleep(REST)).await;
-                }
-                self.next_turn().await;
-            }
+            Step::Yield => self.next_turn().await,
+            Step::Rest(time) => self.write_during(tokio::time::sleep(time)).await,
         }
         Ok(None)
     }

@@ -6,10 +6,17 @@
 
 use std::time::Duration;
 
-/// How long a connection is not read after [`USELESS_MAX`] packets in one turn that had no effect.
-pub(super) const REST: Duration = Duration::from_millis(10);
-/// No rate counts such packets. Without the rest, a client could keep a core busy with them.
-const USELESS_MAX: u8 = u8::MAX;
+/// How long a connection is not read after [`PINGS_MAX`] or [`REFUSALS_MAX`]. No rate counts such packets, so a client could
+/// keep a core busy with them.
+const REST: Duration = Duration::from_millis(10);
+/// The longest rest, which follows a large refused message.
+const REST_MAX: Duration = Duration::from_millis(250);
+/// PINGREQ packets in one read.
+const PINGS_MAX: u8 = u8::MAX;
+/// Refused messages, in any number of reads.
+const REFUSALS_MAX: u16 = 255;
+/// This many bytes of a refused message count as one refusal more.
+const BYTES_PER_REFUSAL: usize = 256;
 /// Work after which other tasks may run.
 pub(super) const WORK_MAX: u16 = 256;
 /// A connection that did this much work in one turn is busy: it needs a permit for its next one.
@@ -46,8 +53,10 @@ pub(super) struct Turn {
     cost: u16,
     /// Messages that were acknowledged at once, and are not counted in the metrics yet.
     acknowledged: u16,
-    /// PINGREQ packets and refused messages since the connection last rested or had nothing to do.
-    useless: u8,
+    /// Since the connection last rested.
+    refusals: u16,
+    /// Since the connection last rested or had nothing to do.
+    pings: u8,
     /// This turn goes on with the packets for which the last one was too short.
     is_continued: bool,
     /// Some receivers are woken only when all packets that were read are handled.
@@ -125,17 +134,31 @@ impl Turn {
         self.note_work(count.saturating_mul(FILTER_WORK));
     }
 
-    pub(super) const fn note_useless(&mut self) {
-        self.useless = self.useless.saturating_add(1);
+    pub(super) const fn note_ping(&mut self) {
+        self.pings = self.pings.saturating_add(1);
     }
 
-    /// Whether the connection has to rest now.
-    pub(super) const fn take_rest(&mut self) -> bool {
-        let must_rest = self.useless == USELESS_MAX;
-        if must_rest {
-            self.useless = 0;
+    pub(super) fn note_refusal(&mut self) {
+        add(&mut self.refusals, 1);
+    }
+
+    /// Counts bytes of a refused message that no rate has counted.
+    pub(super) fn note_refused_bytes(&mut self, bytes: usize) {
+        add(&mut self.refusals, bytes / BYTES_PER_REFUSAL);
+    }
+
+    pub(super) const fn must_rest(&self) -> bool {
+        self.pings == PINGS_MAX || self.refusals >= REFUSALS_MAX
+    }
+
+    /// How long the connection has to rest now, if at all.
+    pub(super) fn take_rest(&mut self) -> Option<Duration> {
+        if !self.must_rest() {
+            return None;
         }
-        must_rest
+        let rest = REST * u32::from(self.refusals) / u32::from(REFUSALS_MAX);
+        (self.pings, self.refusals) = (0, 0);
+        Some(rest.clamp(REST, REST_MAX))
     }
 
     /// Whether other tasks must run before the next packet.
@@ -146,7 +169,7 @@ impl Turn {
     /// The connection has nothing more to do for now. `true`: it is busy.
     pub(super) fn end(&mut self) -> bool {
         let (work, is_continued) = (self.work, self.is_continued);
-        (self.work, self.useless, self.is_continued) = (0, 0, false);
+        (self.work, self.pings, self.is_continued) = (0, 0, false);
         work >= BUSY_WORK || is_continued || self.bytes == BUSY_BYTES
     }
 }
@@ -184,17 +207,27 @@ mod tests {
     }
 
     #[test]
-    fn only_many_useless_packets_at_once_make_a_connection_rest() {
+    fn only_many_pings_at_once_make_a_connection_rest() {
         let mut turn = Turn::default();
         for _ in 0..1_000 {
-            turn.note_useless();
-            assert!(!turn.take_rest());
+            turn.note_ping();
+            assert_eq!(turn.take_rest(), None);
             turn.end();
         }
-        (0..200).for_each(|_| turn.note_useless());
+        (0..200).for_each(|_| turn.note_ping());
         turn.begin();
-        (0..200).for_each(|_| turn.note_useless());
-        assert!(turn.take_rest() && !turn.take_rest());
+        (0..200).for_each(|_| turn.note_ping());
+        assert_eq!([turn.take_rest(), turn.take_rest()], [Some(REST), None]);
+    }
+
+    #[test]
+    fn a_rest_grows_with_the_refused_bytes_up_to_a_bound() {
+        let rests = [1_000, 255 * 1_024, 16 << 20].map(|bytes| {
+            let mut turn = Turn::default();
+            turn.note_refused_bytes(bytes);
+            turn.take_rest()
+        });
+        assert_eq!(rests, [None, Some(4 * REST), Some(REST_MAX)]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! do no harm.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, ReasonCode};
@@ -90,6 +90,32 @@ async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it
     device.publish("t", &large, QOS1, 2).await;
     assert!(matches!(device.next().await, Packet::PubAck(ack) if ack.packet_id == id(1)));
     assert_eq!(device.ended_with().await, ReasonCode::PacketTooLarge);
+}
+
+/// The bounds are lower ones, so a slow machine passes too.
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_bytes_are_read_slowly_also_if_the_client_waits_for_each_acknowledgement() {
+    let harness = Harness::start().await.unhurried();
+    let hello = Hello {
+        version: ProtocolVersion::V311,
+        ..Hello::new(ACME, "publisher")
+    };
+    let mut device = harness.connected(&hello).await;
+    // Each case has 4 MB, for which the connection rests about 600 ms.
+    for (topic, count, bytes) in [
+        ("too/large", 1, 4_000_000),
+        ("$SYS/t", 8, 500_000),
+        ("a\tb", 200, 20_000),
+    ] {
+        let (began, payload) = (Instant::now(), "x".repeat(bytes));
+        for _ in 0..count {
+            device.publish(topic, &payload, QOS1, 1).await;
+            assert!(matches!(device.next().await, Packet::PubAck(_)));
+        }
+        device.publish_acknowledged("ok", "behind").await;
+        let took = began.elapsed();
+        assert!(took >= Duration::from_millis(500), "{topic}: {took:?}");
+    }
 }
 
 /// Stores the message as an older version did, which still accepted it.

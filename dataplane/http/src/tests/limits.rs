@@ -9,6 +9,7 @@ use tessera_tenancy::{
 
 use super::rig::{ACME, Call, Rig, connect};
 use crate::publisher::Kind;
+use crate::routes::ERROR_DELAY;
 
 fn raw(query: &str, bytes: usize) -> Call {
     Call::new(&format!("/v1/messages?topic={query}"), vec![b'x'; bytes])
@@ -129,6 +130,19 @@ async fn a_tenant_over_its_rate_is_told_when_to_come_back() {
         (&json!(429), &json!("publishes_per_second"))
     );
     assert!(error["retry_after_seconds"].as_u64() >= Some(1));
+}
+
+#[tokio::test]
+async fn a_batch_whose_messages_are_all_refused_is_answered_as_late_as_an_error() {
+    let rig = Rig::start().await;
+    rig.set_limit(LimitCode::PacketBytesMax, 2_000);
+    let batch = json!({"messages": [{"topic": "t", "payload": "x".repeat(2_000)}]});
+    for _ in 0..3 {
+        let began = std::time::Instant::now();
+        let answer = rig.post("/v1/messages/batch", &batch).await;
+        assert_eq!(answer.results(), ["body_too_large"]);
+        assert!(began.elapsed() >= ERROR_DELAY);
+    }
 }
 
 #[tokio::test]
