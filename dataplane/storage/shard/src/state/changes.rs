@@ -63,12 +63,30 @@ pub(super) struct Change {
     key: Blob,
     value: Blob,
     pub(super) kind: ChangeKind,
+    /// The length of the older row's value.
+    older_len: u32,
 }
 
 impl Change {
     pub(super) fn new(kind: ChangeKind, key: &[u8], value: &[u8]) -> Self {
         let (key, value) = (Blob::new(key), Blob::new(value));
-        Self { key, value, kind }
+        Self {
+            key,
+            value,
+            kind,
+            older_len: 0,
+        }
+    }
+
+    /// The same change of an older row whose value has this length.
+    pub(super) fn with_older_len(self, len: usize) -> Self {
+        let older_len = len.try_into().unwrap_or(u32::MAX);
+        Self { older_len, ..self }
+    }
+
+    /// The length of the older row's value. `None` if there is no older row.
+    pub(super) fn older_len(&self) -> Option<usize> {
+        (self.kind != ChangeKind::Inserted).then_some(self.older_len as usize)
     }
 
     pub(super) fn key(&self) -> &[u8] {
@@ -88,8 +106,9 @@ impl Change {
         })
     }
 
+    /// Until a checkpoint, each scan over this key still reads the older row. So deleting a large row costs its length.
     fn cost(&self) -> usize {
-        ROW_COST + self.key.len() + self.value.len()
+        (ROW_COST + self.key.len() + self.value.len()).max(self.older_len as usize)
     }
 }
 
@@ -115,7 +134,7 @@ struct Child {
 }
 
 impl Changes {
-    /// Approximate bytes that these changes need in memory and in a checkpoint.
+    /// Approximate bytes that these changes need in memory, in a checkpoint, or in a scan.
     pub(super) const fn cost(&self) -> usize {
         self.cost
     }

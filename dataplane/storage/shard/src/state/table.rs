@@ -132,17 +132,15 @@ impl Table {
                     row.map(|row| value_len(row.value()))
                 }
             };
-            let has_older_row = match former {
-                Some(change) => change.kind != ChangeKind::Inserted,
-                None => former_len.is_some(),
-            };
-            let kind = match (value, has_older_row) {
+            let older_len = former.map_or(former_len, Change::older_len);
+            let kind = match (value, older_len.is_some()) {
                 (None, false) => return Ok(None),
                 (None, true) => ChangeKind::Deleted,
                 (Some(_), false) => ChangeKind::Inserted,
                 (Some(_), true) => ChangeKind::Replaced,
             };
-            Ok(Some(Change::new(kind, key, value.unwrap_or_default())))
+            let change = Change::new(kind, key, value.unwrap_or_default());
+            Ok(Some(change.with_older_len(older_len.unwrap_or(0))))
         })?;
         Ok(former_len)
     }
@@ -366,6 +364,17 @@ mod tests {
                     prop_assert_eq!(found.as_ref(), model.get(&key));
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_large_row_in_the_file_costs_its_length_once_it_is_shortened_or_deleted() {
+        let (database, mut version) = empty();
+        version.rows.set(b"key", Some(&vec![0; 200_000])).unwrap();
+        let mut version = saved(&database, Some(&version.with_changes_saving()));
+        for value in [Some(&b"short"[..]), None] {
+            version.rows.set(b"key", value).unwrap();
+            assert_eq!(version.cost(), 200_000);
         }
     }
 
