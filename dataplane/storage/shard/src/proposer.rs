@@ -100,8 +100,8 @@ pub(crate) struct Proposer {
     /// Takes the commands whose range has moved.
     rerouting: Arc<Rerouting>,
     queue: Mutex<Queue>,
-    /// Notified when a command begins or fills a batch, when a batch is answered, and when the
-    /// proposer is closed.
+    /// Notified when a command begins or fills a batch, when a batch is answered and there is more to do,
+    /// and when the proposer is closed.
     wake: Arc<Notify>,
 }
 
@@ -439,6 +439,11 @@ impl Queue {
 
     fn is_idle(&self) -> bool {
         self.waiting.is_empty() && self.in_flight.is_empty()
+    }
+
+    /// Whether the proposer has nothing to do until the next command, which wakes it.
+    fn awaits_commands(&self) -> bool {
+        self.phase == Phase::Open && self.is_idle() && self.deferred.is_empty()
     }
 
     /// The scope of each command that a caller waits for, queued or in flight.

@@ -413,7 +413,9 @@ impl SentBatch {
             }
             ForwardOutcome::Ended => {}
         }
-        self.proposer.wake.notify_one();
+        if !self.proposer.queue.lock().awaits_commands() {
+            self.proposer.wake.notify_one();
+        }
     }
 }
 
