@@ -134,13 +134,10 @@ pub(crate) async fn route_in_turns(
     targets: &Targets,
 ) -> Routed {
     let mut fan_out = FanOut::new(None);
-    if !locate(tenant, publication.message.qos, targets, 0..targets.len())
-        && let Err(error) = until_located(tenant).await
-    {
-        fan_out
-            .routed
-            .store_futures
-            .push(StoreFuture::failed(error));
+    let qos = publication.message.qos;
+    if let Err(error) = locations::locate_in_turns(tenant, qos, targets).await {
+        let failed = StoreFuture::failed(error);
+        fan_out.routed.store_futures.push(failed);
         return fan_out.routed;
     }
     while !fan_out.turn(state, tenant, publication, targets, state.clock.now()) {

@@ -125,9 +125,7 @@ impl ClientLocator {
         let is_loaded = watched.are_partitions_loaded();
         drop(watched);
         if is_loaded {
-            let mut watched = self.watched.write();
-            watched.full_copy = FullCopy::Loaded;
-            watched.by_client.clear();
+            self.watched.write().use_full_copy();
         }
         is_loaded
     }
@@ -156,7 +154,7 @@ impl ClientLocator {
             watched.by_partition = self.tenant.partitions().map(ensure).collect();
             if watched.are_partitions_loaded() {
                 // This node still has it, so further single clients would only cost queries.
-                watched.full_copy = FullCopy::Awaited;
+                watched.use_full_copy();
             } else if self.tenant.is_spread() {
                 tokio::spawn(keep_for_a_while(
                     watched.by_partition.values().cloned().collect(),
@@ -170,6 +168,12 @@ impl ClientLocator {
 impl Watched {
     fn are_partitions_loaded(&self) -> bool {
         self.by_partition.values().all(|one| one.is_loaded())
+    }
+
+    /// Stops watching single clients, because the full copy is loaded.
+    fn use_full_copy(&mut self) {
+        self.full_copy = FullCopy::Loaded;
+        self.by_client.clear();
     }
 
     /// The directories that have all clients that are needed.

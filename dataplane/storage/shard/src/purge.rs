@@ -92,8 +92,7 @@ impl Replica {
     /// again, to the archive, while appends wait.
     async fn request_replicated_index(&self, metrics: &Metrics) -> Option<u64> {
         let leader = metrics.current_leader.filter(|node| *node != metrics.id)?;
-        let short_bytes = self.checkpoint_bytes / SHORT_LOG_PART;
-        let is_short = self.state.log.index_before_last(short_bytes) == 0;
+        let is_short = self.state.log.bytes() <= self.checkpoint_bytes / SHORT_LOG_PART;
         if is_short || !self.level.allows(ClusterLevel::REPLICATED_INDEX) {
             return None;
         }

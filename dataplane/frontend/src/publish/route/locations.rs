@@ -8,6 +8,7 @@ use tessera_mqtt::{ClientId, Qos};
 use tessera_session::delivered_qos;
 use tokio::time::timeout;
 
+use super::RECEIVERS_PER_TURN;
 use crate::publish::targets::Targets;
 use crate::tenant::Tenant;
 use crate::tenant::store_batch::STORE_TIMEOUT;
@@ -27,6 +28,28 @@ pub(crate) async fn until_located(tenant: &Tenant) -> Result<(), Transient> {
     };
     let located = timeout(STORE_TIMEOUT, locator.until_prepared()).await;
     located.map_err(|_elapsed| Transient::Timeout)
+}
+
+/// Returns when all receivers are located. It lets other tasks run while it looks at many.
+pub(super) async fn locate_in_turns(
+    tenant: &Tenant,
+    qos: Qos,
+    targets: &Targets,
+) -> Result<(), Transient> {
+    if tenant.locator.is_none() {
+        return Ok(());
+    }
+    let mut are_located = true;
+    for first in (0..targets.len()).step_by(RECEIVERS_PER_TURN) {
+        if first > 0 {
+            tokio::task::yield_now().await;
+        }
+        are_located &= locate(tenant, qos, targets, first..first + RECEIVERS_PER_TURN);
+    }
+    match are_located {
+        true => Ok(()),
+        false => until_located(tenant).await,
+    }
 }
 
 fn clients_to_locate<'a>(
