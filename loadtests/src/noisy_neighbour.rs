@@ -51,9 +51,6 @@ pub(crate) struct NeighbourOptions {
     /// The percentile that is compared. Short runs have too few samples for the 99th
     #[arg(long, default_value_t = 99, value_parser = clap::value_parser!(u8).range(1..=100))]
     percentile: u8,
-    /// Measures no other broker
-    #[arg(long)]
-    only_tessera: bool,
     /// Both tenants connect to an ephemeral node of a cluster with three permanent ones. Measures no other broker. Needs root
     #[arg(long, conflicts_with = "tessera")]
     ephemeral: bool,
@@ -116,7 +113,6 @@ impl NeighbourOptions {
                 let installation = Installation::open(tessera.ready_file())?;
                 self.measure_tessera(&installation, table).await
             }
-            Program::Peer(_) if self.only_tessera => Ok(()),
             Program::Peer(_) => self.measure_peer(program, table).await,
         }
     }

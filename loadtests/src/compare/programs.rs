@@ -45,9 +45,12 @@ pub(crate) enum Program {
     Peer(Box<Peer>),
 }
 
-/// Where programs are looked up.
+/// Which other brokers are measured, and where programs are looked up.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct ProgramPaths {
+    /// Measures no other broker
+    #[arg(long)]
+    only_tessera: bool,
     /// The program `mosquitto`. Default: the one in the search path
     #[arg(long, value_name = "PATH")]
     mosquitto: Option<PathBuf>,
@@ -81,6 +84,9 @@ pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path)
             found.programs.push(Program::Tessera(Box::new(tessera)));
         }
         None => found.absent.push(TESSERA),
+    }
+    if paths.only_tessera {
+        return found;
     }
     for product in PRODUCTS {
         match paths.find(product.name) {
@@ -186,10 +192,11 @@ mod tests {
     }
 
     #[test]
-    fn brokers_that_are_not_installed_are_named() {
+    fn other_brokers_are_found_or_named_as_absent_unless_only_tessera_is_measured() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("rumqttd"), "").unwrap();
-        let paths = ProgramPaths {
+        let mut paths = ProgramPaths {
+            only_tessera: false,
             mosquitto: Some("/somewhere/mosquitto".into()),
             rumqttd: None,
             nats_server: None,
@@ -200,5 +207,9 @@ mod tests {
         let names: Vec<_> = found.programs.iter().map(Program::name).collect();
         assert!(names.starts_with(&["mosquitto", "rumqttd"]), "{names:?}");
         assert_eq!(names.len() + found.absent.len(), 1 + PRODUCTS.len());
+
+        paths.only_tessera = true;
+        let found = find(None, &paths, folder.path());
+        assert_eq!((found.programs.len(), found.absent), (0, vec![TESSERA]));
     }
 }
