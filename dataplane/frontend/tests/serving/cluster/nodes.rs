@@ -99,6 +99,11 @@ impl Cluster {
             told,
             folder,
         };
+        // A connection of `acme` shows only the lease of one shard. Another tenant may be in the other one.
+        let holds_both = |node: &Node| node.stores.dist.leased_shards().len() == 2;
+        cluster
+            .until(|| cluster.nodes.values().all(holds_both))
+            .await;
         for node in NODES {
             cluster.connected(node, &Hello::new(ACME, "first")).await;
         }
