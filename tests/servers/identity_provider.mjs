@@ -8,7 +8,8 @@
 
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, get } from "node:http";
+import { text } from "node:stream/consumers";
 import Provider from "oidc-provider";
 
 /** @typedef {import("node:http").IncomingMessage} Request */
@@ -117,10 +118,13 @@ async function browse(url, account) {
   /** @type {Map<string, string>} */
   const cookies = new Map();
   while (url.startsWith(`${issuer}/`)) {
-    const response = await fetch(url, { redirect: "manual", headers: { account, cookie: [...cookies.values()].join("; ") } });
-    if (!response.headers.has("location")) return `the provider refuses: ${await response.text()}`;
-    for (const cookie of response.headers.getSetCookie()) cookies.set(cookie.split("=")[0], cookie.split(";")[0]);
-    url = new URL(response.headers.get("location"), issuer).href;
+    // The `fetch` of Debian 12's Node.js cannot tell several Set-Cookie headers apart.
+    const request = get(url, { headers: { account, cookie: [...cookies.values()].join("; ") } });
+    const [response] = /** @type {[import("node:http").IncomingMessage]} */ (await once(request, "response"));
+    const body = await text(response);
+    if (!response.headers.location) return `the provider refuses: ${body}`;
+    for (const cookie of response.headers["set-cookie"] ?? []) cookies.set(cookie.split("=")[0], cookie.split(";")[0]);
+    url = new URL(response.headers.location, issuer).href;
   }
   return url;
 }
