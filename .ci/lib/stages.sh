@@ -13,13 +13,13 @@ stage() {
     echo "── $(tail -n 1 "$work/times")"
 }
 
-# usage: start FUNCTION
+# usage: start COMMAND...
 # Runs stages with only the processor time that others leave unused. `finish` waits for them, and prints their output.
 start() {
     set -m
     (
         renice -n 19 -p "$BASHPID" >/dev/null
-        "$1"
+        "$@"
     ) >"$work/output" 2>&1 </dev/null &
     background=$!
     set +m

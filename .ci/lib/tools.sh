@@ -57,6 +57,14 @@ need_node() {
     node --eval 'process.exit(process.features.require_module ? 0 : 1)' || need_conda 'nodejs>=22.12'
 }
 
+# Installs the packages of the lock file in this folder, unless they are there.
+need_npm_packages() {
+    if ! cmp -s "$1/package-lock.json" "$1/node_modules/installed"; then
+        (cd "$1" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error)
+        cp "$1/package-lock.json" "$1/node_modules/installed"
+    fi
+}
+
 need_go() {
     command -v go >/dev/null || need_conda 'go-nocgo>=1.26'
     # Most of the time goes into compiling dependencies, so they are not optimised.

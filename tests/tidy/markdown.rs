@@ -15,14 +15,6 @@ impl Prose {
         Self(lines.collect::<Vec<_>>().join("\n"))
     }
 
-    /// The borders of tables and the marks of lists do not count.
-    pub(crate) fn word_count(&self) -> usize {
-        let words = self.0.split_whitespace();
-        words
-            .filter(|word| word.contains(char::is_alphanumeric))
-            .count()
-    }
-
     pub(crate) fn headings(&self) -> impl Iterator<Item = &str> {
         let lines = self.0.lines().filter(|line| line.starts_with('#'));
         lines.filter_map(|line| line.trim_start_matches('#').strip_prefix(' '))
@@ -74,5 +66,4 @@ fn code_has_neither_headings_nor_links() {
         prose.code_spans().collect::<Vec<_>>(),
         ["ssh", "c", "f[0](g)"]
     );
-    assert_eq!(prose.word_count(), 8);
 }

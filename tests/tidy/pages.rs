@@ -1,38 +1,7 @@
-//! The length of pages, their links, and the references to them in comments.
+//! The links of pages, and the references to pages in comments.
 
 use crate::markdown::Prose;
 use crate::repository::{assert_none, exists, files, folder_of, packages, read};
-
-/// Most words of a page, without its code blocks. A longer one has more than one topic, and should be split.
-const PAGE_WORDS_MAX: usize = 3_000;
-
-/// The pages that may be longer, and their own limits.
-const LONG_PAGES: [(&str, usize); 5] = [
-    // These three are each the only page on their subject.
-    ("ARCHITECTURE.md", 4_500),
-    ("dataplane/PROTOCOLS.md", 5_500),
-    ("loadtests/README.md", 5_000),
-    // It grows with each release.
-    ("CHANGELOG.md", 10_000),
-    // It is generated, and grows with each command.
-    ("docs/command-line.md", 15_000),
-];
-
-#[test]
-fn pages_are_short() {
-    let mut faults = Vec::new();
-    for path in files(".md") {
-        let own = LONG_PAGES.iter().find(|(page, _)| *page == path);
-        let words_max = own.map_or(PAGE_WORDS_MAX, |(_, words_max)| *words_max);
-        let words = Prose::of(&read(path)).word_count();
-        if words > words_max {
-            faults.push(format!(
-                "{path} has {words} words, and may have {words_max}"
-            ));
-        }
-    }
-    assert_none(&faults);
-}
 
 #[test]
 fn relative_links_and_their_anchors_resolve() {

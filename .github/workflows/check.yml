@@ -1,0 +1,29 @@
+# Runs one command of the repository on a fresh Debian 12. The other workflows call this one.
+name: check
+on:
+  workflow_call:
+    inputs:
+      command:
+        type: string
+        required: true
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    container:
+      image: rust:1.95-bookworm
+      # Tests create network namespaces, mount file systems, and keep their files in memory.
+      options: --privileged --init --shm-size 6g
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # `cargo install --git` cannot clone a shallow repository.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: ${{ inputs.command }}
