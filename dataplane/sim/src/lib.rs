@@ -23,7 +23,7 @@
 //! - `machine`, `register`: what is replicated. `client`, `history`: the requests and their answers.
 //! - `invariants`: what must always be true, one file each.
 //! - `journal`: a hash of all events, to compare two runs of a seed.
-//! - `service`: the whole data plane instead of the engine alone, on up to seven nodes; [`run_service_seed`],
+//! - `service`: the whole data plane instead of the engine alone, on up to twelve nodes; [`run_service_seed`],
 //!   [`ServiceOutcome`], [`ServiceTally`].
 //! - [`limits`]: every limit and setting of a tenant, on the nodes of `service`.
 //! - `scenarios`: tests that make one race happen on these nodes.
