@@ -27,7 +27,7 @@ REAL: dict[str, dict[str, Any]] = {
     "token-issuers": {"keys": KEYS, "keys_url": None, "algorithms": ["HS256"]},
     "login-webhooks": {"url": "https://example.com/login"},
     # Events and tests are really sent there, so this is the API of the product under test, which refuses them.
-    "event-webhooks": {"url": "http://127.0.0.1:17840/healthz"},
+    "event-webhooks": {"url": "http://127.0.0.1:17840/healthz", "headers": {"X-Key": "7"}},
 }
 
 
@@ -59,6 +59,8 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
     headers: MutableMapping[str, Any] = case.headers or {}
     if "If-Match" in headers:
         headers["If-Match"] = "*"
+    # The same names are written many times, so it would rightly be refused.
+    headers.pop("If-None-Match", None)
     if "Idempotency-Key" in headers:
         headers["Idempotency-Key"] = str(uuid.uuid4())
     if isinstance(case.body, dict) and case.operation.path.endswith(("/messages", "/messages/batch")):
@@ -120,7 +122,7 @@ def make_real(path: str, body: dict[str, Any]) -> None:
         body["payload"] = "21.5"
         return
     if "/bans/" in path:
-        # One list needs a value, a reason has no invisible characters, and an end is not before 1970.
+        # One list needs a value, a reason has no invisible characters, and an end is not in the past.
         body.update(client_ids=["sensor-7"], usernames=body.get("usernames", [])[:5], addresses=["192.0.2.0/24"])
         body.update(reason="floods", expires_at=None)
         return

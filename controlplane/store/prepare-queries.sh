@@ -28,9 +28,11 @@ for migration in "$crate"/../../migrations/*.sql; do
 done
 
 cd "$crate"
-rm -rf .sqlx
-mkdir .sqlx
+# The former files stay until the new ones are complete, so that a query with a mistake loses none.
+mkdir "$folder/queries"
 # The macros write as they compile, so the crate is made to compile anew.
-TESSERA_PREPARE_QUERIES=$(date +%s) SQLX_OFFLINE_DIR="$crate/.sqlx" \
+TESSERA_PREPARE_QUERIES=$(date +%s) SQLX_OFFLINE_DIR="$folder/queries" \
     DATABASE_URL="postgres://tessera@localhost/postgres?host=$folder" cargo check -p tessera-store
+rm -rf .sqlx
+mv "$folder/queries" .sqlx
 echo "wrote $(ls .sqlx | wc -l) queries"

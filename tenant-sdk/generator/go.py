@@ -42,8 +42,13 @@ BY_LIMIT_NAME = {"PlanQuotas", "QuotaOverrides", "QuotaOverridesPatch"}
 VERBS = dict.fromkeys(["How", "What", "Where", "Whether", "Which", "Who", "Why"], "says ") | {"Allows": "", "By": "has values "}
 
 # Parameters that have an `Option` of their own: its name, and the trait that allows it.
-OPTIONS = {"wait": "WaitApplied", "If-Match": "IfMatch", "Idempotency-Key": "IdempotencyKey"}
-TRAITS = {"wait": "takesWait", "If-Match": "takesIfMatch", "Idempotency-Key": "takesIdempotencyKey"}
+OPTIONS = {"wait": "WaitApplied", "If-Match": "IfMatch", "If-None-Match": "IfNoneMatch", "Idempotency-Key": "IdempotencyKey"}
+TRAITS = {
+    "wait": "takesWait",
+    "If-Match": "takesIfMatch",
+    "If-None-Match": "takesIfNoneMatch",
+    "Idempotency-Key": "takesIdempotencyKey",
+}
 
 # For each kind of result: what the method returns, and the function that makes the call.
 CALLS = {

@@ -19,7 +19,12 @@ KEYWORDS = {"as", "for", "in", "match", "move", "ref", "type", "use", "where"}
 NARROWED = {"OrganizationKeyCreate": "ApiKeyCreate", "PlatformKeyCreate": "ApiKeyCreate"}
 
 # Parameters that `Call` has a method for, with the trait that enables it.
-TRAITS = {"wait": "TakesWait", "If-Match": "TakesIfMatch", "Idempotency-Key": "TakesIdempotencyKey"}
+TRAITS = {
+    "wait": "TakesWait",
+    "If-Match": "TakesIfMatch",
+    "If-None-Match": "TakesIfNoneMatch",
+    "Idempotency-Key": "TakesIdempotencyKey",
+}
 
 # For each kind of result that a `Call` gives: its type, and the function that reads it.
 CALLS = {

@@ -68,7 +68,7 @@ func NewClientFromEnv(opts ...ClientOption) (*Client, error) {
 // [url.PathEscape], and may have a query. Unless they are nil, body is sent as JSON, and result is decoded from JSON.
 // After a lost response, only a GET is sent again, or a call with [Repeatable]; give such a POST an [IdempotencyKey].
 func (c *Client) Do(ctx context.Context, method, path string, body, result any, opts ...Option) error {
-	r := request{operation: "Do", method: method, body: body, traits: takesWait | takesIfMatch | takesIdempotencyKey}
+	r := request{operation: "Do", method: method, body: body, traits: takesWait | takesIfMatch | takesIfNoneMatch | takesIdempotencyKey}
 	if method == http.MethodGet {
 		r.traits = repeatable
 	}

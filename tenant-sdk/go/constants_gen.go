@@ -41,6 +41,7 @@ const (
 	ErrEventsGone            ErrorCode = "events_gone"
 	ErrLinkExpired           ErrorCode = "link_expired"
 	ErrStaleRevision         ErrorCode = "stale_revision"
+	ErrAlreadyExists         ErrorCode = "already_exists"
 	ErrBodyTooLarge          ErrorCode = "body_too_large"
 	ErrUnsupportedMediaType  ErrorCode = "unsupported_media_type"
 	ErrValidationFailed      ErrorCode = "validation_failed"

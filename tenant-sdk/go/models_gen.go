@@ -252,7 +252,8 @@ type Cluster struct {
 	// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you
 	// stop a node.
 	IsSettled bool `json:"is_settled"`
-	// What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants.
+	// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
+	// of the members. This version knows the levels up to 5.
 	Level int64 `json:"level"`
 	// All nodes that belong to the cluster, or did.
 	Members []ClusterMember `json:"members"`
@@ -636,8 +637,12 @@ type EventWebhook struct {
 	EventLog bool `json:"event_log,omitzero"`
 	// The types of events that it gets; all if there are none.
 	Events []string `json:"events,omitzero"`
+	// How many events a request has; `batch` if it is absent.
+	Format WebhookFormat `json:"format,omitzero"`
 	// After a rotation: until when requests are also signed with the former secret.
 	FormerSecretExpiresAt time.Time `json:"former_secret_expires_at,omitzero"`
+	// The names of the headers that were given in `headers`.
+	HeaderNames []string `json:"header_names,omitzero"`
 	// Signs the requests: `whsec_…`. Shown only when it is new.
 	Secret Secret `json:"secret,omitzero"`
 	// Its address: `https://…`
@@ -648,6 +653,12 @@ type EventWebhook struct {
 type EventWebhookPut struct {
 	// The types of events that it gets; all if there are none.
 	Events []string `json:"events,omitzero"`
+	// How many events a request has; `batch` if it is absent.
+	Format WebhookFormat `json:"format,omitzero"`
+	// Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are never
+	// shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep its scheme,
+	// host and port.
+	Headers map[string]Secret `json:"headers,omitzero"`
 	// Its address: `https://…`
 	URL string `json:"url"`
 }
@@ -973,7 +984,8 @@ type MQTTClient struct {
 	Address string `json:"address,omitzero"`
 	// Its client identifier.
 	ClientID string `json:"client_id"`
-	// When its session ends if it does not connect before; null while it is online, and if the session never ends.
+	// When its session ends if it does not connect before; null while it is online or its tenant is suspended, and if the
+	// session never ends.
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 	// The node that it is connected to: a number of 64 bits, as text. Null if it is offline.
 	Node string `json:"node,omitzero"`
@@ -992,6 +1004,21 @@ type MQTTClient struct {
 	// The user name of its credential or token, without the tenant; null if the credential was deleted.
 	Username string `json:"username,omitzero"`
 }
+
+// MaxInflight says how many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only
+// their bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+type MaxInflight string
+
+// The values of [MaxInflight]. A newer server may send others.
+const (
+	MaxInflightAuto MaxInflight = "auto"
+	MaxInflight1    MaxInflight = "1"
+	MaxInflight5    MaxInflight = "5"
+	MaxInflight10   MaxInflight = "10"
+	MaxInflight20   MaxInflight = "20"
+	MaxInflight100  MaxInflight = "100"
+	MaxInflight1000 MaxInflight = "1000"
+)
 
 // MaximumQoS is the highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
 // (version 3: it is acknowledged and dropped).
@@ -1409,7 +1436,8 @@ type OrganizationPatch struct {
 	Name *string `json:"name,omitzero"`
 }
 
-// OverRate says what happens to a message that has waited a second for a limit of publishes per second.
+// OverRate says whether devices wait or are refused above a rate limit, and while the server is busy or its disk is
+// full.
 type OverRate string
 
 // The values of [OverRate]. A newer server may send others.
@@ -1645,7 +1673,7 @@ type Prices struct {
 type Problem struct {
 	// A fixed code for programs.
 	Code ErrorCode `json:"code"`
-	// With `stale_revision`: the `ETag` that is current.
+	// With `stale_revision` and `already_exists`: the `ETag` that is current.
 	CurrentETag string `json:"current_etag,omitzero"`
 	// What is wrong with this request, and what would be right.
 	Detail string `json:"detail"`
@@ -1782,6 +1810,8 @@ type Quotas struct {
 	ConfigRevision int64 `json:"config_revision"`
 	// One row for every quota there is.
 	Data []Quota `json:"data"`
+	// How many messages were ever dropped, by reason, such as `queue_full` or `session_ended`. Left out if none were.
+	Dropped map[string]int64 `json:"dropped,omitzero"`
 	// The plan of the tenant.
 	Plan string `json:"plan"`
 	// The version of the plan that the tenant has.
@@ -1886,8 +1916,22 @@ type RelayedMember struct {
 	Relay string `json:"relay"`
 }
 
+// ReservedSlug is the slug of a deleted tenant. Only the former owner can use it again, until the platform releases
+// it.
+type ReservedSlug struct {
+	// The id of the organization that may use it. If it is null, only a tenant without an organization may.
+	Organization string `json:"organization,omitzero"`
+	// When the tenant was deleted.
+	ReservedAt time.Time `json:"reserved_at"`
+	// The slug.
+	Slug string `json:"slug"`
+	// The id of the deleted tenant.
+	Tenant string `json:"tenant"`
+}
+
 // ResponseMatch says which message on the response topic is the response: the one with the Correlation Data of the
-// request (`correlation`, unless given), or the first one (`any`, for devices with MQTT 3).
+// request (`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3). Requests
+// with `any` take turns on their response topic.
 type ResponseMatch string
 
 // The values of [ResponseMatch]. A newer server may send others.
@@ -2300,10 +2344,13 @@ type TenantSettings struct {
 	// Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs level
 	// 4.
 	EventLog EventLog `json:"event_log,omitzero"`
+	// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes and its
+	// Receive Maximum count. Choose a number for weak MQTT 3 devices.
+	MaxInflight MaxInflight `json:"max_inflight,omitzero"`
 	// The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version 3: it
 	// is acknowledged and dropped).
 	MaximumQoS MaximumQoS `json:"maximum_qos,omitzero"`
-	// What happens to a message that has waited a second for a limit of publishes per second.
+	// Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full.
 	OverRate OverRate `json:"over_rate,omitzero"`
 	// The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01).
 	ProtocolVersions ProtocolVersions `json:"protocol_versions,omitzero"`
@@ -2330,6 +2377,7 @@ type TenantSettings struct {
 // TenantSettingsPatch is settings to change, by name. One that is null goes back to its default.
 type TenantSettingsPatch struct {
 	EventLog                       Nullable[EventLog]                       `json:"event_log,omitzero"`
+	MaxInflight                    Nullable[MaxInflight]                    `json:"max_inflight,omitzero"`
 	MaximumQoS                     Nullable[MaximumQoS]                     `json:"maximum_qos,omitzero"`
 	OverRate                       Nullable[OverRate]                       `json:"over_rate,omitzero"`
 	ProtocolVersions               Nullable[ProtocolVersions]               `json:"protocol_versions,omitzero"`
@@ -2612,6 +2660,16 @@ type WebhookAttempt struct {
 	// When it was sent.
 	Time time.Time `json:"time"`
 }
+
+// WebhookFormat is the body of a request to an event webhook. `batch` is a list of events, as
+// `application/cloudevents-batch+json`. `single` is one event, as `application/json`.
+type WebhookFormat string
+
+// The values of [WebhookFormat]. A newer server may send others.
+const (
+	WebhookFormatBatch  WebhookFormat = "batch"
+	WebhookFormatSingle WebhookFormat = "single"
+)
 
 // Whoami is the body of GET /v1/whoami.
 type Whoami struct {

@@ -671,7 +671,7 @@ func (p ListBansParams) apply(r *request) error {
 
 // PutBan creates one of the bans, or replaces it whole.
 //
-// It calls PUT /v1/tenants/{tenant}/bans/{ban}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/bans/{ban}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - ban: Its name.
@@ -681,7 +681,7 @@ func (c *Client) PutBan(ctx context.Context, tenant string, ban string, body Ban
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "bans", ban},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -876,7 +876,7 @@ func (p ListPlatformInvoicesParams) apply(r *request) error {
 // If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers what
 // the month has cost so far.
 //
-// It calls PUT /v1/organizations/{organization}/spend-limit. Options: [IfMatch].
+// It calls PUT /v1/organizations/{organization}/spend-limit. Options: [IfMatch], [IfNoneMatch].
 //
 //   - organization: Its id or slug.
 func (c *Client) PutOrganizationSpendLimit(ctx context.Context, organization string, body SpendLimitPut, opts ...Option) (*SpendLimit, error) {
@@ -885,7 +885,7 @@ func (c *Client) PutOrganizationSpendLimit(ctx context.Context, organization str
 		method:    http.MethodPut,
 		path:      []string{"v1", "organizations", organization, "spend-limit"},
 		body:      body,
-		traits:    repeatable | takesIfMatch,
+		traits:    repeatable | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -894,7 +894,7 @@ func (c *Client) PutOrganizationSpendLimit(ctx context.Context, organization str
 // If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has cost
 // so far.
 //
-// It calls PUT /v1/tenants/{tenant}/spend-limit. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/spend-limit. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 func (c *Client) PutTenantSpendLimit(ctx context.Context, tenant string, body SpendLimitPut, opts ...Option) (*SpendLimit, error) {
@@ -903,7 +903,7 @@ func (c *Client) PutTenantSpendLimit(ctx context.Context, tenant string, body Sp
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "spend-limit"},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -987,7 +987,7 @@ func (p ListCertificateAuthoritiesParams) apply(r *request) error {
 // PutCertificateAuthority creates one of the certificate authorities, or replaces it whole.
 //
 // It calls PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}. Options: [WaitApplied],
-// [IfMatch].
+// [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - certificateAuthority: Its name.
@@ -997,7 +997,7 @@ func (c *Client) PutCertificateAuthority(ctx context.Context, tenant string, cer
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "certificate-authorities", certificateAuthority},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -1536,8 +1536,8 @@ func (c *Client) CreateCredential(ctx context.Context, tenant string, body Crede
 // DeleteCredential deletes a credential: devices that use it are disconnected.
 //
 // Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they are
-// no longer delivered. That frees no storage at once: a retained message is listed until it is replaced, deleted or
-// expires.
+// no longer delivered. Nor are they listed. Retained ones are removed in the background, and queued ones when their
+// receivers reach them.
 //
 // It calls DELETE /v1/tenants/{tenant}/credentials/{credential}. The result is nil if the response has no body.
 // Options: [DeleteCredentialParams], [WaitApplied], [IfMatch].
@@ -2705,6 +2705,32 @@ func (p ListNodesParams) apply(r *request) error {
 	return r.requireOperation("ListNodes")
 }
 
+// ListReservedSlugs lists the slugs of deleted tenants that are reserved for their owners.
+//
+// It calls GET /v1/platform/reserved-slugs. Options: [ListReservedSlugsParams].
+func (c *Client) ListReservedSlugs(ctx context.Context, opts ...Option) List[ReservedSlug] {
+	return newList[ReservedSlug](ctx, c.transport, request{
+		operation: "ListReservedSlugs",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "reserved-slugs"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListReservedSlugsParams is the [Option] with the optional parameters of [Client.ListReservedSlugs].
+type ListReservedSlugsParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListReservedSlugsParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListReservedSlugs")
+}
+
 // ListUnknownTenants lists the tenants that nodes have data of and that the control plane does not know, by id.
 //
 // That happens after the database was restored from a copy that is older than the tenant. Its devices are refused. Its
@@ -2732,6 +2758,21 @@ func (p ListUnknownTenantsParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
 	return r.requireOperation("ListUnknownTenants")
+}
+
+// ReleaseSlug releases the slug of a deleted tenant, so that anybody can take it.
+//
+// Its next owner can get the passwords and messages of all devices that still use it.
+//
+// It calls DELETE /v1/platform/reserved-slugs/{slug}.
+//
+//   - slug: The reserved slug.
+func (c *Client) ReleaseSlug(ctx context.Context, slug string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "ReleaseSlug",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "platform", "reserved-slugs", slug},
+	}, opts)
 }
 
 // DeletePolicy deletes one of the shared policies.
@@ -2795,7 +2836,7 @@ func (p ListPoliciesParams) apply(r *request) error {
 
 // PutPolicy creates one of the shared policies, or replaces it whole.
 //
-// It calls PUT /v1/tenants/{tenant}/policies/{policy}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/policies/{policy}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - policy: Its name.
@@ -2805,7 +2846,7 @@ func (c *Client) PutPolicy(ctx context.Context, tenant string, policy string, bo
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "policies", policy},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -3244,7 +3285,7 @@ func (c *Client) UseLink(ctx context.Context, body LinkUse, opts ...Option) (*Me
 // CreateTenant creates a tenant.
 //
 // A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-// many tenants as it may have.
+// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
 //
 // It calls POST /v1/tenants. Options: [WaitApplied], [IdempotencyKey].
 func (c *Client) CreateTenant(ctx context.Context, body TenantCreate, opts ...Option) (*Tenant, error) {
@@ -3261,7 +3302,8 @@ func (c *Client) CreateTenant(ctx context.Context, body TenantCreate, opts ...Op
 //
 // At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
 // sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-// `deletion_protected` while the tenant has `deletion_protection`.
+// `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its slug stays
+// reserved for its organization.
 //
 // It calls DELETE /v1/tenants/{tenant}. The result is nil if the response has no body. Options: [WaitApplied],
 // [IfMatch].
@@ -3278,7 +3320,7 @@ func (c *Client) DeleteTenant(ctx context.Context, tenant string, opts ...Option
 
 // EnsureTenant creates a tenant, or returns the one that has the slug, unchanged.
 //
-// It calls PUT /v1/tenants/{tenant}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its slug; its id, if it exists.
 func (c *Client) EnsureTenant(ctx context.Context, tenant string, body TenantEnsure, opts ...Option) (*Tenant, error) {
@@ -3287,7 +3329,7 @@ func (c *Client) EnsureTenant(ctx context.Context, tenant string, body TenantEns
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -3359,9 +3401,9 @@ func (p ListTenantsParams) apply(r *request) error {
 
 // PatchTenant changes a tenant's plan, labels, settings or protection against deletion.
 //
-// A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to its
-// default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to
-// the next message of connected devices.
+// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
+// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to the
+// next message of connected devices.
 //
 // It calls PATCH /v1/tenants/{tenant}. Options: [WaitApplied], [IfMatch].
 //
@@ -3501,7 +3543,7 @@ func (p ListTokenIssuersParams) apply(r *request) error {
 
 // PutTokenIssuer creates one of the token issuers, or replaces it whole.
 //
-// It calls PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - tokenIssuer: Its name.
@@ -3511,7 +3553,7 @@ func (c *Client) PutTokenIssuer(ctx context.Context, tenant string, tokenIssuer 
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "token-issuers", tokenIssuer},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -4007,7 +4049,7 @@ func (p ListUsersParams) apply(r *request) error {
 // The provider is not contacted until somebody signs in. Users are known by its issuer, so another name, client or
 // secret loses none of them.
 //
-// It calls PUT /v1/platform/identity-providers/{identity_provider}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/platform/identity-providers/{identity_provider}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - identityProvider: Its name.
 func (c *Client) PutIdentityProvider(ctx context.Context, identityProvider string, body IdentityProviderPut, opts ...Option) (*IdentityProvider, error) {
@@ -4016,7 +4058,7 @@ func (c *Client) PutIdentityProvider(ctx context.Context, identityProvider strin
 		method:    http.MethodPut,
 		path:      []string{"v1", "platform", "identity-providers", identityProvider},
 		body:      body,
-		traits:    repeatable | takesWait | takesIfMatch,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -4172,7 +4214,7 @@ func (p ListLoginWebhooksParams) apply(r *request) error {
 
 // PutEventWebhook creates one of the event webhooks, or replaces it whole.
 //
-// It calls PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - eventWebhook: Its name.
@@ -4182,13 +4224,13 @@ func (c *Client) PutEventWebhook(ctx context.Context, tenant string, eventWebhoo
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "event-webhooks", eventWebhook},
 		body:      body,
-		traits:    takesWait | takesIfMatch,
+		traits:    takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
 // PutLoginWebhook creates one of the login webhooks, or replaces it whole.
 //
-// It calls PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}. Options: [WaitApplied], [IfMatch].
+// It calls PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - loginWebhook: Its name.
@@ -4198,7 +4240,7 @@ func (c *Client) PutLoginWebhook(ctx context.Context, tenant string, loginWebhoo
 		method:    http.MethodPut,
 		path:      []string{"v1", "tenants", tenant, "login-webhooks", loginWebhook},
 		body:      body,
-		traits:    takesWait | takesIfMatch,
+		traits:    takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 

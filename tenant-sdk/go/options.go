@@ -27,6 +27,10 @@ func WaitApplied() Option {
 // Such a write is not sent again after a lost response, because it may itself have changed the ETag.
 func IfMatch(etag string) Option { return headerOption(takesIfMatch, "If-Match", etag) }
 
+// IfNoneMatch with "*" makes a PUT fail with [ErrAlreadyExists] if the resource exists.
+// Such a write is not sent again after a lost response, because it may itself have created the resource.
+func IfNoneMatch(etag string) Option { return headerOption(takesIfNoneMatch, "If-None-Match", etag) }
+
 // IdempotencyKey replaces the random key of a POST, so that it has one effect also if the program makes the call again.
 func IdempotencyKey(key string) Option {
 	return headerOption(takesIdempotencyKey, "Idempotency-Key", key)

@@ -23,6 +23,7 @@ const (
 	resumable
 	takesWait
 	takesIfMatch
+	takesIfNoneMatch
 	takesIdempotencyKey
 )
 
@@ -49,7 +50,8 @@ type request struct {
 func (r *request) has(t trait) bool { return r.traits&t != 0 }
 
 func (r *request) isRepeatable() bool {
-	return r.isAlwaysRepeated || r.has(repeatable) && r.header.Get("If-Match") == ""
+	isConditional := r.header.Get("If-Match") != "" || r.header.Get("If-None-Match") != ""
+	return r.isAlwaysRepeated || r.has(repeatable) && !isConditional
 }
 
 // prepare applies the options, checks the names and encodes the body. It leaves the maps of r unchanged.

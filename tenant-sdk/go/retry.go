@@ -15,7 +15,7 @@ import (
 //
 // A request that surely was not done is always sent again: no connection was made, or the server said that it is busy.
 // After a lost response or another failure of the server, the request may have been done. Then it is sent again only if
-// that is harmless: a read, a PUT or PATCH without [IfMatch], or a POST that has one Idempotency-Key in all attempts.
+// that is harmless: a read, a PUT or PATCH without a condition, or a POST that has one Idempotency-Key in all attempts.
 // Otherwise the caller gets the error, and can read the resource to find out.
 type RetryPolicy struct {
 	// MaxAttempts includes the first attempt, so 1 never retries. Default: 4. Each further node adds one.

@@ -28,6 +28,7 @@ type scenario struct {
 		Tenant, Credential, Wait string
 		ClientID                 string `json:"client_id"`
 		IfMatch                  string `json:"if_match"`
+		IfNoneMatch              string `json:"if_none_match"`
 		IdempotencyKey           string `json:"idempotency_key"`
 		Status                   tessera.TenantStatus
 		Count                    int
@@ -86,6 +87,8 @@ func (s scenario) run(t *testing.T) (outcome, error) {
 	switch s.Call {
 	case "get_tenant":
 		return withETag(api.GetTenant(ctx, args.Tenant))
+	case "ensure_tenant":
+		return withETag(api.EnsureTenant(ctx, args.Tenant, bodyOf[tessera.TenantEnsure](s), tessera.IfNoneMatch(args.IfNoneMatch)))
 	case "patch_tenant":
 		return withETag(api.PatchTenant(ctx, args.Tenant, bodyOf[tessera.TenantPatch](s), opts...))
 	case "create_credential":

@@ -5,7 +5,7 @@
 //! - [`problem`]: [`Problem`] (RFC 9457) and [`ErrorCode`], the fixed code of each refusal.
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
 //! - [`organizations`], [`plans`], [`tenants`], [`api_keys`], [`quotas`]: resources.
-//! - [`tenant_details`]: tenants with their protection against deletion.
+//! - [`tenant_details`]: tenants with their protection against deletion. [`reserved_slugs`]: the slugs of deleted ones.
 //! - [`organization_details`]: the address and limits of organizations. [`api_key_details`]: scopes and expiry of keys.
 //! - [`quota_details`]: usage of quotas, and versions of plans.
 //! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
@@ -91,6 +91,7 @@ pub mod prices;
 pub mod problem;
 pub mod quota_details;
 pub mod quotas;
+pub mod reserved_slugs;
 pub mod secret;
 pub mod sign_up;
 pub mod spend_limits;
@@ -144,7 +145,7 @@ pub use messages::{
 pub use objects::{
     Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut,
     LoginWebhook, LoginWebhookPut, ObjectInfo, PolicyPut, SharedPolicy, TokenIssuer,
-    TokenIssuerPut, VerificationCode,
+    TokenIssuerPut, VerificationCode, WebhookFormat,
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{
@@ -171,6 +172,7 @@ pub use quota_details::{
     QuotaDetails, TenantQuotas,
 };
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
+pub use reserved_slugs::ReservedSlug;
 pub use secret::Secret;
 pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
 pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};

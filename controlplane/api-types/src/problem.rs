@@ -32,7 +32,7 @@ pub struct Problem {
     /// Each wrong member of the body; empty for other refusals.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<FieldError>,
-    /// With `stale_revision`: the `ETag` that is current.
+    /// With `stale_revision` and `already_exists`: the `ETag` that is current.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_etag: Option<String>,
     /// With `forbidden`: the scope that the caller lacks.
@@ -166,6 +166,8 @@ error_codes! {
         "The link was used, was withdrawn or is too old. Ask for a new one.";
     StaleRevision = "stale_revision", 412, "Stale revision",
         "It changed since you read it. Read it again and repeat with the `ETag` that is current.";
+    AlreadyExists = "already_exists", 412, "Already exists",
+        "With `If-None-Match: *`, a PUT only creates. Choose another name, or leave the header out.";
     BodyTooLarge = "body_too_large", 413, "Body too large",
         "No request of this API needs so large a body.";
     UnsupportedMediaType = "unsupported_media_type", 415, "Unsupported media type",

@@ -15,6 +15,7 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::audit_sampling::AuditSampling;
 use crate::contract::Contract;
 use crate::event_feeds::EventFeeds;
 use crate::mail::Mailer;
@@ -22,7 +23,6 @@ use crate::metrics::PropagationTimes;
 use crate::oidc::OidcClient;
 use crate::options::ControlOptions;
 use crate::password_hashing::PasswordHashing;
-use crate::payload_reads::PayloadReads;
 use crate::permits::REQUESTS_MAX;
 use crate::public_url::PublicUrl;
 use crate::push_source::StoreSource;
@@ -63,7 +63,7 @@ pub(crate) struct App {
     pub(crate) mailer: Mailer,
     pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
-    pub(crate) payload_reads: PayloadReads,
+    pub(crate) audit_sampling: AuditSampling,
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
@@ -115,7 +115,7 @@ impl App {
             hub,
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
-            payload_reads: PayloadReads::default(),
+            audit_sampling: AuditSampling::default(),
             server_key,
             push_key,
             allowed_networks: options.allowed_networks.clone(),

@@ -11,14 +11,17 @@ use serde_json::{Value, json};
 use tessera_api_types::QuotaSource;
 use tessera_domain::Actor;
 use tessera_domain::audit::{States, stored_resource};
+use tessera_domain::write_budget::{BudgetKind, BudgetOwner, IfUsedUp};
 use tessera_store::{
     AuditLogs, AuditOrigin, AuditRecord, QuotaRows, StoreError, TenantRow, Tx, UserRow,
 };
-use tessera_tenancy::OrganizationId;
+use tessera_tenancy::{OrganizationId, TenantId};
 
 use crate::caller::Caller;
+use crate::error::ApiError;
 use crate::request_log::RequestSubject;
 use crate::shape;
+use crate::write_budget::Charge;
 
 /// What an entry says of a change: the resource, and its states as GET shows them.
 #[derive(Debug, Clone)]
@@ -78,6 +81,16 @@ impl Audit {
         self
     }
 
+    /// The tenant whose log gets the entry.
+    pub(crate) fn tenant(&self) -> Option<TenantId> {
+        Some(self.logs.as_ref()?.tenant.as_ref()?.0)
+    }
+
+    /// Whether a write has left a resource of a tenant as it was. Their states have a revision, so a new secret shows too.
+    pub(crate) fn is_unchanged(&self) -> bool {
+        self.tenant().is_some() && self.before.is_some() && self.before == self.after
+    }
+
     /// Puts the entry into these logs, unless the route has named others.
     pub(crate) fn or_in_log(mut self, logs: &AuditLogs) -> Self {
         self.logs.get_or_insert_with(|| logs.clone());
@@ -135,20 +148,38 @@ impl Auditor {
         }
     }
 
-    /// Writes an entry, which is committed with the transaction.
+    /// Writes an entry, which is committed with the transaction. No budget pays for it, so a customer must not be able to
+    /// cause it at will.
     pub(crate) async fn record(&self, tx: &mut Tx, audit: Audit) -> Result<(), StoreError> {
+        tx.add_audit_entry(&self.entry(audit)).await
+    }
+
+    /// Writes an entry, as far as its budget allows.
+    pub(crate) async fn record_charged(
+        &self,
+        tx: &mut Tx,
+        audit: Audit,
+        charge: Charge,
+    ) -> Result<(), ApiError> {
+        let entry = self.entry(audit);
+        if charge.pay(tx, entry.stored_bytes()).await? {
+            tx.add_audit_entry(&entry).await?;
+        }
+        Ok(())
+    }
+
+    fn entry(&self, audit: Audit) -> AuditRecord {
         let (mut origin, logs) = (self.origin.clone(), audit.logs.unwrap_or_default());
         origin.is_staff &= !logs
             .organization
             .is_some_and(|id| self.memberships.contains(&id));
-        let record = AuditRecord {
+        AuditRecord {
             origin,
             logs,
             operation: self.operation.clone(),
             resource: audit.resource,
             states: States::new(audit.before, audit.after),
-        };
-        tx.add_audit_entry(&record).await
+        }
     }
 }
 
@@ -158,11 +189,23 @@ pub(crate) async fn record_for_user(
     about: &RequestSubject,
     user: &UserRow,
     audit: Audit,
-) -> Result<(), StoreError> {
+) -> Result<(), ApiError> {
     let mut auditor = Auditor::of_request(about, Actor::User(user.id), user.email.as_str());
     // In an organization, such a request only ever acts as a member.
     auditor.origin.is_staff = user.platform_role.is_some() && audit.logs.is_none();
-    auditor.record(tx, audit).await
+    let charge = Charge {
+        owner: user
+            .platform_role
+            .is_none()
+            .then_some(BudgetOwner::User(user.id)),
+        kind: BudgetKind::SignIns,
+        if_used_up: match auditor.operation.as_str() {
+            // Whoever has stolen a password must not be able to keep its owner from setting a new one.
+            "use_link" | "sign_out" => IfUsedUp::Overdraw,
+            _ => IfUsedUp::Refuse,
+        },
+    };
+    auditor.record_charged(tx, audit, charge).await
 }
 
 /// `None` for a resource that is `None` itself. Serialising our own shapes cannot fail: no map has keys that are not text.

@@ -22,6 +22,7 @@ use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::error::ApiError;
 use crate::permits::RequestPermits;
+use crate::precondition::check_if_none_match;
 use crate::query_routes::OriginalUri;
 use crate::quote::shortened;
 use crate::random::random_bytes;
@@ -56,6 +57,9 @@ pub(crate) async fn edge(
     let operation = app
         .contract
         .operation(request.extensions(), request.method());
+    let condition = operation.map_or(Ok(()), |operation| {
+        check_if_none_match(request.method(), request.headers(), operation)
+    });
     let operation = operation.and_then(|operation| operation["operationId"].as_str());
     let peer = request.extensions().get::<Peer>();
     let address =
@@ -74,7 +78,7 @@ pub(crate) async fn edge(
     if let Some(address) = address {
         request.extensions_mut().insert(address);
     }
-    let answer = match check_head(request.headers()) {
+    let answer = match check_head(request.headers()).and(condition) {
         Ok(()) => {
             // So other log lines have the id, too.
             let span = tracing::info_span!("request", id);

@@ -92,6 +92,13 @@ impl ApiError {
         error
     }
 
+    pub(crate) fn already_exists(current: u64) -> Self {
+        let detail = "it exists already, and `If-None-Match: *` allows only creating it";
+        let mut error = Self::new(ErrorCode::AlreadyExists, detail);
+        error.0.current_etag = Some(etag(current));
+        error
+    }
+
     pub(crate) fn invalid(violations: Vec<Violation>) -> Self {
         Self::about_members(ErrorCode::ValidationFailed, violations)
     }

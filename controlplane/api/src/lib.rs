@@ -20,6 +20,7 @@
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file. `sse`: sends a stream.
+//! - `audit_sampling`: which frequent requests get an entry. `write_budget`: how much a customer may add to the database.
 //! - `routes`: a file for each resource, and the nodes' streams: read there how to add one. `resource` is what
 //!   such a file hands over. `handler` gives all handlers one type.
 //! - `action_routes`: resources whose name is also that of an action.
@@ -59,6 +60,7 @@ pub mod time_limits;
 mod action_routes;
 mod app;
 mod audit;
+mod audit_sampling;
 mod caller;
 mod client_address;
 mod contract;
@@ -87,7 +89,6 @@ mod oidc;
 mod outcome;
 mod password_hashing;
 mod passwords;
-mod payload_reads;
 mod permits;
 mod ports;
 mod precondition;
@@ -118,6 +119,7 @@ mod user_session;
 mod visible;
 mod visitor;
 mod write;
+mod write_budget;
 
 pub use control::{Control, run};
 pub use options::{ControlOptions, MailOptions, TENANT_IN_HOST, TlsOptions};

@@ -10,16 +10,19 @@ use axum::response::{IntoResponse, Json, Response};
 use futures_util::FutureExt as _;
 use serde::Serialize;
 use tessera_api_types::headers::etag;
+use tessera_domain::write_budget::{BudgetKind, IfUsedUp};
 use tessera_domain::{Reach, Scope};
 use tessera_store::{OrganizationRow, TenantRow, Tx, View};
 use tessera_tenancy::TenantId;
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
+use crate::audit_sampling::Activity;
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::time_limits::DATABASE_LIMIT;
 use crate::visible::{open_organization, open_tenant};
+use crate::write_budget::Charge;
 
 /// A request that reads, its caller known.
 pub(crate) struct Read {
@@ -92,25 +95,58 @@ impl Read {
 
     /// Finds a tenant whose payloads the caller may read, and notes in its audit log that the caller does so.
     pub(crate) async fn begin_reading_payloads(&self, tenant: &str) -> Result<TenantId, ApiError> {
-        let (mut tx, tenant) = self.begin_tenant(Scope::MessagesRead, tenant).await?;
-        let (reader, now) = ((self.caller.actor, tenant.id), Instant::now());
-        if self.app.payload_reads.needs_entry(reader, now) {
-            let audit = Audit::named("payloads").in_tenant(&tenant);
-            Auditor::of(&self.caller).record(&mut tx, audit).await?;
-            tx.commit().await?;
-            self.app.payload_reads.note_entry(reader, now);
-        } else {
-            tx.commit().await?;
-        }
+        let (tx, tenant) = self.begin_tenant(Scope::MessagesRead, tenant).await?;
+        tx.commit().await?;
+        let audit = Audit::named("payloads").in_tenant(&tenant);
+        self.record_sampled(Activity::ReadPayloads, tenant.id, audit)
+            .await?;
         Ok(tenant.id)
+    }
+
+    /// Writes an entry as [`Self::record_order`] does, unless the caller has had enough of this kind lately.
+    pub(crate) async fn record_sampled(
+        &self,
+        activity: Activity,
+        tenant: TenantId,
+        audit: Audit,
+    ) -> Result<(), ApiError> {
+        let (source, now) = ((self.caller.actor, activity, tenant), Instant::now());
+        if !self.app.audit_sampling.needs_entry(source, now) {
+            return Ok(());
+        }
+        let (kind, if_used_up) = match activity {
+            Activity::ReadPayloads => (BudgetKind::Orders, IfUsedUp::Refuse),
+            Activity::Publish | Activity::Retain | Activity::Subscribe => {
+                (BudgetKind::Routine, IfUsedUp::Skip)
+            }
+        };
+        self.record(audit, kind, if_used_up).await?;
+        self.app.audit_sampling.note_entry(source, now);
+        Ok(())
     }
 
     /// Writes the entry of an order to nodes. Call it before the order is sent: nodes cannot take part in a transaction, and
     /// an entry for an order that fails is better than an order without an entry.
     pub(crate) async fn record_order(&self, audit: Audit) -> Result<(), ApiError> {
+        self.record(audit, BudgetKind::Orders, IfUsedUp::Refuse)
+            .await
+    }
+
+    async fn record(
+        &self,
+        audit: Audit,
+        kind: BudgetKind,
+        if_used_up: IfUsedUp,
+    ) -> Result<(), ApiError> {
+        let view = audit
+            .tenant()
+            .map_or_else(|| self.caller.view(), View::Tenant);
+        let charge = Charge::new(&self.caller, &view, kind, if_used_up);
         let recording = async {
-            let mut tx = self.app.store.begin(self.caller.view()).await?;
-            Auditor::of(&self.caller).record(&mut tx, audit).await?;
+            let mut tx = self.app.store.begin(view).await?;
+            Auditor::of(&self.caller)
+                .record_charged(&mut tx, audit, charge)
+                .await?;
             Ok(tx.commit().await?)
         };
         let recorded = tokio::time::timeout(DATABASE_LIMIT, recording).await;

@@ -46,6 +46,7 @@ pub(crate) mod queues;
 pub(crate) mod quotas;
 pub(crate) mod receivers;
 pub(crate) mod reports;
+pub(crate) mod reserved_slugs;
 pub(crate) mod retained;
 pub(crate) mod sign_in;
 pub(crate) mod sign_up;
@@ -111,6 +112,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         platform::resource(),
         cluster::resource(),
         unknown_tenants::resource(),
+        reserved_slugs::resource(),
         oidc::resource(),
         identities::resource(),
         identity_providers::resource(),

@@ -15,19 +15,35 @@ use crate::error::ApiError;
 
 /// A node that has been silent for longer is not expected back.
 const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+/// What [`App::require_upgraded_nodes`] asks for. It does not grow with releases, or each upgrade would take features away while it lasts.
+const UPGRADED: ClusterLevel = ClusterLevel(4);
 
 impl App {
-    /// Refuses with `upgrade_needed` while a node knows less than this version. `what` names what the request would
-    /// store: "a user name with a space".
+    /// Refuses what nodes have known since level 4. Anything newer names its level in [`Self::require_nodes_of_level`].
     pub(crate) fn require_upgraded_nodes(&self, what: &str) -> Result<(), ApiError> {
-        let Some(node) = self.outdated_node() else {
+        self.require_nodes_of_level(UPGRADED, what)
+    }
+
+    /// Whether all nodes know this level.
+    pub(crate) fn all_nodes_know(&self, level: ClusterLevel) -> bool {
+        self.outdated_node(level).is_none()
+    }
+
+    /// Refuses with `upgrade_needed` while a node does not know this level. `what` names what the request would
+    /// store: "a user name with a space".
+    pub(crate) fn require_nodes_of_level(
+        &self,
+        level: ClusterLevel,
+        what: &str,
+    ) -> Result<(), ApiError> {
+        let Some(node) = self.outdated_node(level) else {
             return Ok(());
         };
         // Customers do not learn of nodes, so only the log names it.
         tracing::info!(%node, what, "a request is refused until this node is upgraded");
         let detail = format!(
             "{what} needs nodes of level {}, and a node that was seen in the last 24 hours has a lower one",
-            ClusterLevel::LATEST.0
+            level.0
         );
         Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
     }
@@ -35,22 +51,22 @@ impl App {
     /// Makes a transaction with many changes cheaper, unless a former control plane may still have to read them. Control planes
     /// are upgraded first, so none is left when all nodes are upgraded.
     pub(crate) fn batch_changes_if_upgraded(&self, tx: &mut Tx) {
-        if self.outdated_node().is_none() {
+        if self.all_nodes_know(UPGRADED) {
             tx.allow_change_batches();
         }
     }
 
-    fn outdated_node(&self) -> Option<NodeId> {
+    fn outdated_node(&self, level: ClusterLevel) -> Option<NodeId> {
         let (nodes, now) = (self.hub.nodes(), Instant::now());
-        let outdated = nodes.iter().find(|view| is_outdated(view, now));
+        let outdated = nodes.iter().find(|view| is_outdated(view, level, now));
         outdated.map(|view| view.node)
     }
 }
 
 /// A node without a report does not count: every version sends one as soon as it has opened its stream.
-fn is_outdated(view: &NodeView, now: Instant) -> bool {
+fn is_outdated(view: &NodeView, level: ClusterLevel, now: Instant) -> bool {
     let report = view.report.as_ref();
-    report.is_some_and(|report| report.level_max < Some(ClusterLevel::LATEST))
+    report.is_some_and(|report| report.level_max < Some(level))
         && now.saturating_duration_since(view.last_seen_at) < EXPECTED_FOR
 }
 
@@ -75,7 +91,7 @@ mod tests {
                 format!(r#"{{"node":1,"incarnation":1,"timeline":null,"revision":0{level}}}"#);
             let mut nodes = KnownNodes::default();
             nodes.take_report(serde_json::from_str(&report).unwrap(), seen);
-            let found = is_outdated(&nodes.nodes()[0], seen + silent_for);
+            let found = is_outdated(&nodes.nodes()[0], UPGRADED, seen + silent_for);
             assert_eq!(found, expected, "{report} after {silent_for:?}");
         }
     }

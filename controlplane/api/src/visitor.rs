@@ -162,7 +162,7 @@ impl Visitor {
         audit: Audit,
     ) -> Result<(), ApiError> {
         self.about.actor(Actor::User(user.id));
-        Ok(record_for_user(tx, &self.about, user, audit).await?)
+        record_for_user(tx, &self.about, user, audit).await
     }
 
     fn user_agent(&self) -> String {

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use tessera_api_types::headers::{IDEMPOTENCY_KEY, IDEMPOTENT_REPLAYED};
 use tessera_api_types::{Applied, ErrorCode};
 use tessera_domain::idempotency::fingerprint;
+use tessera_domain::write_budget::{BudgetKind, IfUsedUp, ROW_BYTES};
 use tessera_domain::{IdempotencyKey, Scope, Scopes};
 use tessera_store::{AuditLogs, Claim, OrganizationRow, StoredResponse, TenantRow, Tx, View};
 use tessera_tenancy::{HistoryPoint, Revision, SecretDigest};
@@ -35,6 +36,7 @@ use crate::random::random_bytes;
 use crate::restoring::refuse_while_restoring_logins;
 use crate::time_limits::{DATABASE_LIMIT, WAIT_LIMIT, database_deadline};
 use crate::visible::{open_organization, open_tenant};
+use crate::write_budget::Charge;
 
 /// The parameters of a write.
 #[derive(Debug, Clone, Copy, Deserialize, IntoParams)]
@@ -225,7 +227,9 @@ impl Write {
                 return Ok(earlier);
             }
             let result = effect(&mut tx, ()).await;
-            let result = self.record(&mut tx, &AuditLogs::default(), result).await;
+            let result = self
+                .record(&mut tx, view, &AuditLogs::default(), result)
+                .await;
             self.settle(tx, view, idempotency.as_ref(), result).await
         };
         let settled = self.within_limit(writing).await?;
@@ -251,7 +255,7 @@ impl Write {
                 Some(locked) => {
                     let logs = AuditLogs::of_organization(locked.id);
                     let result = effect(&mut tx, locked).await;
-                    self.record(&mut tx, &logs, result).await
+                    self.record(&mut tx, view, &logs, result).await
                 }
                 None => Err(self.caller.does_not_see("organization", organization)),
             };
@@ -282,7 +286,7 @@ impl Write {
                         refuse_while_restoring_logins(&mut tx, &locked).await?;
                     }
                     let result = effect(&mut tx, locked).await;
-                    self.record(&mut tx, &logs, result).await
+                    self.record(&mut tx, view, &logs, result).await
                 }
                 // It was deleted, or moved to another organization, while this request waited for the lock.
                 Some(_) | None => Err(self.caller.does_not_see("tenant", tenant)),
@@ -305,7 +309,7 @@ impl Write {
                 open_tenant(&self.app, &self.caller, scope.into(), tenant).await?;
             let (view, logs) = (View::Tenant(found.id), AuditLogs::of_tenant(&found));
             let result = effect(&mut tx, found).await;
-            let result = self.record(&mut tx, &logs, result).await;
+            let result = self.record(&mut tx, &view, &logs, result).await;
             self.settle(tx, &view, None, result).await
         };
         let settled = self.within_limit(writing).await?;
@@ -316,13 +320,24 @@ impl Write {
     async fn record(
         &self,
         tx: &mut Tx,
+        view: &View,
         logs: &AuditLogs,
         effect: Result<Audited, ApiError>,
     ) -> Result<Outcome, ApiError> {
         let Audited { outcome, audits } = effect?;
         let auditor = Auditor::of(&self.caller);
         for audit in audits {
-            auditor.record(tx, audit.or_in_log(logs)).await?;
+            let audit = audit.or_in_log(logs);
+            let (kind, if_used_up) = if self.method == Method::DELETE {
+                // A flood with a stolen key must not keep the owner from deleting that key.
+                (BudgetKind::Changes, IfUsedUp::Overdraw)
+            } else if audit.is_unchanged() && tx.recorded().is_none() {
+                (BudgetKind::Routine, IfUsedUp::Skip)
+            } else {
+                (BudgetKind::Changes, IfUsedUp::Refuse)
+            };
+            let charge = Charge::new(&self.caller, view, kind, if_used_up);
+            auditor.record_charged(tx, audit, charge).await?;
         }
         Ok(outcome)
     }
@@ -448,6 +463,11 @@ impl Write {
         };
         // Serialising our own shapes cannot fail: no map has keys that are not text.
         let text = serde_json::to_vec(&answer).unwrap_or_default();
+        // A request with an entry has paid for that. Any other has changed nothing, so it is safe to repeat without its response.
+        let charge = Charge::new(&self.caller, view, BudgetKind::Responses, IfUsedUp::Skip);
+        if !tx.has_audit_entry() && !charge.pay(tx, (ROW_BYTES + text.len()) as u64).await? {
+            return Ok(());
+        }
         let (server, salt) = (&self.app.server_key, random_bytes()?);
         let sealed = idempotency.key.seal(server, self.caller.actor, salt, &text);
         let sealed = sealed.ok_or_else(|| {

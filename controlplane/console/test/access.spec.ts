@@ -116,7 +116,6 @@ test("a ban disconnects its client, and keeps it out until it is deleted", async
   await panel.getByRole("link", { name: "Edit" }).click();
   await expect.poll(() => device.connected).toBe(false);
   await expect(connect(login, "Truck/7 ")).rejects.toThrow(/Banned/);
-  await expect(page.getByText("at the same moment")).toHaveCount(0);
 
   const { expires_at } = await stored();
   expect(Date.parse(expires_at ?? "")).toBeGreaterThan(Date.now());

@@ -26,8 +26,8 @@ pub struct NewBan {
 }
 
 impl NewBan {
-    /// The ban, if all its members are right.
-    pub fn check(self, name: ObjectName) -> Result<Ban, Violation> {
+    /// The ban, if all its members are right. `former` is the one that it replaces, and `now` is in Unix seconds.
+    pub fn check(self, name: ObjectName, former: Option<&Ban>, now: u64) -> Result<Ban, Violation> {
         if self.client_ids.is_empty() && self.usernames.is_empty() && self.addresses.is_empty() {
             let detail = "must have a value in `client_ids`, `usernames` or `addresses`";
             return Err(Violation::new("", "empty", detail));
@@ -43,7 +43,10 @@ impl NewBan {
             client_ids: self.client_ids,
             usernames: self.usernames,
             reason: self.reason,
-            expires_at_seconds: self.expires_at.map(check_end).transpose()?,
+            expires_at_seconds: self
+                .expires_at
+                .map(|end| check_end(end, former, now))
+                .transpose()?,
         })
     }
 }
@@ -73,12 +76,13 @@ fn check_range(pointer: &str, text: &str) -> Result<AddressRange, Violation> {
     text.parse().map_err(invalid)
 }
 
-fn check_end(time: OffsetDateTime) -> Result<u64, Violation> {
-    let seconds = u64::try_from(time.unix_timestamp()).ok();
-    seconds
-        .filter(|seconds| *seconds <= EXPIRES_AT_SECONDS_MAX)
-        .ok_or_else(|| {
-            let detail = "must be in the years 1970 to 9999";
-            Violation::new("/expires_at", "invalid_value", detail)
-        })
+/// An expired ban may keep its end, so that a script can write it again.
+fn check_end(time: OffsetDateTime, former: Option<&Ban>, now: u64) -> Result<u64, Violation> {
+    let former_end = former.and_then(|ban| ban.expires_at_seconds);
+    let detail = match u64::try_from(time.unix_timestamp()) {
+        Ok(end) if end > EXPIRES_AT_SECONDS_MAX => "must be before the year 10000 in UTC",
+        Ok(end) if end > now || Some(end) == former_end => return Ok(end),
+        Ok(_) | Err(_) => "is in the past, and must be in the future; to end a ban now, delete it",
+    };
+    Err(Violation::new("/expires_at", "invalid_value", detail))
 }

@@ -5,7 +5,7 @@
 //! - [`api_key`]: the owner, scopes and expiry of a key. [`organization`]: the limits of an organization.
 //! - [`quota`]: plans, overrides, and the effective limits that nodes are told.
 //! - [`setting`], [`policy`], [`login`], [`object`]: what a body may say of settings, of policies, of logins, and of
-//!   token issuers and webhooks.
+//!   token issuers and webhooks. [`object_counts`]: how many of these a tenant may have. [`webhook_headers`]: which headers a webhook may have.
 //! - [`explain`]: what a policy decides, for people; [`possession`]: whom a certificate authority belongs to.
 //! - [`delivery`]: why a client would not get a message. [`trace`]: puts the nodes' records of a trace together.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
@@ -19,6 +19,7 @@
 //! - [`usage`]: the steps of its history, and which of them answer a request.
 //! - [`billing`]: prices, the charges of a month, and spend limits.
 //! - [`audit`]: what an entry of the audit log keeps of a resource. [`spreadsheet`]: text in CSV files.
+//! - [`write_budget`]: how much history a customer can make the database keep.
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
 //! - [`seal`]: encrypts waiting mail and the cookie of a sign-in at an identity provider.
@@ -49,6 +50,7 @@ pub mod idempotency;
 pub mod labels;
 pub mod login;
 pub mod object;
+pub mod object_counts;
 pub mod organization;
 pub mod policy;
 pub mod possession;
@@ -70,6 +72,8 @@ pub mod token;
 pub mod trace;
 pub mod usage;
 pub mod user;
+pub mod webhook_headers;
+pub mod write_budget;
 
 pub use actor::Actor;
 pub use api_key::{KeyOwner, KeyTerms};

@@ -8,6 +8,8 @@ use crate::text::Violation;
 pub const LIMIT_MAX: u32 = 100_000;
 /// Plans that one organization may choose from.
 pub const PLANS_MAX: usize = 100;
+/// Slugs of deleted tenants that an organization may have reserved, beyond one for each tenant that it may have.
+const SPARE_SLUGS: u32 = 100;
 
 /// What an organization's own members and keys may create. It does not bind the platform.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,6 +34,12 @@ impl Default for OrganizationLimits {
 }
 
 impl OrganizationLimits {
+    /// With this many reserved slugs, a new tenant must have one of them; `None` is unlimited.
+    pub fn reserved_slugs_max(&self) -> Option<u32> {
+        self.tenants
+            .map(|tenants| tenants.saturating_add(SPARE_SLUGS))
+    }
+
     /// Refuses a plan that the organization may not choose, whether it exists or not.
     pub fn check_plan(&self, pointer: &str, plan: &PlanSlug) -> Result<(), Violation> {
         if self.plans.contains(plan) {

@@ -46,6 +46,15 @@ impl SeedPlan {
             values.with(row.code, (self.pick)(row))
         })
     }
+
+    /// Its values for the limits in which a stored version differs.
+    pub fn changes_from(&self, stored: &LimitValues) -> Vec<(LimitCode, Option<u64>)> {
+        let own = self.limits();
+        let differing = LIMITS
+            .iter()
+            .filter(|row| own.get(row.code) != stored.get(row.code));
+        differing.map(|row| (row.code, (self.pick)(row))).collect()
+    }
 }
 
 /// One override.

@@ -175,6 +175,25 @@ impl Tx {
         Ok(row.try_into()?)
     }
 
+    /// The key that has been expired for longest, if its owner has no room for another one.
+    pub async fn expired_api_key_to_evict(
+        &mut self,
+        owner: KeyOwner,
+    ) -> Result<Option<ApiKeyRow>, StoreError> {
+        let row = sqlx::query_as!(
+            Row,
+            r#"select api_key_id, tenant_id, organization_id, name, role, scopes, expires_at, key_id, digest, revision,
+                created_at, created_by, last_used_at
+            from api_keys
+            where owner_id = $1 and expires_at <= now() and (select count(*) from api_keys where owner_id = $1) >= $2
+            order by expires_at limit 1"#,
+            owner_id(&owner),
+            i64::from(API_KEYS_MAX)
+        );
+        let row = row.fetch_optional(&mut *self.sql).await?;
+        row.map(ApiKeyRow::try_from).transpose()
+    }
+
     /// One key of this owner.
     pub async fn api_key(
         &mut self,

@@ -2,6 +2,7 @@
 
 use tessera_domain::Actor;
 use tessera_domain::audit::States;
+use tessera_domain::write_budget::ROW_BYTES;
 use tessera_tenancy::{OrganizationId, TenantId, TenantSlug};
 
 use crate::error::StoreError;
@@ -68,6 +69,21 @@ pub struct AuditRecord {
     pub states: States,
 }
 
+impl AuditRecord {
+    /// About how many bytes the database needs for it.
+    pub fn stored_bytes(&self) -> u64 {
+        let texts = [
+            &self.states.before,
+            &self.states.after,
+            &self.origin.actor_name,
+            &self.origin.request_id,
+        ];
+        let texts: usize = texts.into_iter().flatten().map(String::len).sum();
+        // The resource is also in an index of each of the three logs.
+        (ROW_BYTES + texts + 4 * self.resource.len()) as u64
+    }
+}
+
 impl Tx {
     /// Adds an entry. The database gives it its time. The view of a tenant can add only entries of that tenant.
     pub async fn add_audit_entry(&mut self, record: &AuditRecord) -> Result<(), StoreError> {
@@ -96,7 +112,13 @@ impl Tx {
             states.after.as_deref()
         ))
         .await?;
+        self.has_audit_entry = true;
         Ok(())
+    }
+
+    /// Whether this transaction has added an entry.
+    pub const fn has_audit_entry(&self) -> bool {
+        self.has_audit_entry
     }
 
     /// Deletes some of the entries that are older than 400 days. Row security refuses to delete younger ones.

@@ -103,6 +103,12 @@ impl Tx {
         &mut self,
         name: &ObjectName,
     ) -> Result<Option<ProviderRow>, StoreError> {
+        // A name that is free has no row to lock, and two requests must not both find it free.
+        self.run(sqlx::query!(
+            "select pg_advisory_xact_lock(hashtextextended('identity provider ' || $1, 0))",
+            name.as_str()
+        ))
+        .await?;
         self.run(sqlx::query!(
             "select from identity_providers where name = $1 for update",
             name.as_str()

@@ -11,7 +11,7 @@
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
 //!   configuration at one revision.
 //! - [`deletions`]: deleted tenants, until every node has removed their data; [`unknown_tenants`]: data that
-//!   nodes have of others.
+//!   nodes have of others. [`reserved_slugs`]: the slugs that deleted tenants leave.
 //! - `purge`: deletes the rows of a deleted tenant in steps. `prune`: the same for expired rows.
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is;
 //!   `last_backup`: how old the newest backup is.
@@ -20,7 +20,7 @@
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
 //! - [`billing`]: prices, invoices and spend limits.
 //! - [`audit`]: adds entries to the audit log; [`audit_pages`] reads it.
-//! - [`idempotency`]: stored answers.
+//! - [`idempotency`]: stored answers. `write_budgets`: how much customers may add to these and to the audit log.
 //! - For several control planes: [`listen`] tells each what the others wrote, [`forwarded`] has requests to nodes and their
 //!   responses, and [`jobs`] lets one of them do each step of a job.
 //! - [`nodes`]: what nodes have applied; [`reports`]: what else they report, each report counted once;
@@ -32,8 +32,8 @@
 //!   every statement: the store does not start with a role that can bypass it.
 //! - Nothing is kept in a session of PostgreSQL but LISTEN, and cached statements where no pooler is in between. Each
 //!   transaction sets its role and its time-outs.
-//! - A change that nodes need takes the next revision in the same transaction, after all other locks. Locks are taken in the order
-//!   organization, tenant, credential, counter.
+//! - A change that nodes need takes the next revision in the same transaction. Locks are taken in the order
+//!   organization, tenant, credential, counter, write budget.
 //! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
 //!   to an unbounded number of rows.
 //! - Of a secret only the digest is stored, of a password only the hash. The secrets of webhooks are stored whole:
@@ -85,6 +85,7 @@ mod purge;
 pub mod quotas;
 pub mod refused_connections;
 pub mod reports;
+pub mod reserved_slugs;
 pub mod restores;
 pub mod sign_up;
 pub mod snapshot;
@@ -95,6 +96,7 @@ pub mod usage;
 pub mod usage_history;
 pub mod user_sessions;
 pub mod users;
+mod write_budgets;
 
 mod convert;
 mod pooler;
@@ -132,13 +134,17 @@ pub use organizations::{
 pub use plans::PlanRow;
 pub use quotas::{EndedOverrides, QuotaRows};
 pub use refused_connections::{REFUSALS_PER_TENANT_MAX, RefusedConnectionRow};
+pub use reserved_slugs::ReservedSlugRow;
 pub use restores::{RestoreRow, RestoreStage};
 pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};
-pub use tenants::{CreateTenantError, TenantFilter, TenantNew, TenantRef, TenantRow, TenantUpdate};
+pub use tenants::{
+    CreateTenantError, TenantDefaults, TenantFilter, TenantNew, TenantRef, TenantRow, TenantUpdate,
+};
 pub use unknown_tenants::UnknownTenantRow;
-pub use usage::{NearLimitRow, UsageRow};
+pub use usage::{NearLimitRow, UsageRow, dropped_by_reason};
 pub use usage_history::{TenantUsageRow, UsageOf};
 pub use user_sessions::{UserSessionNew, UserSessionRow};
 pub use users::{UserNew, UserRow};
+pub use write_budgets::BudgetUsedUp;

@@ -1,5 +1,6 @@
 //! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks.
 
+use tessera_domain::object_counts::ObjectCounts;
 use tessera_tenancy::{ChangeBody, ObjectId, ObjectType, Revision, TenantId, TenantObject};
 use time::OffsetDateTime;
 
@@ -120,6 +121,35 @@ impl Tx {
         .fetch_all(&mut *self.sql)
         .await?;
         rows.into_iter().map(ObjectRow::try_from).collect()
+    }
+
+    /// How many objects of each type a tenant has.
+    pub async fn object_counts(&mut self, tenant: TenantId) -> Result<ObjectCounts, StoreError> {
+        let types = sqlx::query_scalar!(
+            "select type from tenant_objects where tenant_id = $1",
+            tenant.as_bytes()
+        );
+        let types = types.fetch_all(&mut *self.sql).await?;
+        let count = |of: ObjectType| (of, types.iter().filter(|one| *one == of.as_str()).count());
+        Ok(ObjectCounts(ObjectType::ALL.map(count).into()))
+    }
+
+    /// The ban of a tenant that has been expired for longest, if any is. `now` is in Unix seconds.
+    pub async fn oldest_expired_ban(
+        &mut self,
+        tenant: TenantId,
+        now: u64,
+    ) -> Result<Option<ObjectRow>, StoreError> {
+        let row = sqlx::query_as!(
+            Row,
+            r#"select object_id, body, revision, config_revision, created_at, updated_at from tenant_objects
+            where tenant_id = $1 and type = 'ban' and (body ->> 'expires_at_seconds')::bigint <= $2
+            order by (body ->> 'expires_at_seconds')::bigint, name limit 1"#,
+            tenant.as_bytes(),
+            signed(now)?
+        );
+        let row = row.fetch_optional(&mut *self.sql).await?;
+        row.map(ObjectRow::try_from).transpose()
     }
 
     /// Creates an object, and records the change for the nodes. The transaction has locked the tenant, and found no

@@ -1,7 +1,7 @@
 //! Plans and what they grant.
 
-use tessera_domain::PLANS;
 use tessera_domain::billing::Prices;
+use tessera_domain::{PLANS, SeedPlan};
 use tessera_tenancy::{LimitCode, LimitValues, PlanSlug};
 
 use crate::convert::{from_json, parsed, signed, to_json, unsigned};
@@ -26,23 +26,52 @@ struct Row {
 }
 
 impl Store {
-    /// Makes sure that the built-in plans exist. One that exists stays as it is, also if this version has new limits:
-    /// an upgrade restricts nobody.
+    /// Makes sure that the built-in plans exist. One that the operator has not changed gets a new version if the registry has
+    /// other values. Tenants keep their versions, so an upgrade restricts nobody.
     pub async fn seed_plans(&self) -> Result<(), StoreError> {
         let mut tx = self.begin(View::Platform).await?;
         for plan in &PLANS {
-            tx.run(sqlx::query!(
-                "insert into plans (slug, limits) values ($1, $2) on conflict do nothing",
-                plan.slug,
-                to_json(&plan.limits())?
-            ))
-            .await?;
+            tx.seed_plan(plan).await?;
         }
         tx.commit().await
     }
 }
 
 impl Tx {
+    async fn seed_plan(&mut self, plan: &SeedPlan) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "insert into plans (slug, limits, built_in_version) values ($1, $2, 1) on conflict do nothing",
+            plan.slug,
+            to_json(&plan.limits())?
+        ))
+        .await?;
+        let unchanged = sqlx::query_as!(
+            Row,
+            "select slug, version, limits from plans where slug = $1 and version = built_in_version for no key update",
+            plan.slug
+        );
+        let Some(stored) = unchanged.fetch_optional(&mut *self.sql).await? else {
+            return Ok(());
+        };
+        let stored = PlanRow::try_from(stored)?;
+        let changes = plan.changes_from(&stored.limits);
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let added = self.add_plan_version(&stored.slug, &changes, None).await?;
+        self.run(sqlx::query!(
+            "update plans set built_in_version = version where slug = $1",
+            plan.slug
+        ))
+        .await?;
+        tracing::info!(
+            plan = plan.slug,
+            version = added.version,
+            "a built-in plan has a new version for new tenants"
+        );
+        Ok(())
+    }
+
     /// Every plan, by slug.
     pub async fn plans(&mut self) -> Result<Vec<PlanRow>, StoreError> {
         let rows = sqlx::query_as!(Row, "select slug, version, limits from plans order by slug")

@@ -74,6 +74,8 @@ pub struct Tx {
     pub(crate) recorded: Option<HistoryPoint>,
     /// See [`Tx::allow_change_batches`].
     pub(crate) may_batch_changes: bool,
+    /// See [`Tx::has_audit_entry`].
+    pub(crate) has_audit_entry: bool,
 }
 
 impl Store {
@@ -162,6 +164,7 @@ impl Store {
             sql: Box::new(sql),
             recorded: None,
             may_batch_changes: false,
+            has_audit_entry: false,
         })
     }
 

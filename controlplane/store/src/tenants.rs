@@ -13,6 +13,7 @@ use time::OffsetDateTime;
 use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
 use crate::organizations::id_list;
+use crate::reserved_slugs::is_about_reserved_slug;
 use crate::store::Tx;
 
 /// The policy that every tenant starts with, and that its credentials have.
@@ -64,6 +65,20 @@ pub struct TenantNew {
     pub labels: BTreeMap<String, String>,
     /// Whether a request to delete it is refused.
     pub deletion_protection: bool,
+    /// Which settings and which version of its plan it gets.
+    pub defaults: TenantDefaults,
+}
+
+/// What a tenant begins with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TenantDefaults {
+    /// The settings of new tenants, and the newest version of its plan.
+    New,
+    /// No settings, and the newest version of its plan. It is restored or adopted, so devices may know its slug already.
+    Recovered,
+    /// No settings, and no version of its plan that an upgrade has added. Nodes of the first release refuse a push with a
+    /// setting or a limit that they do not know.
+    ForOldNodes,
 }
 
 /// How a caller names a tenant.
@@ -111,6 +126,9 @@ pub enum CreateTenantError {
     /// Another has the slug.
     #[error("the slug is taken")]
     SlugTaken,
+    /// A deleted tenant of another owner had the slug. The transaction can only be rolled back.
+    #[error("the slug is reserved")]
+    SlugReserved,
     /// The database failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -220,18 +238,32 @@ impl Tx {
 
     /// Creates a tenant with its policy, and records the change for the nodes. Its plan exists.
     pub async fn create_tenant(&mut self, new: &TenantNew) -> Result<TenantRow, CreateTenantError> {
+        let settings = match new.defaults {
+            TenantDefaults::New => SettingValues::for_new_tenant(),
+            TenantDefaults::Recovered | TenantDefaults::ForOldNodes => SettingValues::default(),
+        };
         let statement = sqlx::query!(
-            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, plan_version)
-            values ($1, $2, $3, $4, $5, $6, (select version from plans where slug = $3))
+            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, settings, had_logins,
+                plan_version)
+            values ($1, $2, $3, $4, $5, $6, $7, $8,
+                (select case when $9 and version = built_in_version then 1 else version end from plans where slug = $3))
             on conflict (slug) do nothing"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.plan.as_str(),
             new.organization.as_ref().map(|id| id.as_bytes().as_slice()),
             to_json(&new.labels)?,
-            new.deletion_protection
+            new.deletion_protection,
+            to_json(&settings)?,
+            new.defaults == TenantDefaults::Recovered,
+            new.defaults == TenantDefaults::ForOldNodes
         );
-        let inserted = self.run(statement).await?;
+        let inserted = match self.run(statement).await {
+            Err(error) if is_about_reserved_slug(&error) => {
+                return Err(CreateTenantError::SlugReserved);
+            }
+            result => result?,
+        };
         if inserted == 0 {
             return Err(CreateTenantError::SlugTaken);
         }

@@ -71,6 +71,20 @@ impl ClusterLevel {
     pub const COUNTED_PUBLISHERS: Self = Self(4);
     /// A follower asks its leader how much of the log all replicas have, and purges that.
     pub const REPLICATED_INDEX: Self = Self(4);
+    /// Sessions do not expire while their tenant is locked out.
+    pub const PAUSED_EXPIRY: Self = Self(5);
+    /// An event webhook can have headers, and can get one event in each request.
+    pub const WEBHOOK_OPTIONS: Self = Self(5);
+    /// A tenant can have more than 256 objects, because each type has reserved room.
+    pub const RESERVED_OBJECTS: Self = Self(5);
+    /// The sessions and connections of HTTP requests take no place from devices.
+    pub const HTTP_COUNTED_APART: Self = Self(5);
+    /// Only one HTTP request with `match: any` waits on a response topic, on all nodes together.
+    pub const RESPONSE_LOCKS: Self = Self(5);
+    /// Nodes ask each other for a tenant's figures below `$SYS/broker/`.
+    pub const CLUSTER_FIGURES: Self = Self(5);
+    /// The retained messages of a purged credential are removed.
+    pub const PURGED_RETAINED: Self = Self(5);
     /// The highest level that this version knows.
-    pub const LATEST: Self = Self::LARGE_MESSAGES;
+    pub const LATEST: Self = Self(5);
 }

@@ -14,7 +14,9 @@ use crate::names::ObjectName;
 use crate::policy::{Policy, Statements};
 
 pub use self::ban::{AddressRange, AddressRangeError, Ban, BanIndex, BanSubject};
-pub use self::webhook::{DROPPED_EVENT_TYPE, EVENT_TYPES, LOG_EVENT_TYPES, WebhookSecret};
+pub use self::webhook::{
+    DROPPED_EVENT_TYPE, EVENT_TYPES, LOG_EVENT_TYPES, WebhookFormat, WebhookHeaders, WebhookSecret,
+};
 
 /// Something that a tenant has besides its credentials.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -160,6 +162,12 @@ pub struct EventWebhook {
     /// The types of events that it gets; all if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<String>,
+    /// Sent with each request.
+    #[serde(default, skip_serializing_if = "WebhookHeaders::is_empty")]
+    pub headers: WebhookHeaders,
+    /// How many events a request has.
+    #[serde(default, skip_serializing_if = "WebhookFormat::is_batch")]
+    pub format: WebhookFormat,
 }
 
 /// What an object is, without its content.
@@ -182,8 +190,14 @@ pub enum ObjectType {
 impl TenantObject {
     /// Bytes of one object as JSON.
     pub const JSON_BYTES_MAX: usize = 16_384;
+    /// Objects of each type that a tenant can have, however many it has of other types.
+    pub const RESERVED_PER_TYPE: usize = 32;
+    /// Further objects of one tenant, of all types together.
+    pub const SHARED_MAX: usize = 224;
     /// Objects of one tenant. A node reads them all when a device of the tenant connects.
-    pub const COUNT_MAX: usize = 256;
+    pub const COUNT_MAX: usize = ObjectType::ALL.len() * Self::RESERVED_PER_TYPE + Self::SHARED_MAX;
+    /// Nodes below level 5 refuse a push that gives a tenant more objects than this.
+    pub const COUNT_MAX_BELOW_LEVEL_5: usize = 256;
 
     /// What it is.
     pub const fn object_type(&self) -> ObjectType {
@@ -232,6 +246,11 @@ impl TenantObject {
         }
     }
 
+    /// Whether nodes below [`crate::ClusterLevel::WEBHOOK_OPTIONS`] refuse a push with it.
+    pub fn has_webhook_options(&self) -> bool {
+        matches!(self, Self::EventWebhook(webhook) if !webhook.headers.is_empty() || !webhook.format.is_batch())
+    }
+
     /// What its devices may do, if devices log in with it.
     pub const fn policy_of_devices(&self) -> Option<&Policy> {
         match self {
@@ -254,6 +273,16 @@ impl TokenIssuer {
 }
 
 impl ObjectType {
+    /// Every type.
+    pub const ALL: [Self; 6] = [
+        Self::Policy,
+        Self::TokenIssuer,
+        Self::CertificateAuthority,
+        Self::LoginWebhook,
+        Self::EventWebhook,
+        Self::Ban,
+    ];
+
     /// Its name in the database and on the wire.
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -340,8 +369,31 @@ mod tests {
                 url: url.into(),
                 secret,
                 events: Vec::new(),
+                headers: WebhookHeaders::default(),
+                format: WebhookFormat::Batch,
             }),
             &json!({"type": "event_webhook", "name": "main", "url": url, "secret": "whsec_AA"}),
         );
+    }
+
+    #[test]
+    fn the_options_of_an_event_webhook_are_golden_and_debug_shows_no_value() {
+        for (option, value) in [
+            ("headers", json!({"Authorization": "Bearer x"})),
+            ("format", json!("single")),
+        ] {
+            let mut json =
+                json!({"type": "event_webhook", "name": "main", "url": "u", "secret": "s"});
+            assert!(
+                !TenantObject::deserialize(&json)
+                    .unwrap()
+                    .has_webhook_options()
+            );
+            json[option] = value;
+            let object = TenantObject::deserialize(&json).unwrap();
+            golden(&object, &json);
+            assert!(object.has_webhook_options());
+            assert!(!format!("{object:?}").contains("Bearer"));
+        }
     }
 }

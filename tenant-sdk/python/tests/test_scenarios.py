@@ -74,6 +74,8 @@ def call(
     match name:
         case "get_tenant":
             return api.get_tenant(tenant)
+        case "ensure_tenant":
+            return api.ensure_tenant(tenant, if_none_match=given.get("if_none_match"), **body)
         case "patch_tenant":
             return api.patch_tenant(tenant, if_match=given.get("if_match"), **body)
         case "create_credential":

@@ -39,7 +39,7 @@ pub mod untyped;
 mod versioned;
 
 pub use api::Api;
-pub use call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+pub use call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 pub use client::{Client, ClientBuilder};
 pub use download::Download;
 pub use error::{ApiError, Error};

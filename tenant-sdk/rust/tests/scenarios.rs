@@ -94,6 +94,11 @@ impl Scenario {
                 let tenant = api.get_tenant(text("tenant")).await?;
                 json!({"value": tenant.value, "etag": tenant.etag})
             }
+            "ensure_tenant" => {
+                let call = api.ensure_tenant(text("tenant"), &self.argument("body"));
+                let tenant = call.if_none_match(text("if_none_match")).await?;
+                json!({"value": tenant.value, "etag": tenant.etag})
+            }
             "patch_tenant" => {
                 let mut call = api.patch_tenant(text("tenant"), &self.argument("body"));
                 if let Some(etag) = self.text("if_match") {

@@ -15,6 +15,7 @@ export interface Call extends CallOptions {
   query?: Readonly<Record<string, QueryValue>>;
   body?: unknown;
   ifMatch?: string | undefined;
+  ifNoneMatch?: string | undefined;
   idempotencyKey?: string | undefined;
   accept?: string;
   lastEventId?: string | undefined;
@@ -44,12 +45,13 @@ export function encodeCall(call: Call): EncodedCall {
       accept: call.accept ?? "application/json",
       "content-type": call.body === undefined ? undefined : mediaType,
       "if-match": call.ifMatch,
+      "if-none-match": call.ifNoneMatch,
       "idempotency-key": call.idempotencyKey ?? (needsKey ? randomKey() : undefined),
       "last-event-id": call.lastEventId,
     }),
     body: call.body === undefined ? null : JSON.stringify(call.body),
     // The first attempt of a conditional write may itself have changed the ETag.
-    isRepeatable: call.isRepeatable && call.ifMatch === undefined,
+    isRepeatable: call.isRepeatable && call.ifMatch === undefined && call.ifNoneMatch === undefined,
   };
 }
 

@@ -27,6 +27,7 @@ interface Arguments {
   status?: sdk.TenantStatus;
   wait?: "applied";
   if_match?: string;
+  if_none_match?: string;
   idempotency_key?: string;
 }
 
@@ -57,6 +58,8 @@ async function run({ urls, call, arguments: given }: Scenario): Promise<object> 
   switch (call) {
     case "get_tenant":
       return single(api.getTenant(tenant));
+    case "ensure_tenant":
+      return single(api.ensureTenant(tenant, body, { ifNoneMatch: given.if_none_match }));
     case "patch_tenant":
       return single(api.patchTenant(tenant, body, { ifMatch: given.if_match }));
     case "create_credential":

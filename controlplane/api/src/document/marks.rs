@@ -3,8 +3,8 @@
 //! - `x-list-of`: the operation returns pages of items with this schema.
 //! - `x-stream-of`: the operation returns server-sent events whose data has this schema. `x-resumable` then says whether
 //!   it takes `Last-Event-ID`.
-//! - `x-repeatable`: whether a client may send the request again after its response was lost. A request with `If-Match` never
-//!   is. A route may set this mark itself.
+//! - `x-repeatable`: whether a client may send the request again after its response was lost. A request with `If-Match` or
+//!   `If-None-Match` never is. A route may set this mark itself.
 
 use serde_json::Value;
 

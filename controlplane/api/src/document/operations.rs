@@ -162,6 +162,7 @@ fn schema_of(name: &str) -> Option<Value> {
         "wait" => json!({"type": "string", "enum": ["applied"]}),
         "Idempotency-Key" => text_schema("[!-~]+", IDEMPOTENCY_KEY_LEN_MAX, "7c1e-41"),
         "If-Match" => text_schema(r#"\*|"[!#-~]*"(, "[!#-~]*")*"#, IF_MATCH_LEN_MAX, "*"),
+        "If-None-Match" => text_schema(r"\*", 1, "*"),
         _ => return None,
     })
 }

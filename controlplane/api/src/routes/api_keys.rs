@@ -308,14 +308,26 @@ impl KeyRequest {
             digest: self.server_key.digest(secret.expose().as_bytes()),
             created_by: Some(self.creator.actor),
         };
+        let eviction = make_room(tx, owner).await?;
         let row = tx.create_api_key(&new).await?;
         let config = tx.config_revision().await?;
         let (location, revision) = (location(&row), row.revision);
         let secret = Secret::new(secret.expose().to_owned());
         let audit = Audit::of("api-keys", row.id).after(&shape::api_key(row.clone(), None));
         let created = CreatedApiKey::new(shape::api_key(row, Some(config)), secret);
-        Ok(Outcome::created(location, revision, &created, config).audited(audit))
+        let audited = Outcome::created(location, revision, &created, config).audited(audit);
+        Ok(eviction.into_iter().fold(audited, Audited::and))
     }
+}
+
+/// Deletes an expired key, if its owner could not have a new one otherwise.
+async fn make_room(tx: &mut Tx, owner: KeyOwner) -> Result<Option<Audit>, ApiError> {
+    let Some(row) = tx.expired_api_key_to_evict(owner).await? else {
+        return Ok(None);
+    };
+    tx.delete_api_key(&row).await?;
+    let audit = Audit::of("api-keys", row.id);
+    Ok(Some(audit.before(&shape::api_key(row, None))))
 }
 
 /// Otherwise a key could escape its expiry by creating its successor.

@@ -12,6 +12,7 @@ use tessera_tenancy::{
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
+use crate::audit_sampling::Activity;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
 use crate::handler::routes;
@@ -150,7 +151,8 @@ async fn change(
             ClientRequest::Unsubscribe { filter },
         ),
     };
-    read.record_order(audit).await?;
+    read.record_sampled(Activity::Subscribe, tenant, audit)
+        .await?;
     match read
         .app
         .request_for_client(tenant, node, (client_id, request))

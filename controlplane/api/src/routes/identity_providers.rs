@@ -80,7 +80,8 @@ async fn get_identity_provider(read: Read, At(name): At<String>) -> Result<Respo
 /// loses none of them.
 #[utoipa::path(put, path = "/v1/platform/identity-providers/{identity_provider}", tag = "users",
     params(("identity_provider" = String, Path, description = "Its name"), WriteParams,
-        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
     request_body = IdentityProviderPut,
     responses((status = 200, body = IdentityProvider, description = "Replaced"),
         (status = 201, body = IdentityProvider, description = "Created")))]

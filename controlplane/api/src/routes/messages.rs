@@ -12,6 +12,7 @@ use tessera_tenancy::{PublishOutcome, PublishRequest, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::audit::Audit;
+use crate::audit_sampling::Activity;
 use crate::error::ApiError;
 use crate::extract::{At, Body, single};
 use crate::handler::routes;
@@ -103,7 +104,8 @@ async fn begin(
     read.app.admit_publish(tenant.id)?;
     let sent = json!({"count": messages.len(), "first_topic": shortened(&first.topic)});
     let audit = Audit::named("messages").after(&sent);
-    read.record_order(audit.in_tenant(&tenant)).await?;
+    read.record_sampled(Activity::Publish, tenant.id, audit.in_tenant(&tenant))
+        .await?;
     let key = key.map(|key| format!("{} {key}", read.caller.actor));
     Ok((tenant.id, key))
 }

@@ -15,17 +15,20 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tessera_api_types::{ErrorCode, ObjectInfo, PolicyRules};
+use tessera_api_types::{Ban, ErrorCode, ObjectInfo, PolicyRules};
+use tessera_domain::object_counts::ObjectCounts;
 use tessera_domain::{Scope, Violation};
 use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, TenantRow, Tx};
 use tessera_tenancy::names::LABEL_LEN_MAX;
-use tessera_tenancy::{ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject};
+use tessera_tenancy::{
+    ClusterLevel, ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject,
+};
 
 use crate::app::App;
-use crate::audit::Audit;
+use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::extract::{Body, NoBody};
-use crate::list::{ListParams, Paging};
+use crate::list::{ListParams, Paging, unix_now};
 use crate::logins::SharedPolicies;
 use crate::outcome::{Audited, Outcome};
 use crate::random::random_bytes;
@@ -164,6 +167,9 @@ pub(crate) async fn put<T: ObjectResource>(
                 };
                 let object = T::object(value, checked_name(&name)?, &context)?;
                 check_size(&object)?;
+                if former.is_none() {
+                    make_room(&app, tx, &tenant, T::TYPE).await?;
+                }
                 store::<T>(tx, &tenant, former, object).await
             })
         })
@@ -228,11 +234,13 @@ pub(crate) async fn change<T: ObjectResource>(
 
 /// Creates an object that the server has chosen. The transaction has locked the tenant, and found the name free.
 pub(crate) async fn create<T: ObjectResource>(
+    app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     id: ObjectId,
     object: &TenantObject,
 ) -> Result<Audit, ApiError> {
+    make_room(app, tx, tenant, T::TYPE).await?;
     let policies = SharedPolicies::read(tx, tenant.id).await?;
     let row = tx.create_object(tenant.id, id, object).await?;
     Ok(audit_of::<T>(
@@ -241,6 +249,45 @@ pub(crate) async fn create<T: ObjectResource>(
         Some(&row),
         &ShowContext::new(&policies, tenant),
     ))
+}
+
+/// Refuses unless the tenant may have another object of this type. An expired ban is deleted if that makes room for it.
+async fn make_room(
+    app: &App,
+    tx: &mut Tx,
+    tenant: &TenantRow,
+    object_type: ObjectType,
+) -> Result<(), ApiError> {
+    let counts = tx.object_counts(tenant.id).await?.with(object_type);
+    let Err(refusal) = check_counts(app, &counts) else {
+        return Ok(());
+    };
+    check_counts(app, &counts.without(ObjectType::Ban))?;
+    let expired = tx.oldest_expired_ban(tenant.id, unix_now()).await?;
+    let expired = expired.ok_or(refusal)?;
+    let policies = SharedPolicies::read(tx, tenant.id).await?;
+    let how = ShowContext::new(&policies, tenant);
+    let audit = audit_of::<Ban>(expired.object.name().as_str(), Some(&expired), None, &how);
+    tx.delete_object(tenant.id, expired.id).await?;
+    let auditor = Auditor::system("delete_expired_ban");
+    Ok(auditor.record(tx, audit.in_tenant(tenant)).await?)
+}
+
+fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiError> {
+    if !counts.are_allowed() {
+        let detail = format!(
+            "a tenant may have {} each of policies, token issuers, certificate authorities, login webhooks, event webhooks \
+             and bans, and {} more of all these together; delete some first",
+            TenantObject::RESERVED_PER_TYPE,
+            TenantObject::SHARED_MAX
+        );
+        return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
+    }
+    if counts.need_level_5() {
+        let what = "a tenant with so many policies, issuers, webhooks and bans";
+        app.require_nodes_of_level(ClusterLevel::RESERVED_OBJECTS, what)?;
+    }
+    Ok(())
 }
 
 async fn store<T: ObjectResource>(
@@ -396,7 +443,8 @@ macro_rules! object_operations {
             summary = concat!("Creates one of the ", $words, ", or replaces it whole."),
             params(("tenant" = String, Path, description = "Its id or slug"),
                 ($part = String, Path, description = "Its name"), $crate::write::WriteParams,
-                ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+                ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
+                ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
             request_body = $put,
             responses((status = 200, body = $type, description = "Replaced"),
                 (status = 201, body = $type, description = "Created"),

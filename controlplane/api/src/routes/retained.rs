@@ -15,6 +15,7 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::audit::Audit;
+use crate::audit_sampling::Activity;
 use crate::error::ApiError;
 use crate::extract::{At, Body, Params};
 use crate::handler::routes;
@@ -313,7 +314,7 @@ async fn publish(
         Some(_) | None => None,
     };
     read.app.admit_publish(tenant)?;
-    read.record_order(audit).await?;
+    read.record_sampled(Activity::Retain, tenant, audit).await?;
     read.app.publish_one(tenant, to_node(message), key).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -50,7 +50,8 @@ async fn get_tenant_spend_limit(read: Read, At(name): At<String>) -> Result<Resp
 /// If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has cost so far.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/spend-limit", tag = "billing",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
-        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
     request_body = SpendLimitPut, responses((status = 200, body = SpendLimit, description = "Set"),
     (status = 202, body = SpendLimit, description = "Set; some node has not applied it yet")))]
 async fn put_tenant_spend_limit(
@@ -105,7 +106,8 @@ async fn get_organization_spend_limit(
 /// month has cost so far.
 #[utoipa::path(put, path = "/v1/organizations/{organization}/spend-limit", tag = "billing",
     params(("organization" = String, Path, description = "Its id or slug"),
-        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
     request_body = SpendLimitPut, responses((status = 200, body = SpendLimit, description = "Set")))]
 async fn put_organization_spend_limit(
     write: Write,

@@ -95,8 +95,8 @@ async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiErr
 
 /// Changes a tenant's plan, labels, settings or protection against deletion.
 ///
-/// A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes
-/// back to its default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
+/// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets
+/// the value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
 /// A changed setting applies to the next message of connected devices.
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
@@ -155,6 +155,7 @@ async fn patch_tenant(
 /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
 /// remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
 /// nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+/// If devices could ever log in, its slug stays reserved for its organization.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -182,6 +183,9 @@ async fn delete_tenant(
                     return Err(ApiError::new(ErrorCode::DeletionProtected, detail));
                 }
                 let config = tx.delete_tenant(old.id, operation, &nodes).await?;
+                if let Some(organization) = old.organization {
+                    tx.pass_budgets_on(old.id, organization).await?;
+                }
                 let audit = audit_of(&old).before(&shape::tenant(old));
                 Ok(Outcome::gone(config).going_on(location).audited(audit))
             })

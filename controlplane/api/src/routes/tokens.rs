@@ -13,6 +13,7 @@ use tessera_tenancy::{ObjectId, ObjectType, Statement, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
 use crate::handler::routes;
@@ -51,7 +52,7 @@ async fn create_token(
                 check_nodes_read(&app, &claims.username)?;
                 match IssuerRows::read(tx, &tenant).await?.sign(&claims) {
                     Some(token) => Ok(token.unaudited()),
-                    None => sign_first(tx, &tenant, &claims).await,
+                    None => sign_first(&app, tx, &tenant, &claims).await,
                 }
             })
         })
@@ -79,6 +80,7 @@ fn claims_of(new: NewToken, now: u64) -> Result<TokenClaims, ApiError> {
 
 /// Creates the issuer, unless another request has done so before this one got the tenant's lock.
 async fn sign_first(
+    app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     claims: &TokenClaims,
@@ -93,7 +95,7 @@ async fn sign_first(
     let id = ObjectId::from_bytes(random_bytes()?);
     let issuer = before.issuers().new_issuer(id, &random_bytes()?);
     let issuer = TenantObject::TokenIssuer(issuer.ok_or_else(cannot_sign)?);
-    let audit = objects::create::<TokenIssuer>(tx, tenant, id, &issuer).await?;
+    let audit = objects::create::<TokenIssuer>(app, tx, tenant, id, &issuer).await?;
     let token = IssuerRows::read(tx, tenant).await?.sign(claims);
     Ok(token.ok_or_else(cannot_sign)?.audited(audit))
 }

@@ -22,7 +22,7 @@ use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::routes::operations;
-use crate::routes::tenants::create::{CheckedTenant, create};
+use crate::routes::tenants::create::{CheckedTenant, adopt};
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -97,7 +97,7 @@ async fn adopt_unknown_tenant(
         .on_platform(Scope::TenantsManage, &body.bytes, move |tx| {
             Box::pin(async move {
                 let tenant = found(tx, &name).await?;
-                create(tx, tenant, wanted).await
+                adopt(tx, tenant, wanted).await
             })
         })
         .await

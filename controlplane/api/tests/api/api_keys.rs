@@ -207,3 +207,27 @@ async fn a_restored_key_is_as_narrow_and_expires_as_soon_as_before() {
         .refused(403, "forbidden")
         .await;
 }
+
+#[tokio::test]
+async fn an_expired_key_makes_room_for_a_new_one() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    rig.execute(
+        "insert into api_keys (api_key_id, tenant_id, name, role, key_id, digest)
+            select decode(md5(n::text), 'hex'), tenant_id, 'copy', 'tenant-viewer', n, sha256('')
+            from tenants, generate_series(1, 997) n;
+        update api_keys set expires_at = created_at where name = 'tenant-viewer'",
+    )
+    .await;
+    let create = || {
+        rig.post(
+            "/v1/tenants/acme/api-keys",
+            &json!({"name": "new", "role": "tenant-viewer"}),
+        )
+    };
+    create().expect(201).await;
+    create().expect(201).await;
+    let log = rig.get("/v1/tenants/acme/audit-log").expect(200).await;
+    assert_eq!(log.field("/data/0/before/name"), "tenant-viewer");
+    create().refused(403, "quota_exceeded").await;
+}

@@ -150,7 +150,8 @@ async fn a_change_and_its_entry_are_committed_together_and_once() {
     );
     assert_eq!(column(&all, "/actor/type"), ["api_key", "system"]);
 
-    execute(&rig, "revoke insert on audit_entries from tessera_app").await;
+    rig.execute("revoke insert on audit_entries from tessera_app")
+        .await;
     create("other", "third").refused(500, "internal").await;
     rig.get("/v1/tenants/other").refused(404, "not_found").await;
 }
@@ -267,7 +268,7 @@ async fn filters_combine_and_a_page_looks_at_a_bounded_number_of_entries() {
 
     insert(&rig, "now()", "'system', false, 'large', 'r'", 100).await;
     let fill = "update audit_entries set after = '{\"a\":\"' || repeat('x', 16376) || '\"}' where operation = 'large'";
-    execute(&rig, fill).await;
+    rig.execute(fill).await;
     let large = page("operation=large&limit=500").await.json();
     assert_eq!(large["data"].as_array().unwrap().len(), 64);
     assert_eq!(count("operation=large&limit=500").await, 100);
@@ -393,13 +394,5 @@ async fn insert(rig: &Rig, at: &str, values: &str, count: u32) {
         "insert into audit_entries (at, actor, is_staff, operation, resource)
         select {at}, {values} from generate_series(1, {count}) as n"
     );
-    execute(rig, &statement).await;
-}
-
-async fn execute(rig: &Rig, statement: &str) {
-    let mut owner = rig.database.owner().await;
-    let done = sqlx::query(AssertSqlSafe(statement))
-        .execute(&mut owner)
-        .await;
-    done.unwrap();
+    rig.execute(&statement).await;
 }

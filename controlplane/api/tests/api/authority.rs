@@ -258,7 +258,7 @@ fn call(
 }
 
 /// A request without a caller. `names` are parts of its path; all else is from the examples of the document.
-fn request(rig: &Rig, operation: &Operation, names: &[(&str, &str)]) -> Call {
+pub(crate) fn request(rig: &Rig, operation: &Operation, names: &[(&str, &str)]) -> Call {
     let examples = operation.path_examples();
     let examples = examples
         .iter()

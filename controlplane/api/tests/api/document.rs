@@ -66,7 +66,7 @@ pub(crate) struct Operation {
 }
 
 impl Operation {
-    fn parameters(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn parameters(&self) -> impl Iterator<Item = &str> {
         let parameters = self.body["parameters"].as_array().into_iter().flatten();
         parameters.filter_map(|parameter| parameter["name"].as_str())
     }

@@ -17,7 +17,7 @@ fn to(topic: &str) -> Value {
 }
 
 /// Each topic names the result of its message. A key comes back as the detail of a refusal.
-fn serving(request: &NodeRequest) -> NodeResponse {
+pub(crate) fn serving(request: &NodeRequest) -> NodeResponse {
     let NodeRequestKind::Publish(publish) = &request.kind else {
         return NodeResponse::Done;
     };

@@ -76,3 +76,35 @@ async fn a_new_plan_begins_with_version_one_and_lists_all() {
         json!([rig.get("/v1/plans/gold").expect(200).await.json()])
     );
 }
+
+#[tokio::test]
+async fn a_built_in_plan_follows_the_registry_until_the_operator_changes_it() {
+    let stored = r#"insert into plans (slug, version, limits) values
+            ('free', 1, '{"connections": 7, "publishes_per_second": 8}'), ('pro', 2, '{"connections": 9}');
+        insert into tenants (tenant_id, slug, plan) values (decode(repeat('0a', 16), 'hex'), 'acme', 'free')"#;
+    let mut rig = Rig::start_upgraded_from(35, stored).await;
+    rig.restart().await;
+    rig.tenant("later").await;
+    assert_eq!(has(&rig, "acme").await, [1, 7, 8]);
+    assert_eq!(has(&rig, "later").await, [2, 100, 100]);
+    let free = async |rig: &Rig| rig.get("/v1/plans/free").expect(200).await.json();
+    assert_eq!(
+        free(&rig).await["limits"],
+        free(&Rig::start().await).await["limits"]
+    );
+    let pro = rig.get("/v1/plans/pro").expect(200).await;
+    assert_eq!(
+        ["/version", "/limits/0/limit"].map(|at| pro.number(at)),
+        [2, 9]
+    );
+
+    // As if a further release had other values again.
+    rig.execute("update plans set limits = limits - 'connections'")
+        .await;
+    rig.restart().await;
+    assert_eq!(free(&rig).await["version"], 3);
+    assert_eq!(change(&rig, "free", 5).await, 4);
+    rig.restart().await;
+    rig.tenant("last").await;
+    assert_eq!(has(&rig, "last").await, [4, 5, 100]);
+}

@@ -1,12 +1,8 @@
 //! Limits and settings, each row of the registry: over REST, in the database, to the nodes, and over upgrades.
 
-use std::path::PathBuf;
-
 use serde_json::{Value, json};
-use sqlx::migrate::Migrator;
 use tessera_tenancy::{ChangeBody, LIMITS, SETTINGS, TenantRecord};
 
-use crate::postgres::Database;
 use crate::push::Node;
 use crate::rig::Rig;
 
@@ -27,16 +23,12 @@ async fn stored(rig: &Rig, column: &str) -> Value {
     value.fetch_one(&mut owner).await.unwrap()
 }
 
-async fn run(rig: &Rig, statement: &'static str) {
-    let mut owner = rig.database.owner().await;
-    sqlx::raw_sql(statement).execute(&mut owner).await.unwrap();
-}
-
 /// Whoever adds a row needs to write no test of this way.
 #[tokio::test]
 async fn every_limit_and_setting_reaches_rest_the_database_and_the_nodes() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
+    rig.execute("update tenants set settings = '{}'").await;
     let mut node = Node::open(&rig, 7, None, 0).await;
     node.snapshot().await;
     for (at, row) in LIMITS.iter().enumerate() {
@@ -71,8 +63,7 @@ async fn every_limit_and_setting_reaches_rest_the_database_and_the_nodes() {
 async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    run(
-        &rig,
+    rig.execute(
         r#"update tenants set settings = '{"queue_overflow": "spill", "color": "red"}',
             limits = '{"rooms": {"limit": 7}}';
         update plans set limits = '{"connections": 100, "publishes_per_second": 100, "rooms": 100, "doors": 20}'"#,
@@ -104,7 +95,8 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
 async fn an_upgrade_restricts_nobody() {
     let mut rig = Rig::start().await;
     rig.tenant("acme").await;
-    run(&rig, "update plans set limits = limits - 'connections'").await;
+    rig.execute("update plans set limits = limits - 'connections'")
+        .await;
     let head = || rig.get("/v1/platform/config-revisions").expect(200);
     let before = head().await.json();
     rig.restart().await;
@@ -133,16 +125,7 @@ const BEFORE: &str = r"
 
 #[tokio::test]
 async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
-    let database = Database::create().await;
-    let migrations = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../migrations");
-    let mut before = Migrator::new(migrations.as_path()).await.unwrap();
-    let known = before.migrations.iter().filter(|one| one.version < 15);
-    before.migrations = known.cloned().collect();
-    let mut owner = database.owner().await;
-    before.run(&mut owner).await.unwrap();
-    sqlx::raw_sql(BEFORE).execute(&mut owner).await.unwrap();
-    let url = database.url();
-    let rig = Rig::start_at(database, url).await;
+    let rig = Rig::start_upgraded_from(14, BEFORE).await;
 
     for (tenant, connections, publishes, source, settings) in [
         (

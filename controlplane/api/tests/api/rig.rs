@@ -197,6 +197,34 @@ impl Rig {
         self.post(&path, &body).expect(201).await.field("/secret")
     }
 
+    /// Runs statements as the owner of the database.
+    pub(crate) async fn execute(&self, statements: &str) {
+        let statements = sqlx::raw_sql(sqlx::AssertSqlSafe(statements));
+        statements
+            .execute(&mut self.database.owner().await)
+            .await
+            .unwrap();
+    }
+
+    /// Starts on a database that has had the migrations up to this one, and then these statements.
+    pub(crate) async fn start_upgraded_from(migration: i64, statements: &'static str) -> Self {
+        let database = Database::create().await;
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../migrations");
+        let mut before = sqlx::migrate::Migrator::new(folder.as_path())
+            .await
+            .unwrap();
+        let known = before
+            .migrations
+            .iter()
+            .filter(|one| one.version <= migration);
+        before.migrations = known.cloned().collect();
+        let mut owner = database.owner().await;
+        before.run(&mut owner).await.unwrap();
+        sqlx::raw_sql(statements).execute(&mut owner).await.unwrap();
+        let url = database.url();
+        Self::start_at(database, url).await
+    }
+
     pub(crate) fn push_key() -> FrameKey {
         FrameKey::from_bytes(PUSH_KEY)
     }

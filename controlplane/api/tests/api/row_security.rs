@@ -25,6 +25,7 @@ const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "members",
     "organizations",
     "plan_prices",
+    "reserved_slugs",
     "spend_caps",
     "spend_limits",
     "tenant_invoices",
@@ -32,6 +33,7 @@ const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "usage",
     "usage_totals",
     "users",
+    "write_budgets",
 ];
 
 #[tokio::test]
@@ -409,6 +411,7 @@ async fn insert_other_rows(rig: &Rig) {
             select tenant_id, '1d', now(), organization_id, slug, plan, 1, 1 from tenants",
         "insert into usage_totals (step, start, organization_id) select '1d', now(), organization_id from organizations",
         "insert into former_tenants select tenant_id, organization_id, slug, plan, 1 from tenants",
+        "insert into reserved_slugs select 'reserved-' || slug, tenant_id, organization_id from tenants",
         "insert into last_backup (data_at) values (now())",
         "insert into currency (code) values ('EUR')",
         "insert into plan_prices values ('free', 1)",

@@ -3,9 +3,11 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_tenancy::{
-    ChangeBody, QueueOverflow, SharedSubscriptionStrategy, TenantRecord, TenantSettings,
+    ChangeBody, ClusterLevel, QueueOverflow, SettingValues, SharedSubscriptionStrategy,
+    TenantRecord, TenantSettings,
 };
 
+use crate::clients::be_live;
 use crate::push::Node;
 use crate::rig::{Rig, TestResponse};
 
@@ -30,15 +32,18 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
         "shared_subscription_strategy": "round_robin", "queue_overflow": "drop_oldest",
         "protocol_versions": "all", "maximum_qos": "2", "retain_available": "yes",
         "wildcard_subscriptions_available": "yes", "shared_subscriptions_available": "yes",
-        "subscription_ids_available": "yes", "over_rate": "refuse",
+        "subscription_ids_available": "yes", "over_rate": "wait",
         "session_handover": "credentials_and_authorities", "wide_subscriptions": "refuse",
-        "event_log": "off",
+        "event_log": "off", "max_inflight": "auto",
     });
     let read = rig.get(PATH).expect(200).await;
     assert_eq!(settings(&read), defaults);
     let mut node = Node::open(&rig, 7, None, 0).await;
     let (_, entries) = node.snapshot().await;
-    assert!(record(entries[0].body.clone()).settings.is_empty());
+    assert_eq!(
+        record(entries[0].body.clone()).settings,
+        SettingValues::for_new_tenant()
+    );
 
     let owners = |body: &Value| {
         let call = rig.call(Method::PATCH, PATH).by(&tenant.admin);
@@ -72,7 +77,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let both = TenantSettings {
         shared_subscription_strategy: SharedSubscriptionStrategy::Sticky,
         queue_overflow: QueueOverflow::RefusePublisher,
-        ..TenantSettings::default()
+        ..SettingValues::for_new_tenant().effective()
     };
     assert_eq!(record(node.change().await.body).settings.effective(), both);
     let mut late = Node::open(&rig, 8, None, 0).await;
@@ -101,7 +106,10 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
 
     let back = json!({"settings": {"queue_overflow": null, "shared_subscription_strategy": null}});
     assert_eq!(settings(&owners(&back).expect(200).await), defaults);
-    assert!(record(node.change().await.body).settings.is_empty());
+    assert_eq!(
+        record(node.change().await.body).settings,
+        SettingValues::for_new_tenant()
+    );
 }
 
 #[tokio::test]
@@ -148,4 +156,34 @@ async fn settings_are_refused_to_those_who_may_not_and_by_their_place() {
             "nothing was changed"
         );
     }
+}
+
+#[tokio::test]
+async fn new_tenants_get_the_new_defaults_and_a_stored_one_adopts_them_with_null() {
+    let stored = "insert into plans (slug) values ('free');
+        insert into tenants (tenant_id, slug, plan) values (decode(repeat('0a', 16), 'hex'), 'acme', 'free')";
+    let rig = Rig::start_upgraded_from(35, stored).await;
+    let (former, new) = (
+        json!(TenantSettings::default()),
+        json!(SettingValues::for_new_tenant().effective()),
+    );
+    let corp = rig.organization("corp").await;
+    let body = json!({"plan": "free", "organization": "corp"});
+    be_live(&rig, 7, Some(ClusterLevel(4))).await;
+    for (slug, caller) in [("by-platform", &rig.admin), ("by-customer", &corp.key)] {
+        let call = rig.call(Method::PUT, &format!("/v1/tenants/{slug}"));
+        assert_eq!(
+            settings(&call.by(caller).json(&body).expect(201).await),
+            new
+        );
+    }
+    assert_eq!(settings(&rig.put(PATH, &body).expect(200).await), former);
+    let reset = rig.patch(PATH, &json!({"settings": {"over_rate": null}}));
+    assert_eq!(reset.expect(200).await.field("/settings/over_rate"), "wait");
+
+    be_live(&rig, 8, None).await;
+    let beside_an_old_node = rig.put("/v1/tenants/early", &body).expect(201).await;
+    assert_eq!(settings(&beside_an_old_node), former);
+    let quotas = rig.get("/v1/tenants/early/quotas").expect(200).await;
+    assert_eq!(quotas.number("/plan_version"), 1);
 }

@@ -52,7 +52,7 @@ test("a proposed name is valid for any client identifier", () => {
   for (const id of ["..", "🙂", "007", "A/b+", `${"x".repeat(55)}/y`]) {
     expect(() => checkName(proposeName("client", id)), id).not.toThrow();
   }
-  expect(() => checkName("test", "test")).toThrow("uses this name");
+  expect(() => checkName("Test")).toThrow("lower-case");
 });
 
 test("private keys are removed, also one that is cut off", () => {

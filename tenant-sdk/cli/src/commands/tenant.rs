@@ -395,7 +395,7 @@ fn settings(settings: TenantSettings) -> String {
     let changed = SETTINGS.iter().filter_map(|row| {
         let value = values[row.name]
             .as_str()
-            .filter(|value| *value != row.if_unset)?;
+            .filter(|value| *value != row.for_new_tenant)?;
         Some(format!("{}={value}", row.name))
     });
     let changed: Vec<String> = changed.collect();

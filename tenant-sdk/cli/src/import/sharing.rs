@@ -9,7 +9,7 @@ use tessera_tenancy::{Statements, TenantObject};
 use super::found::{Device, Rights};
 
 /// Policies that one import creates. The tenant keeps room for its other objects.
-const POLICIES_MAX: usize = TenantObject::COUNT_MAX / 2;
+const POLICIES_MAX: usize = (TenantObject::RESERVED_PER_TYPE + TenantObject::SHARED_MAX) / 2;
 
 /// The largest groups come first. The others, and users that are alone with their rules, keep policies of their own.
 pub(super) fn share_equal_policies(devices: &mut [Device]) {

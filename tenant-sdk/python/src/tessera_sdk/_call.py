@@ -25,6 +25,7 @@ class Call:
     query: Mapping[str, QueryValue] = field(default_factory=dict)
     body: Mapping[str, object] | None = field(default=None, repr=False)
     if_match: str | None = None
+    if_none_match: str | None = None
     idempotency_key: str | None = None
     accept: str = "application/json"
     last_event_id: str | None = None
@@ -47,6 +48,7 @@ class Call:
                 "Accept": self.accept,
                 "Content-Type": None if self.body is None else media_type,
                 "If-Match": self.if_match,
+                "If-None-Match": self.if_none_match,
                 "Idempotency-Key": key,
                 "Last-Event-ID": self.last_event_id,
             }

@@ -119,7 +119,7 @@ class Attempts:
         if _blames_server(error) and servers.current == self._server:
             servers.current = (self._server + 1) % len(servers.urls)
         # The first attempt of a conditional write may itself have changed the ETag.
-        is_repeatable = self._call.is_repeatable and self._call.if_match is None
+        is_repeatable = self._call.is_repeatable and self._call.if_match is None and self._call.if_none_match is None
         pause = servers.retry.pause(self._count, error)
         is_over = self._count >= servers.retry.attempts + len(servers.urls) - 1 or pause >= self.seconds_left()
         if is_over or not may_repeat(error, is_repeatable=is_repeatable, is_to_node=servers.are_nodes):

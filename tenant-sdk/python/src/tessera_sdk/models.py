@@ -260,9 +260,10 @@ ErrorCode: TypeAlias = str
 `last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
 `idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
 `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`,
-`events_gone`, `link_expired`, `stale_revision`, `body_too_large`, `unsupported_media_type`,
-`validation_failed`, `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`,
-`internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+`events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
+`unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
+`rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`,
+`outcome_unknown`, `no_response`.
 """
 
 
@@ -391,8 +392,8 @@ class Client(TypedDict):
     client_id: str
     """Its client identifier."""
     expires_at: NotRequired[str | None]
-    """When its session ends if it does not connect before; null while it is online, and if the session never
-    ends.
+    """When its session ends if it does not connect before; null while it is online or its tenant is suspended,
+    and if the session never ends.
     """
     node: NotRequired[str | None]
     """The node that it is connected to: a number of 64 bits, as text. Null if it is offline."""
@@ -536,8 +537,8 @@ class Cluster(TypedDict):
     before you stop a node.
     """
     level: int
-    """What all members must be able to do. 1: every node has all data. 2: a node has only the data of its
-    tenants.
+    """Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
+    `level_max` of the members. This version knows the levels up to 5.
     """
     members: list[ClusterMember]
     """All nodes that belong to the cluster, or did."""
@@ -982,6 +983,12 @@ EventType: TypeAlias = str
 """A type of events."""
 
 
+WebhookFormat: TypeAlias = Literal["batch", "single"]
+"""The body of a request to an event webhook. `batch` is a list of events, as
+`application/cloudevents-batch+json`. `single` is one event, as `application/json`.
+"""
+
+
 class EventWebhook(TypedDict):
     """A web service that gets the tenant's events."""
 
@@ -1005,8 +1012,12 @@ class EventWebhook(TypedDict):
     """
     events: NotRequired[list[EventType]]
     """The types of events that it gets; all if there are none."""
+    format: NotRequired[WebhookFormat | None]
+    """How many events a request has; `batch` if it is absent."""
     former_secret_expires_at: NotRequired[str]
     """After a rotation: until when requests are also signed with the former secret."""
+    header_names: NotRequired[list[str]]
+    """The names of the headers that were given in `headers`."""
     secret: NotRequired[Secret]
     """Signs the requests: `whsec_…`. Shown only when it is new."""
     url: str
@@ -1018,6 +1029,13 @@ class EventWebhookPut(TypedDict):
 
     events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
     """The types of events that it gets; all if there are none."""
+    format: NotRequired[WebhookFormat | None]
+    """How many events a request has; `batch` if it is absent."""
+    headers: NotRequired[dict[str, Secret] | None]
+    """Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are
+    never shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must
+    keep its scheme, host and port.
+    """
     url: str
     """Its address: `https://…`"""
 
@@ -1402,6 +1420,12 @@ class LoginWebhookPut(TypedDict):
 
 MailDomain: TypeAlias = str
 """The domain of mail addresses, in lower case."""
+
+
+MaxInflight: TypeAlias = Literal["auto", "1", "5", "10", "20", "100", "1000"]
+"""How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
+bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+"""
 
 
 MaximumQos: TypeAlias = Literal["0", "1", "2"]
@@ -1820,7 +1844,7 @@ class OrganizationPatch(TypedDict):
 
 
 OverRate: TypeAlias = Literal["refuse", "wait"]
-"""What happens to a message that has waited a second for a limit of publishes per second."""
+"""Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full."""
 
 
 class PasswordResetRequest(TypedDict):
@@ -2115,7 +2139,7 @@ class Problem(TypedDict):
     code: ErrorCode
     """A fixed code for programs."""
     current_etag: NotRequired[str | None]
-    """With `stale_revision`: the `ETag` that is current."""
+    """With `stale_revision` and `already_exists`: the `ETag` that is current."""
     detail: str
     """What is wrong with this request, and what would be right."""
     errors: NotRequired[list[FieldError]]
@@ -2343,6 +2367,10 @@ class Quotas(TypedDict):
     """The pushed change that made them so."""
     data: list[Quota]
     """One row for every quota there is."""
+    dropped: NotRequired[dict[str, int]]
+    """How many messages were ever dropped, by reason, such as `queue_full` or `session_ended`. Left out if none
+    were.
+    """
     plan: str
     """The plan of the tenant."""
     plan_version: NotRequired[int]
@@ -2416,6 +2444,19 @@ class Receivers(TypedDict):
     """How many are not. Their sessions keep messages of QoS 1 and 2 for them."""
     online: int
     """How many of them are connected."""
+
+
+class ReservedSlug(TypedDict):
+    """The slug of a deleted tenant. Only the former owner can use it again, until the platform releases it."""
+
+    organization: NotRequired[str | None]
+    """The id of the organization that may use it. If it is null, only a tenant without an organization may."""
+    reserved_at: str
+    """When the tenant was deleted."""
+    slug: str
+    """The slug."""
+    tenant: str
+    """The id of the deleted tenant."""
 
 
 RetainAvailable: TypeAlias = Literal["yes", "no"]
@@ -2688,12 +2729,16 @@ class TenantSettings(TypedDict):
     """Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this
     needs level 4.
     """
+    max_inflight: NotRequired[MaxInflight]
+    """How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
+    bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+    """
     maximum_qos: NotRequired[MaximumQos]
     """The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
     (version 3: it is acknowledged and dropped).
     """
     over_rate: NotRequired[OverRate]
-    """What happens to a message that has waited a second for a limit of publishes per second."""
+    """Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full."""
     protocol_versions: NotRequired[ProtocolVersions]
     """The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01)."""
     queue_overflow: NotRequired[QueueOverflow]
@@ -2835,6 +2880,7 @@ class TenantSettingsPatch(TypedDict):
     """Settings to change, by name. One that is null goes back to its default."""
 
     event_log: NotRequired[Literal["off", "on"] | None]
+    max_inflight: NotRequired[Literal["auto", "1", "5", "10", "20", "100", "1000"] | None]
     maximum_qos: NotRequired[Literal["0", "1", "2"] | None]
     over_rate: NotRequired[Literal["refuse", "wait"] | None]
     protocol_versions: NotRequired[Literal["all", "only_3", "from_3_1_1", "only_5"] | None]
@@ -3176,7 +3222,8 @@ class WriteAccepted(TypedDict):
 
 ResponseMatch: TypeAlias = Literal["correlation", "any"]
 """Which message on the response topic is the response: the one with the Correlation Data of the request
-(`correlation`, unless given), or the first one (`any`, for devices with MQTT 3).
+(`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3).
+Requests with `any` take turns on their response topic.
 """
 
 

@@ -28,6 +28,9 @@ pub trait TakesWait {}
 /// An operation that can depend on the `ETag` of its resource.
 pub trait TakesIfMatch {}
 
+/// An operation that can be told to create its resource, and never to replace it.
+pub trait TakesIfNoneMatch {}
+
 /// An operation that takes an `Idempotency-Key`.
 pub trait TakesIdempotencyKey {}
 
@@ -42,6 +45,13 @@ impl<T, O: TakesIfMatch> Call<T, O> {
     /// Writes only if the resource still has this `ETag`.
     pub fn if_match(self, etag: &str) -> Self {
         self.change(|request| request.if_match(Some(etag)))
+    }
+}
+
+impl<T, O: TakesIfNoneMatch> Call<T, O> {
+    /// With `*`, writes only if the resource does not exist.
+    pub fn if_none_match(self, etag: &str) -> Self {
+        self.change(|request| request.if_none_match(Some(etag)))
     }
 }
 

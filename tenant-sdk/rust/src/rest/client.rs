@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use reqwest::header::{
     ACCEPT, CONTENT_TYPE, COOKIE, DATE, ETAG, HeaderMap, HeaderName, HeaderValue, IF_MATCH,
-    LOCATION, ORIGIN, RETRY_AFTER, SET_COOKIE,
+    IF_NONE_MATCH, LOCATION, ORIGIN, RETRY_AFTER, SET_COOKIE,
 };
 use reqwest::{Method, StatusCode};
 use serde::Serialize;
@@ -285,9 +285,18 @@ impl Request {
     }
 
     /// Write only if the resource still has this `ETag`.
-    pub(crate) fn if_match(mut self, etag: Option<&str>) -> Result<Self, Error> {
+    pub(crate) fn if_match(self, etag: Option<&str>) -> Result<Self, Error> {
+        self.with_condition(IF_MATCH, etag)
+    }
+
+    /// With `*`, write only if the resource does not exist.
+    pub(crate) fn if_none_match(self, etag: Option<&str>) -> Result<Self, Error> {
+        self.with_condition(IF_NONE_MATCH, etag)
+    }
+
+    fn with_condition(mut self, name: HeaderName, etag: Option<&str>) -> Result<Self, Error> {
         if let Some(etag) = etag {
-            self.set(IF_MATCH, etag)?;
+            self.set(name, etag)?;
             self.repeat = Repeat::IfNotDone;
         }
         Ok(self)

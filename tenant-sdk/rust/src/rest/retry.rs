@@ -11,7 +11,7 @@ use super::error::Error;
 /// After a lost answer, a 500, or a 503 other than `overloaded`, a write may have been done. Then only requests that are
 /// safe to repeat are repeated: reads, `PUT` and `PATCH` without a condition, and a `POST` that carries an
 /// `Idempotency-Key`. The others give the error to the caller, who reads the resource to find out:
-/// - a write with `If-Match`, which may itself have changed the `ETag`;
+/// - a write with `If-Match` or `If-None-Match`, which may itself have changed the `ETag`;
 /// - a `DELETE`, which may meet a new resource of the same name;
 /// - the `PUT` of a webhook, whose secret is only in the first answer;
 /// - a publish, which could be delivered twice.

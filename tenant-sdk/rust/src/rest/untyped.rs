@@ -23,6 +23,8 @@ pub struct UntypedRequest {
     pub query: Vec<(String, String)>,
     /// The header `If-Match`.
     pub if_match: Option<String>,
+    /// The header `If-None-Match`.
+    pub if_none_match: Option<String>,
     /// The header `Idempotency-Key`. A POST that is repeatable gets a random one otherwise.
     pub idempotency_key: Option<String>,
     /// The body.
@@ -60,7 +62,9 @@ impl UntypedRequest {
     }
 
     fn complete(&self, request: Request) -> Result<Request, Error> {
-        let mut request = request.if_match(self.if_match.as_deref())?;
+        let mut request = request
+            .if_match(self.if_match.as_deref())?
+            .if_none_match(self.if_none_match.as_deref())?;
         if !self.is_repeatable {
             request = request.at_most_once();
         }

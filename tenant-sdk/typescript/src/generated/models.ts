@@ -268,7 +268,10 @@ export interface Client {
   address?: string | null | undefined;
   /** Its client identifier. */
   client_id: string;
-  /** When its session ends if it does not connect before; null while it is online, and if the session never ends. */
+  /**
+   * When its session ends if it does not connect before; null while it is online or its tenant is suspended, and if
+   * the session never ends.
+   */
   expires_at?: string | null | undefined;
   /** The node that it is connected to: a number of 64 bits, as text. Null if it is offline. */
   node?: string | null | undefined;
@@ -329,7 +332,10 @@ export interface Cluster {
    * you stop a node.
    */
   is_settled: boolean;
-  /** What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants. */
+  /**
+   * Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
+   * `level_max` of the members. This version knows the levels up to 5.
+   */
   level: number;
   /** All nodes that belong to the cluster, or did. */
   members: ClusterMember[];
@@ -667,9 +673,9 @@ export interface Endpoints {
  * `last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
  * `idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
  * `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`,
- * `link_expired`, `stale_revision`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
- * `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
- * `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+ * `link_expired`, `stale_revision`, `already_exists`, `body_too_large`, `unsupported_media_type`,
+ * `validation_failed`, `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`,
+ * `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
  */
 export type ErrorCode = string;
 
@@ -779,8 +785,12 @@ export interface EventWebhook {
   event_log?: boolean | undefined;
   /** The types of events that it gets; all if there are none. */
   events?: EventType[] | undefined;
+  /** How many events a request has; `batch` if it is absent. */
+  format?: WebhookFormat | null | undefined;
   /** After a rotation: until when requests are also signed with the former secret. */
   former_secret_expires_at?: string | undefined;
+  /** The names of the headers that were given in `headers`. */
+  header_names?: string[] | undefined;
   /** Signs the requests: `whsec_…`. Shown only when it is new. */
   secret?: Secret | undefined;
   /** Its address: `https://…` */
@@ -791,6 +801,14 @@ export interface EventWebhook {
 export interface EventWebhookPut {
   /** The types of events that it gets; all if there are none. */
   events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
+  /** How many events a request has; `batch` if it is absent. */
+  format?: WebhookFormat | null | undefined;
+  /**
+   * Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are
+   * never shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep
+   * its scheme, host and port.
+   */
+  headers?: Record<string, Secret> | null | undefined;
   /** Its address: `https://…` */
   url: string;
 }
@@ -1165,6 +1183,12 @@ export interface LoginWebhookPut {
 
 /** The domain of mail addresses, in lower case. */
 export type MailDomain = string;
+
+/**
+ * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
+ * and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+ */
+export type MaxInflight = "auto" | "1" | "5" | "10" | "20" | "100" | "1000";
 
 /**
  * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
@@ -1582,7 +1606,7 @@ export interface OrganizationPatch {
   name?: DisplayName | undefined;
 }
 
-/** What happens to a message that has waited a second for a limit of publishes per second. */
+/** Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full. */
 export type OverRate = "refuse" | "wait";
 
 /** A password, without invisible characters. */
@@ -1910,7 +1934,7 @@ export interface Prices {
 export interface Problem {
   /** A fixed code for programs. */
   code: ErrorCode;
-  /** With `stale_revision`: the `ETag` that is current. */
+  /** With `stale_revision` and `already_exists`: the `ETag` that is current. */
   current_etag?: string | null | undefined;
   /** What is wrong with this request, and what would be right. */
   detail: string;
@@ -2140,6 +2164,8 @@ export interface Quotas {
   config_revision: number;
   /** One row for every quota there is. */
   data: Quota[];
+  /** How many messages were ever dropped, by reason, such as `queue_full` or `session_ended`. Left out if none were. */
+  dropped?: Record<string, number> | undefined;
   /** The plan of the tenant. */
   plan: string;
   /** The version of the plan that the tenant has. */
@@ -2251,9 +2277,22 @@ export interface RelayedMember {
   relay: string;
 }
 
+/** The slug of a deleted tenant. Only the former owner can use it again, until the platform releases it. */
+export interface ReservedSlug {
+  /** The id of the organization that may use it. If it is null, only a tenant without an organization may. */
+  organization?: string | null | undefined;
+  /** When the tenant was deleted. */
+  reserved_at: string;
+  /** The slug. */
+  slug: string;
+  /** The id of the deleted tenant. */
+  tenant: string;
+}
+
 /**
  * Which message on the response topic is the response: the one with the Correlation Data of the request
- * (`correlation`, unless given), or the first one (`any`, for devices with MQTT 3).
+ * (`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3). Requests
+ * with `any` take turns on their response topic.
  */
 export type ResponseMatch = "correlation" | "any";
 
@@ -2635,11 +2674,16 @@ export interface TenantSettings {
    */
   event_log?: EventLog | undefined;
   /**
+   * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
+   * and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+   */
+  max_inflight?: MaxInflight | undefined;
+  /**
    * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
    * 3: it is acknowledged and dropped).
    */
   maximum_qos?: MaximumQos | undefined;
-  /** What happens to a message that has waited a second for a limit of publishes per second. */
+  /** Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full. */
   over_rate?: OverRate | undefined;
   /** The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01). */
   protocol_versions?: ProtocolVersions | undefined;
@@ -2670,6 +2714,7 @@ export interface TenantSettings {
 /** Settings to change, by name. One that is null goes back to its default. */
 export interface TenantSettingsPatch {
   event_log?: "off" | "on" | null | undefined;
+  max_inflight?: "auto" | "1" | "5" | "10" | "20" | "100" | "1000" | null | undefined;
   maximum_qos?: "0" | "1" | "2" | null | undefined;
   over_rate?: "refuse" | "wait" | null | undefined;
   protocol_versions?: "all" | "only_3" | "from_3_1_1" | "only_5" | null | undefined;
@@ -2970,6 +3015,12 @@ export interface WebhookAttempt {
   /** When it was sent. */
   time: string;
 }
+
+/**
+ * The body of a request to an event webhook. `batch` is a list of events, as
+ * `application/cloudevents-batch+json`. `single` is one event, as `application/json`.
+ */
+export type WebhookFormat = "batch" | "single";
 
 /** `GET /v1/whoami` */
 export interface Whoami {

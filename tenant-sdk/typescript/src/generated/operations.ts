@@ -868,6 +868,7 @@ export class Operations {
       method: "PUT",
       path: ["v1", "organizations", organization, "spend-limit"],
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -1305,6 +1306,7 @@ export class Operations {
       path: ["v1", "platform", "identity-providers", identityProvider],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -1547,6 +1549,41 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the slugs of deleted tenants that are reserved for their owners.
+   *
+   * `GET /v1/platform/reserved-slugs`
+   */
+  listReservedSlugs(options: ListReservedSlugsParams = {}): Pager<models.ReservedSlug> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "reserved-slugs"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Releases the slug of a deleted tenant, so that anybody can take it.
+   *
+   * Its next owner can get the passwords and messages of all devices that still use it.
+   *
+   * `DELETE /v1/platform/reserved-slugs/{slug}`
+   *
+   * @param slug The reserved slug.
+   */
+  releaseSlug(slug: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "reserved-slugs", slug],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
   }
 
   /**
@@ -1971,7 +2008,8 @@ export class Operations {
    * Creates a tenant.
    *
    * A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has
-   * as many tenants as it may have.
+   * as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another
+   * owner.
    *
    * `POST /v1/tenants`
    */
@@ -1993,7 +2031,8 @@ export class Operations {
    *
    * At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove
    * its sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is
-   * left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+   * left. 409 `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its
+   * slug stays reserved for its organization.
    *
    * `DELETE /v1/tenants/{tenant}`
    *
@@ -2031,9 +2070,9 @@ export class Operations {
   /**
    * Changes a tenant's plan, labels, settings or protection against deletion.
    *
-   * A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to its
-   * default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies
-   * to the next message of connected devices.
+   * A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of
+   * a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting
+   * applies to the next message of connected devices.
    *
    * `PATCH /v1/tenants/{tenant}`
    *
@@ -2073,6 +2112,7 @@ export class Operations {
       path: ["v1", "tenants", tenant],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -2289,6 +2329,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "bans", ban],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -2407,6 +2448,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "certificate-authorities", certificateAuthority],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -3073,8 +3115,8 @@ export class Operations {
    * Deletes a credential: devices that use it are disconnected.
    *
    * Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they
-   * are no longer delivered. That frees no storage at once: a retained message is listed until it is replaced,
-   * deleted or expires.
+   * are no longer delivered. Nor are they listed. Retained ones are removed in the background, and queued ones when
+   * their receivers reach them.
    *
    * `DELETE /v1/tenants/{tenant}/credentials/{credential}`
    *
@@ -3274,6 +3316,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "event-webhooks", eventWebhook],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: false,
       signal: options.signal,
@@ -3570,6 +3613,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "login-webhooks", loginWebhook],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: false,
       signal: options.signal,
@@ -3783,6 +3827,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "policies", policy],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -4152,6 +4197,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "spend-limit"],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -4262,6 +4308,7 @@ export class Operations {
       path: ["v1", "tenants", tenant, "token-issuers", tokenIssuer],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -4637,6 +4684,8 @@ export interface DeleteOrganizationSpendLimitParams extends CallOptions {
 export interface PutOrganizationSpendLimitParams extends CallOptions {
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.getOrganizationUsage}. */
@@ -4805,6 +4854,8 @@ export interface PutIdentityProviderParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listPlatformInvitations}. */
@@ -4885,6 +4936,14 @@ export interface ListPlanVersionsParams extends CallOptions {
 export interface CreatePlanVersionParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listReservedSlugs}. */
+export interface ListReservedSlugsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
 }
 
 /** The options of {@link Operations.putSignUpSettings}. */
@@ -5091,6 +5150,8 @@ export interface EnsureTenantParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listApiKeys}. */
@@ -5177,6 +5238,8 @@ export interface PutBanParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listCertificateAuthorities}. */
@@ -5209,6 +5272,8 @@ export interface PutCertificateAuthorityParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.dropQueuedMessagesByQuery}. */
@@ -5397,6 +5462,8 @@ export interface PutEventWebhookParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.resendEvents}. */
@@ -5492,6 +5559,8 @@ export interface PutLoginWebhookParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.rotateLoginWebhook}. */
@@ -5551,6 +5620,8 @@ export interface PutPolicyParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.previewPolicy}. */
@@ -5635,6 +5706,8 @@ export interface PutTenantSpendLimitParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.suspendTenant}. */
@@ -5669,6 +5742,8 @@ export interface PutTokenIssuerParams extends CallOptions {
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.createToken}. */

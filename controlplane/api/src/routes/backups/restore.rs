@@ -5,10 +5,12 @@ use tessera_api_types::ErrorCode;
 use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_of};
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
 use tessera_store::{
-    OrganizationRef, RestoreRow, RestoreStage, TenantNew, TenantRef, TenantRow, TenantUpdate, Tx,
-    View,
+    OrganizationRef, RestoreRow, RestoreStage, TenantDefaults, TenantNew, TenantRef, TenantRow,
+    TenantUpdate, Tx, View,
 };
-use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantObject, TenantStatus};
+use tessera_tenancy::{
+    AttemptId, BackupId, ClusterLevel, NodeId, TenantId, TenantObject, TenantStatus,
+};
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
@@ -213,12 +215,25 @@ pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Res
 
 /// A backup may come from an installation whose nodes are newer than those here.
 fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiError> {
+    if saved.objects.len() > TenantObject::COUNT_MAX_BELOW_LEVEL_5 {
+        app.require_nodes_of_level(
+            ClusterLevel::RESERVED_OBJECTS,
+            "a backup with so many policies, issuers, webhooks and bans",
+        )?;
+    }
     if saved
         .objects
         .values()
         .any(TenantObject::needs_upgraded_nodes)
     {
         app.require_upgraded_nodes("a token issuer, webhook or ban of this backup")?;
+    }
+    if saved
+        .objects
+        .values()
+        .any(TenantObject::has_webhook_options)
+    {
+        app.require_nodes_of_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
     }
     Ok(())
 }
@@ -274,6 +289,7 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
         organization: organization.map(|row| row.id),
         labels: saved.labels.clone(),
         deletion_protection: saved.deletion_protection,
+        defaults: TenantDefaults::Recovered,
     };
     Ok(tx.create_tenant(&new).await?)
 }

@@ -9,6 +9,7 @@ use utoipa_axum::router::OpenApiRouter;
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
 use crate::handler::routes;
+use crate::list::unix_now;
 use crate::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
@@ -41,7 +42,11 @@ impl ObjectResource for Ban {
             reason: put.reason,
             expires_at: put.expires_at,
         };
-        let ban = new.check(name)?;
+        let former = match at.former {
+            Some(TenantObject::Ban(former)) => Some(former),
+            _ => None,
+        };
+        let ban = new.check(name, former, unix_now())?;
         at.app.require_upgraded_nodes("a ban")?;
         Ok(TenantObject::Ban(ban))
     }

@@ -1,9 +1,11 @@
 //! `/v1/tenants/{tenant}/event-webhooks`
 
 use axum::response::Response;
-use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret};
-use tessera_domain::{Scope, object};
-use tessera_tenancy::{EventLog, ObjectName, ObjectType, TenantObject, object as stored};
+use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret, WebhookFormat};
+use tessera_domain::{Scope, Violation, object, webhook_headers};
+use tessera_tenancy::{
+    ClusterLevel, EventLog, ObjectName, ObjectType, TenantObject, object as stored,
+};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::webhook_secret::{RotateParams, Rotation};
@@ -49,12 +51,25 @@ impl ObjectResource for EventWebhook {
     ) -> Result<TenantObject, ApiError> {
         check_url(at.app, "/url", &put.url)?;
         object::check_events("/events", &put.events)?;
-        Ok(TenantObject::EventWebhook(stored::EventWebhook {
+        let webhook = TenantObject::EventWebhook(stored::EventWebhook {
             name,
+            headers: given_or_kept_headers(&put, at)?,
+            format: if put.format == Some(WebhookFormat::Single) {
+                stored::WebhookFormat::Single
+            } else {
+                stored::WebhookFormat::Batch
+            },
             url: put.url,
             secret: webhook_secret::kept_or_new(at.former)?,
             events: put.events,
-        }))
+        });
+        if webhook.has_webhook_options() {
+            at.app.require_nodes_of_level(
+                ClusterLevel::WEBHOOK_OPTIONS,
+                "a webhook with `headers` or the format `single`",
+            )?;
+        }
+        Ok(webhook)
     }
 
     fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {
@@ -64,7 +79,12 @@ impl ObjectResource for EventWebhook {
         let mut put = EventWebhookPut::default();
         put.url = object.url;
         put.events = object.events;
+        put.format = Some(match object.format {
+            stored::WebhookFormat::Batch => WebhookFormat::Batch,
+            stored::WebhookFormat::Single => WebhookFormat::Single,
+        });
         let mut shown = Self::new(info, put);
+        shown.header_names = object.headers.names().map(str::to_owned).collect();
         shown.event_log = how.tenant.settings.effective().event_log == EventLog::On;
         shown.former_secret_expires_at = webhook_secret::former_expires_at(&object.secret);
         shown.secret = how
@@ -72,6 +92,30 @@ impl ObjectResource for EventWebhook {
             .then(|| Secret::new(object.secret.expose().to_owned()));
         Some(shown)
     }
+}
+
+/// Stored headers do not follow the webhook to another server. Otherwise, whoever may change the address could read them.
+fn given_or_kept_headers(
+    put: &EventWebhookPut,
+    at: &WriteContext<'_>,
+) -> Result<stored::WebhookHeaders, Violation> {
+    if let Some(given) = &put.headers {
+        let values = given
+            .iter()
+            .map(|(name, value)| (name.clone(), value.expose().to_owned()));
+        let headers = stored::WebhookHeaders::new(values.collect());
+        return webhook_headers::check("/headers", &headers).map(|()| headers);
+    }
+    let Some(TenantObject::EventWebhook(former)) = at.former else {
+        return Ok(stored::WebhookHeaders::default());
+    };
+    let to = at.app.allowed_networks.check_url(&put.url);
+    if former.headers.is_empty() || to.is_ok_and(|to| to.has_origin_of(&former.url)) {
+        return Ok(former.headers.clone());
+    }
+    let detail =
+        "must be given again or removed, because the address has another scheme, host or port";
+    Err(Violation::new("/headers", "headers_needed", detail))
 }
 
 /// Gives an event webhook a new secret, which is shown here only.

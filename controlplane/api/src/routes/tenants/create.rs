@@ -8,9 +8,9 @@ use tessera_api_types::{ErrorCode, NewTenant, TenantDefinition, TenantDetails};
 use tessera_domain::text::{check_plan, check_slug};
 use tessera_domain::{Scope, Violation, labels};
 use tessera_store::{
-    CreateTenantError, OrganizationRow, TenantNew, TenantRef, TenantRow, Tx, View,
+    CreateTenantError, OrganizationRow, TenantDefaults, TenantNew, TenantRef, TenantRow, Tx, View,
 };
-use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use tessera_tenancy::{ClusterLevel, OrganizationId, PlanSlug, TenantId, TenantSlug};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::outcomes::{created, unchanged};
@@ -39,6 +39,7 @@ pub(in crate::routes) struct CheckedTenant {
     labels: BTreeMap<String, String>,
     deletion_protection: bool,
     is_spread: bool,
+    defaults: TenantDefaults,
 }
 
 impl CheckedTenant {
@@ -57,6 +58,7 @@ impl CheckedTenant {
             organization,
             labels: self.labels,
             deletion_protection: self.deletion_protection,
+            defaults: self.defaults,
         }
     }
 }
@@ -64,7 +66,7 @@ impl CheckedTenant {
 /// Creates a tenant.
 ///
 /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as many
-/// tenants as it may have.
+/// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
 #[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
     request_body = NewTenant, responses((status = 201, body = TenantDetails, description = "Created"),
     (status = 202, body = TenantDetails, description = "Created; some node has not applied it yet")))]
@@ -77,7 +79,8 @@ async fn create_tenant(write: Write, body: Body<NewTenant>) -> Result<Response, 
 /// Creates a tenant, or returns the one that has the slug, unchanged.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its slug; its id, if it exists"), WriteParams,
-        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
     request_body = TenantDefinition, responses((status = 200, body = TenantDetails, description = "It was there"),
     (status = 201, body = TenantDetails, description = "Created"),
     (status = 202, body = TenantDetails, description = "Some node has not applied it yet")))]
@@ -105,9 +108,13 @@ enum IfTaken {
 async fn write_new_tenant(
     write: Write,
     body: &[u8],
-    wanted: CheckedTenant,
+    mut wanted: CheckedTenant,
     if_taken: IfTaken,
 ) -> Result<Response, ApiError> {
+    // Older nodes report no level, so each may be of the first release.
+    if !write.app.all_nodes_know(ClusterLevel::EVENT_LOG) {
+        wanted.defaults = TenantDefaults::ForOldNodes;
+    }
     let id = TenantId::new(random_bytes()?, wanted.is_spread);
     let about = write.caller.about.clone();
     if write.caller.has_on_platform(Scope::TenantsCreate) {
@@ -175,10 +182,13 @@ async fn create_or_find(
         None => tx.create_tenant(new).await,
         Some(organization) => {
             check_limits(tx, organization, &new.plan).await?;
+            check_reserved_slugs(tx, organization, &new.slug).await?;
             // A new tenant has rows inside it, which the view of an organization cannot write.
             tx.set_view(View::Tenant(new.id)).await?;
             let created = tx.create_tenant(new).await;
-            if let Err(CreateTenantError::Store(error)) = created {
+            if let Err(error @ (CreateTenantError::SlugReserved | CreateTenantError::Store(_))) =
+                created
+            {
                 return Err(error.into());
             }
             tx.set_view(View::organization(organization.id)).await?;
@@ -227,6 +237,26 @@ async fn check_limits(
     Ok(())
 }
 
+/// Otherwise a customer could take any number of slugs from all others, by creating and deleting tenants.
+async fn check_reserved_slugs(
+    tx: &mut Tx,
+    organization: &OrganizationRow,
+    slug: &TenantSlug,
+) -> Result<(), ApiError> {
+    if let Some(max) = organization.limits.reserved_slugs_max()
+        && tx.has_reserved_slugs(organization.id, max).await?
+        && !tx.is_slug_reserved_for(slug, organization.id).await?
+    {
+        let detail = format!(
+            "organization {} has reached its limit of {max} reserved slugs of deleted tenants; use one of them again, or ask \
+             the operator to release some",
+            organization.slug
+        );
+        return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
+    }
+    Ok(())
+}
+
 fn created_or_unchanged(row: TenantRow, new_id: TenantId) -> Audited {
     if row.id == new_id {
         created(row)
@@ -254,13 +284,16 @@ async fn tenant_with_id(
         .await
 }
 
-/// Creates a tenant with that id.
-pub(in crate::routes) async fn create(
+/// Creates a tenant that nodes have data of. It is not new, so it does not get the settings of new tenants.
+pub(in crate::routes) async fn adopt(
     tx: &mut Tx,
     id: TenantId,
     wanted: CheckedTenant,
 ) -> Result<Audited, ApiError> {
-    let new = resolved(tx, id, wanted).await?;
+    let new = TenantNew {
+        defaults: TenantDefaults::Recovered,
+        ..resolved(tx, id, wanted).await?
+    };
     Ok(created(tx.create_tenant(&new).await?))
 }
 
@@ -277,6 +310,7 @@ fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiErro
             labels: given.labels,
             deletion_protection: given.deletion_protection,
             is_spread: given.spread,
+            defaults: TenantDefaults::New,
         }),
         _ => Err(ApiError::invalid(violations)),
     }
@@ -294,6 +328,10 @@ impl From<CreateTenantError> for ApiError {
         match error {
             CreateTenantError::SlugTaken => {
                 Self::taken(ErrorCode::SlugTaken, "/slug", "another tenant")
+            }
+            CreateTenantError::SlugReserved => {
+                let by = "a deleted tenant, and stays reserved for its owner until the operator releases it";
+                Self::taken(ErrorCode::SlugTaken, "/slug", by)
             }
             CreateTenantError::Store(error) => error.into(),
         }

@@ -294,6 +294,7 @@ async fn unknown_tenants_and_deletions(t: &mut Trial<'_>) {
     t.write("adopt_unknown_tenant", &format!("{P}/unknown-tenants/{second}/adopt"), adopt, &["T +tenants/found"]).await;
     t.write("allow_empty_config", &format!("{P}/config-revisions/allow-empty"), NONE, &["P ~config-revisions"]).await;
     t.write("delete_tenant", T, NONE, &["TO -tenants/acme"]).await;
+    t.write("release_slug", &format!("{P}/reserved-slugs/acme"), NONE, &["O -reserved-slugs/acme"]).await;
     t.write("delete_organization", O, NONE, &["O -organizations/corp"]).await;
 }
 

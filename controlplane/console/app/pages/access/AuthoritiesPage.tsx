@@ -21,7 +21,6 @@ const AUTHORITIES: ObjectKind<CertificateAuthority> = {
     "Register the authority that issues your devices' certificates. You need its key once, to prove that it is yours.",
   loss: "Devices that logged in with its certificates are disconnected, and those certificates are refused from now on.",
   param: "authority",
-  reservedName: "verification-code",
   columns: [
     { title: "User name from", cell: usernameSource, from: "sm" },
     { title: "Policy", cell: (authority) => <PolicyName of={authority} /> },

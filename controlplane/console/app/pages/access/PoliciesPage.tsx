@@ -13,7 +13,7 @@ import { ObjectsPage } from "./objects/ObjectsPage";
 import { PolicyTest } from "./PolicyTest";
 import { PolicyColumns } from "./policies/PolicyColumns";
 import { PolicyEditor } from "./policies/PolicyEditor";
-import { RESERVED_POLICY_NAME, RenameButton } from "./policies/RenameButton";
+import { RenameButton } from "./policies/RenameButton";
 
 /** A row shows so many statements. */
 const ROW_STATEMENTS_MAX = 3;
@@ -27,7 +27,6 @@ const POLICIES: ObjectKind<SharedPolicy> = {
     "Without a policy, a device may use all of the tenant's topics. One policy can confine each device to its own.",
   loss: "Its statements are lost. A policy cannot be deleted while a credential or another login uses it.",
   param: "policy",
-  reservedName: RESERVED_POLICY_NAME,
   hasWidePanel: true,
   columns: [{ title: "Statements", cell: (policy) => <StatementLines policy={policy} /> }],
   list: (api, ...request) => api.listPolicies(...request),

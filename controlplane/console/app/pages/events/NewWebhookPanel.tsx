@@ -21,7 +21,6 @@ export function NewWebhookPanel({ onClose }: { onClose: () => void }): ReactNode
   const [draft, bind] = useDraft(draftOf({ url: "" }));
   const [secret, setSecret] = useState<string>();
   const openWebhook = (): void => change({ new: undefined, webhook: name }, { replace: true });
-  // The request would replace a webhook of this name.
   const check = async (api: Tessera): Promise<void> => {
     if (!NAME.test(name)) throw new InvalidField("/name", "Use up to 63 of a-z, 0-9 and -, with a letter first.");
     if (await unlessMissing(api.getEventWebhook(tenant.id, name)))
@@ -34,7 +33,7 @@ export function NewWebhookPanel({ onClose }: { onClose: () => void }): ReactNode
           submit="Create webhook"
           needs="tenants:write"
           check={check}
-          send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), APPLIED)}
+          send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), { ...APPLIED, ifNoneMatch: "*" })}
           done="The webhook is created."
           onDone={({ data }) => setSecret(data.secret)}
           onCancel={onClose}

@@ -2,12 +2,15 @@ package provider
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 
+	"terraform-provider-tessera/internal/api"
 	"tessera.internal/tessera"
 )
 
@@ -36,6 +39,10 @@ func (*ban) schema() schema.Schema {
 
 func (b *ban) read(ctx context.Context, op operation) (string, error) {
 	found, err := op.client.GetBan(ctx, b.TenantID, b.Name)
+	// The API deletes an expired ban when it needs the room, and would refuse to create it again.
+	if api.IsNotFound(err) && b.hasExpired() {
+		return "", nil
+	}
 	if err != nil {
 		return "", err
 	}
@@ -44,7 +51,15 @@ func (b *ban) read(ctx context.Context, op operation) (string, error) {
 	return found.ETag, nil
 }
 
+func (b *ban) hasExpired() bool {
+	end, err := parseTime(b.ExpiresAt)
+	return err == nil && !end.IsZero() && end.Before(time.Now())
+}
+
 func (b *ban) create(ctx context.Context, op operation) error {
+	if b.hasExpired() {
+		return fmt.Errorf("expires_at must be in the future, and is %s", *b.ExpiresAt)
+	}
 	return createIfAbsent(ctx, op, b.Name, b)
 }
 

@@ -8,7 +8,7 @@ use clap::{Arg, ArgAction, Command};
 use serde_json::Value;
 
 use super::document::{Location, Operation};
-use super::request::{BODY_PREFIX, IF_MATCH, WAIT};
+use super::request::{BODY_PREFIX, IF_MATCH, IF_NONE_MATCH, WAIT};
 use super::schema::{Kind, Schema};
 
 /// The width of the help.
@@ -289,6 +289,10 @@ fn remarks(operation: Operation) -> String {
         (
             has(IF_MATCH),
             "With --if-match, it fails if the resource has another revision.\n",
+        ),
+        (
+            has(IF_NONE_MATCH),
+            "With --if-none-match '*', it fails if the resource exists.\n",
         ),
     ];
     let mut text: String = remarks

@@ -13,6 +13,7 @@ use crate::exit::WrongArgument;
 /// Names a member of the body that has the name of a parameter.
 pub(super) const BODY_PREFIX: &str = "body.";
 pub(super) const IF_MATCH: &str = "If-Match";
+pub(super) const IF_NONE_MATCH: &str = "If-None-Match";
 pub(super) const WAIT: &str = "wait";
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
@@ -33,6 +34,9 @@ pub(super) struct RequestArgs {
     /// Writes only if the resource still has this `revision` or `ETag`. `*` always matches.
     #[arg(long, value_name = "REVISION")]
     if_match: Option<String>,
+    /// With `*`, a PUT only creates: it fails if the resource exists.
+    #[arg(long, value_name = "*")]
+    if_none_match: Option<String>,
     /// With the same key, the same POST can be repeated for 24 hours and has one effect. Default: a random one.
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
@@ -86,6 +90,7 @@ impl RequestArgs {
                 .map(|(name, value)| (name.to_owned(), value))
                 .collect(),
             if_match: self.if_match.as_deref().map(etag),
+            if_none_match: self.if_none_match.clone(),
             idempotency_key: self.idempotency_key.clone(),
             body: operation
                 .body()
@@ -106,6 +111,11 @@ impl RequestArgs {
         for (option, is_given, is_taken) in [
             ("--body", self.body.is_some(), operation.body().is_some()),
             ("--if-match", self.if_match.is_some(), has(IF_MATCH)),
+            (
+                "--if-none-match",
+                self.if_none_match.is_some(),
+                has(IF_NONE_MATCH),
+            ),
             (
                 "--idempotency-key",
                 self.idempotency_key.is_some(),

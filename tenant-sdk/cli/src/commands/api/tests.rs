@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tessera_sdk::rest::untyped::UntypedRequest;
 
 use super::document::{Location, Operation};
-use super::request::{IF_MATCH, WAIT};
+use super::request::{IF_MATCH, IF_NONE_MATCH, WAIT};
 use super::response::{JoinedPages, take_lines};
 use super::schema::{Kind, Schema};
 use super::{ApiCallArgs, help};
@@ -65,6 +65,10 @@ fn every_operation_can_be_called_with_every_parameter_and_member() {
         assert_eq!(
             request.if_match.is_some(),
             operation.parameter(IF_MATCH).is_some()
+        );
+        assert_eq!(
+            request.if_none_match.is_some(),
+            operation.parameter(IF_NONE_MATCH).is_some()
         );
         assert!(help::of(operation).contains(operation.path));
     }

@@ -910,6 +910,7 @@ class AsyncOperations:
         /,
         *,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.SpendLimitPut],
     ) -> Versioned[models.SpendLimit]:
         """Sets the spend limit for all tenants of an organization together.
@@ -922,12 +923,14 @@ class AsyncOperations:
         Args:
             organization: Its id or slug.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `SpendLimitPut`.
         """
         call = Call(
             "PUT",
             ("v1", "organizations", organization, "spend-limit"),
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -1375,6 +1378,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.IdentityProviderPut],
     ) -> Versioned[models.IdentityProvider]:
         """Creates or replaces an identity provider, at which people sign in by OIDC.
@@ -1388,6 +1392,7 @@ class AsyncOperations:
             identity_provider: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `IdentityProviderPut`.
         """
         call = Call(
@@ -1395,6 +1400,7 @@ class AsyncOperations:
             ("v1", "platform", "identity-providers", identity_provider),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -1676,6 +1682,41 @@ class AsyncOperations:
             is_repeatable=True,
         )
         return await self._transport.send(call, read_json)
+
+    def list_reserved_slugs(
+        self,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> AsyncPager[models.ReservedSlug, models.Page[models.ReservedSlug]]:
+        """Lists the slugs of deleted tenants that are reserved for their owners.
+
+        `GET /v1/platform/reserved-slugs`
+
+        Args:
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "platform", "reserved-slugs"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return AsyncPager(self._transport, call)
+
+    async def release_slug(self, slug: str, /) -> Response[None]:
+        """Releases the slug of a deleted tenant, so that anybody can take it.
+
+        Its next owner can get the passwords and messages of all devices that still use it.
+
+        `DELETE /v1/platform/reserved-slugs/{slug}`
+
+        Args:
+            slug: The reserved slug.
+        """
+        call = Call("DELETE", ("v1", "platform", "reserved-slugs", slug), is_repeatable=False)
+        return await self._transport.send(call, read_nothing)
 
     async def get_sign_up_settings(self) -> Versioned[models.SignUpSettings]:
         """Gets who may sign up, and what they get.
@@ -2189,7 +2230,8 @@ class AsyncOperations:
         """Creates a tenant.
 
         A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization
-        has as many tenants as it may have.
+        has as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for
+        another owner.
 
         `POST /v1/tenants`
 
@@ -2220,7 +2262,8 @@ class AsyncOperations:
 
         At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
         remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
-        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`. If devices could
+        ever log in, its slug stays reserved for its organization.
 
         `DELETE /v1/tenants/{tenant}`
 
@@ -2254,9 +2297,9 @@ class AsyncOperations:
     ) -> Versioned[models.Tenant]:
         """Changes a tenant's plan, labels, settings or protection against deletion.
 
-        A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to
-        its default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting
-        applies to the next message of connected devices.
+        A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the
+        value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A
+        changed setting applies to the next message of connected devices.
 
         `PATCH /v1/tenants/{tenant}`
 
@@ -2283,6 +2326,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.TenantEnsure],
     ) -> Versioned[models.Tenant]:
         """Creates a tenant, or returns the one that has the slug, unchanged.
@@ -2293,6 +2337,7 @@ class AsyncOperations:
             tenant: Its slug; its id, if it exists.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `TenantEnsure`.
         """
         call = Call(
@@ -2300,6 +2345,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -2553,6 +2599,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.BanPut],
     ) -> Versioned[models.Ban]:
         """Creates one of the bans, or replaces it whole.
@@ -2564,6 +2611,7 @@ class AsyncOperations:
             ban: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `BanPut`.
         """
         call = Call(
@@ -2571,6 +2619,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "bans", ban),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -2687,6 +2736,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.CertificateAuthorityPut],
     ) -> Versioned[models.CertificateAuthority]:
         """Creates one of the certificate authorities, or replaces it whole.
@@ -2698,6 +2748,7 @@ class AsyncOperations:
             certificate_authority: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `CertificateAuthorityPut`.
         """
         call = Call(
@@ -2705,6 +2756,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "certificate-authorities", certificate_authority),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -3393,8 +3445,8 @@ class AsyncOperations:
         """Deletes a credential: devices that use it are disconnected.
 
         Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages`
-        they are no longer delivered. That frees no storage at once: a retained message is listed until it is
-        replaced, deleted or expires.
+        they are no longer delivered. Nor are they listed. Retained ones are removed in the background, and queued
+        ones when their receivers reach them.
 
         `DELETE /v1/tenants/{tenant}/credentials/{credential}`
 
@@ -3584,6 +3636,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.EventWebhookPut],
     ) -> Versioned[models.EventWebhook]:
         """Creates one of the event webhooks, or replaces it whole.
@@ -3595,6 +3648,7 @@ class AsyncOperations:
             event_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `EventWebhookPut`.
         """
         call = Call(
@@ -3602,6 +3656,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "event-webhooks", event_webhook),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=False,
         )
@@ -3923,6 +3978,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.LoginWebhookPut],
     ) -> Versioned[models.LoginWebhook]:
         """Creates one of the login webhooks, or replaces it whole.
@@ -3934,6 +3990,7 @@ class AsyncOperations:
             login_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `LoginWebhookPut`.
         """
         call = Call(
@@ -3941,6 +3998,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "login-webhooks", login_webhook),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=False,
         )
@@ -4160,6 +4218,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.PolicyPut],
     ) -> Versioned[models.SharedPolicy]:
         """Creates one of the shared policies, or replaces it whole.
@@ -4171,6 +4230,7 @@ class AsyncOperations:
             policy: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `PolicyPut`.
         """
         call = Call(
@@ -4178,6 +4238,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "policies", policy),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -4565,6 +4626,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.SpendLimitPut],
     ) -> Versioned[models.SpendLimit]:
         """Sets the spend limit of a tenant.
@@ -4578,6 +4640,7 @@ class AsyncOperations:
             tenant: Its id or slug.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `SpendLimitPut`.
         """
         call = Call(
@@ -4585,6 +4648,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "spend-limit"),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -4692,6 +4756,7 @@ class AsyncOperations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.TokenIssuerPut],
     ) -> Versioned[models.TokenIssuer]:
         """Creates one of the token issuers, or replaces it whole.
@@ -4703,6 +4768,7 @@ class AsyncOperations:
             token_issuer: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `TokenIssuerPut`.
         """
         call = Call(
@@ -4710,6 +4776,7 @@ class AsyncOperations:
             ("v1", "tenants", tenant, "token-issuers", token_issuer),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )

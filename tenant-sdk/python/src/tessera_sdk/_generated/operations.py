@@ -882,6 +882,7 @@ class Operations:
         /,
         *,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.SpendLimitPut],
     ) -> Versioned[models.SpendLimit]:
         """Sets the spend limit for all tenants of an organization together.
@@ -894,12 +895,14 @@ class Operations:
         Args:
             organization: Its id or slug.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `SpendLimitPut`.
         """
         call = Call(
             "PUT",
             ("v1", "organizations", organization, "spend-limit"),
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -1347,6 +1350,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.IdentityProviderPut],
     ) -> Versioned[models.IdentityProvider]:
         """Creates or replaces an identity provider, at which people sign in by OIDC.
@@ -1360,6 +1364,7 @@ class Operations:
             identity_provider: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `IdentityProviderPut`.
         """
         call = Call(
@@ -1367,6 +1372,7 @@ class Operations:
             ("v1", "platform", "identity-providers", identity_provider),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -1644,6 +1650,41 @@ class Operations:
             is_repeatable=True,
         )
         return self._transport.send(call, read_json)
+
+    def list_reserved_slugs(
+        self,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.ReservedSlug, models.Page[models.ReservedSlug]]:
+        """Lists the slugs of deleted tenants that are reserved for their owners.
+
+        `GET /v1/platform/reserved-slugs`
+
+        Args:
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "platform", "reserved-slugs"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def release_slug(self, slug: str, /) -> Response[None]:
+        """Releases the slug of a deleted tenant, so that anybody can take it.
+
+        Its next owner can get the passwords and messages of all devices that still use it.
+
+        `DELETE /v1/platform/reserved-slugs/{slug}`
+
+        Args:
+            slug: The reserved slug.
+        """
+        call = Call("DELETE", ("v1", "platform", "reserved-slugs", slug), is_repeatable=False)
+        return self._transport.send(call, read_nothing)
 
     def get_sign_up_settings(self) -> Versioned[models.SignUpSettings]:
         """Gets who may sign up, and what they get.
@@ -2157,7 +2198,8 @@ class Operations:
         """Creates a tenant.
 
         A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization
-        has as many tenants as it may have.
+        has as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for
+        another owner.
 
         `POST /v1/tenants`
 
@@ -2188,7 +2230,8 @@ class Operations:
 
         At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
         remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
-        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`. If devices could
+        ever log in, its slug stays reserved for its organization.
 
         `DELETE /v1/tenants/{tenant}`
 
@@ -2222,9 +2265,9 @@ class Operations:
     ) -> Versioned[models.Tenant]:
         """Changes a tenant's plan, labels, settings or protection against deletion.
 
-        A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to
-        its default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting
-        applies to the next message of connected devices.
+        A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the
+        value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A
+        changed setting applies to the next message of connected devices.
 
         `PATCH /v1/tenants/{tenant}`
 
@@ -2251,6 +2294,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.TenantEnsure],
     ) -> Versioned[models.Tenant]:
         """Creates a tenant, or returns the one that has the slug, unchanged.
@@ -2261,6 +2305,7 @@ class Operations:
             tenant: Its slug; its id, if it exists.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `TenantEnsure`.
         """
         call = Call(
@@ -2268,6 +2313,7 @@ class Operations:
             ("v1", "tenants", tenant),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -2521,6 +2567,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.BanPut],
     ) -> Versioned[models.Ban]:
         """Creates one of the bans, or replaces it whole.
@@ -2532,6 +2579,7 @@ class Operations:
             ban: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `BanPut`.
         """
         call = Call(
@@ -2539,6 +2587,7 @@ class Operations:
             ("v1", "tenants", tenant, "bans", ban),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -2655,6 +2704,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.CertificateAuthorityPut],
     ) -> Versioned[models.CertificateAuthority]:
         """Creates one of the certificate authorities, or replaces it whole.
@@ -2666,6 +2716,7 @@ class Operations:
             certificate_authority: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `CertificateAuthorityPut`.
         """
         call = Call(
@@ -2673,6 +2724,7 @@ class Operations:
             ("v1", "tenants", tenant, "certificate-authorities", certificate_authority),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -3361,8 +3413,8 @@ class Operations:
         """Deletes a credential: devices that use it are disconnected.
 
         Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages`
-        they are no longer delivered. That frees no storage at once: a retained message is listed until it is
-        replaced, deleted or expires.
+        they are no longer delivered. Nor are they listed. Retained ones are removed in the background, and queued
+        ones when their receivers reach them.
 
         `DELETE /v1/tenants/{tenant}/credentials/{credential}`
 
@@ -3552,6 +3604,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.EventWebhookPut],
     ) -> Versioned[models.EventWebhook]:
         """Creates one of the event webhooks, or replaces it whole.
@@ -3563,6 +3616,7 @@ class Operations:
             event_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `EventWebhookPut`.
         """
         call = Call(
@@ -3570,6 +3624,7 @@ class Operations:
             ("v1", "tenants", tenant, "event-webhooks", event_webhook),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=False,
         )
@@ -3884,6 +3939,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.LoginWebhookPut],
     ) -> Versioned[models.LoginWebhook]:
         """Creates one of the login webhooks, or replaces it whole.
@@ -3895,6 +3951,7 @@ class Operations:
             login_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `LoginWebhookPut`.
         """
         call = Call(
@@ -3902,6 +3959,7 @@ class Operations:
             ("v1", "tenants", tenant, "login-webhooks", login_webhook),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=False,
         )
@@ -4121,6 +4179,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.PolicyPut],
     ) -> Versioned[models.SharedPolicy]:
         """Creates one of the shared policies, or replaces it whole.
@@ -4132,6 +4191,7 @@ class Operations:
             policy: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `PolicyPut`.
         """
         call = Call(
@@ -4139,6 +4199,7 @@ class Operations:
             ("v1", "tenants", tenant, "policies", policy),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -4526,6 +4587,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.SpendLimitPut],
     ) -> Versioned[models.SpendLimit]:
         """Sets the spend limit of a tenant.
@@ -4539,6 +4601,7 @@ class Operations:
             tenant: Its id or slug.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `SpendLimitPut`.
         """
         call = Call(
@@ -4546,6 +4609,7 @@ class Operations:
             ("v1", "tenants", tenant, "spend-limit"),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )
@@ -4653,6 +4717,7 @@ class Operations:
         *,
         wait: Literal["applied"] | None = None,
         if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.TokenIssuerPut],
     ) -> Versioned[models.TokenIssuer]:
         """Creates one of the token issuers, or replaces it whole.
@@ -4664,6 +4729,7 @@ class Operations:
             token_issuer: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
             **body: The members of `TokenIssuerPut`.
         """
         call = Call(
@@ -4671,6 +4737,7 @@ class Operations:
             ("v1", "tenants", tenant, "token-issuers", token_issuer),
             query={"wait": wait},
             if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )

@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -87,3 +87,4 @@ pub enum PutBan {}
 
 impl TakesWait for PutBan {}
 impl TakesIfMatch for PutBan {}
+impl TakesIfNoneMatch for PutBan {}

@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::{PathAndQuery, query_text};
@@ -202,6 +202,7 @@ pub enum GetOrganizationSpendLimit {}
 pub enum PutOrganizationSpendLimit {}
 
 impl TakesIfMatch for PutOrganizationSpendLimit {}
+impl TakesIfNoneMatch for PutOrganizationSpendLimit {}
 
 /// The operation [`Api::list_platform_invoices`].
 #[derive(Debug)]
@@ -247,3 +248,4 @@ pub enum PutTenantSpendLimit {}
 
 impl TakesWait for PutTenantSpendLimit {}
 impl TakesIfMatch for PutTenantSpendLimit {}
+impl TakesIfNoneMatch for PutTenantSpendLimit {}

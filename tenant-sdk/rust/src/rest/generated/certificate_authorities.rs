@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -141,3 +141,4 @@ pub enum PutCertificateAuthority {}
 
 impl TakesWait for PutCertificateAuthority {}
 impl TakesIfMatch for PutCertificateAuthority {}
+impl TakesIfNoneMatch for PutCertificateAuthority {}

@@ -156,8 +156,8 @@ impl Api<'_> {
     /// Deletes a credential: devices that use it are disconnected.
     ///
     /// Messages that they published stay: retained ones, and those in the queues of others. With `purge=messages` they are
-    /// no longer delivered. That frees no storage at once: a retained message is listed until it is replaced, deleted or
-    /// expires.
+    /// no longer delivered. Nor are they listed. Retained ones are removed in the background, and queued ones when their
+    /// receivers reach them.
     ///
     /// `DELETE /v1/tenants/{tenant}/credentials/{credential}`
     ///

@@ -56,6 +56,26 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::json)
     }
 
+    /// Lists the slugs of deleted tenants that are reserved for their owners.
+    ///
+    /// `GET /v1/platform/reserved-slugs`
+    pub fn list_reserved_slugs(self) -> Listing<types::ReservedSlug, ListReservedSlugs> {
+        let path = PathAndQuery::new(&["v1", "platform", "reserved-slugs"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Releases the slug of a deleted tenant, so that anybody can take it.
+    ///
+    /// Its next owner can get the passwords and messages of all devices that still use it.
+    ///
+    /// `DELETE /v1/platform/reserved-slugs/{slug}`
+    ///
+    /// - `slug`: The reserved slug.
+    pub fn release_slug(self, slug: &str) -> Call<(), ReleaseSlug> {
+        let path = PathAndQuery::new(&["v1", "platform", "reserved-slugs", slug]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
     /// Lists the tenants that nodes have data of and that the control plane does not know, by id.
     ///
     /// That happens after the database was restored from a copy that is older than the tenant. Its devices are refused. Its
@@ -121,6 +141,14 @@ impl Call<types::OlderSecrets, CountOlderSecrets> {
         self.with("created_before", &query_time(created_before))
     }
 }
+
+/// The operation [`Api::list_reserved_slugs`].
+#[derive(Debug)]
+pub enum ListReservedSlugs {}
+
+/// The operation [`Api::release_slug`].
+#[derive(Debug)]
+pub enum ReleaseSlug {}
 
 /// The operation [`Api::list_unknown_tenants`].
 #[derive(Debug)]

@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -132,6 +132,7 @@ pub enum PutPolicy {}
 
 impl TakesWait for PutPolicy {}
 impl TakesIfMatch for PutPolicy {}
+impl TakesIfNoneMatch for PutPolicy {}
 
 /// The operation [`Api::rename_policy`].
 #[derive(Debug)]

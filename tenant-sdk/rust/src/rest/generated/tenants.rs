@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -40,7 +40,7 @@ impl Api<'_> {
     /// Creates a tenant.
     ///
     /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-    /// many tenants as it may have.
+    /// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
     ///
     /// `POST /v1/tenants`
     pub fn create_tenant(
@@ -55,7 +55,8 @@ impl Api<'_> {
     ///
     /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
     /// sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-    /// `deletion_protected` while the tenant has `deletion_protection`.
+    /// `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its slug stays
+    /// reserved for its organization.
     ///
     /// `DELETE /v1/tenants/{tenant}`
     ///
@@ -77,9 +78,9 @@ impl Api<'_> {
 
     /// Changes a tenant's plan, labels, settings or protection against deletion.
     ///
-    /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null goes back to its
-    /// default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to
-    /// the next message of connected devices.
+    /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
+    /// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to the
+    /// next message of connected devices.
     ///
     /// `PATCH /v1/tenants/{tenant}`
     ///
@@ -208,6 +209,7 @@ pub enum EnsureTenant {}
 
 impl TakesWait for EnsureTenant {}
 impl TakesIfMatch for EnsureTenant {}
+impl TakesIfNoneMatch for EnsureTenant {}
 
 /// The operation [`Api::get_endpoints`].
 #[derive(Debug)]

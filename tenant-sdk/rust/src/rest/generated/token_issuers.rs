@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -109,6 +109,7 @@ pub enum PutTokenIssuer {}
 
 impl TakesWait for PutTokenIssuer {}
 impl TakesIfMatch for PutTokenIssuer {}
+impl TakesIfNoneMatch for PutTokenIssuer {}
 
 /// The operation [`Api::create_token`].
 #[derive(Debug)]

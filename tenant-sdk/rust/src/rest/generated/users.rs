@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::PathAndQuery;
@@ -221,6 +221,7 @@ pub enum PutIdentityProvider {}
 
 impl TakesWait for PutIdentityProvider {}
 impl TakesIfMatch for PutIdentityProvider {}
+impl TakesIfNoneMatch for PutIdentityProvider {}
 
 /// The operation [`Api::list_platform_invitations`].
 #[derive(Debug)]

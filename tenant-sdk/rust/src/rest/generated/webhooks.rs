@@ -5,7 +5,7 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::{PathAndQuery, query_text};
@@ -207,6 +207,7 @@ pub enum PutEventWebhook {}
 
 impl TakesWait for PutEventWebhook {}
 impl TakesIfMatch for PutEventWebhook {}
+impl TakesIfNoneMatch for PutEventWebhook {}
 
 /// The operation [`Api::rotate_event_webhook`].
 #[derive(Debug)]
@@ -245,6 +246,7 @@ pub enum PutLoginWebhook {}
 
 impl TakesWait for PutLoginWebhook {}
 impl TakesIfMatch for PutLoginWebhook {}
+impl TakesIfNoneMatch for PutLoginWebhook {}
 
 /// The operation [`Api::rotate_login_webhook`].
 #[derive(Debug)]

@@ -3,7 +3,6 @@ import type { Tessera, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { InvalidField, unlessMissing } from "../../../api/failure";
-import { showToast } from "../../../api/toasts";
 import { Form } from "../../../ui/Form";
 import { TextField } from "../../../ui/fields";
 import type { EditorProps, NamedObject } from "./kind";
@@ -14,7 +13,7 @@ interface Props<T extends NamedObject> extends EditorProps<T> {
     api: Tessera,
     tenant: string,
     name: string,
-    options: typeof APPLIED & { ifMatch?: string },
+    options: typeof APPLIED & { ifMatch?: string; ifNoneMatch?: string },
   ) => Promise<Versioned<T>>;
   proposedName?: string;
   children: ReactNode;
@@ -25,26 +24,21 @@ export function ObjectForm<T extends NamedObject>(props: Props<T>): ReactNode {
   const { kind, former, onSaved, onCancel, put, proposedName = "", children } = props;
   const tenant = useTenant();
   const [name, setName] = useState(former?.data.name ?? proposedName);
-  // The same PUT creates and replaces, and the API has no precondition that a name is free.
+  // The API refuses a taken name too, but its refusal points at no field.
   const checkIsFree = async (api: Tessera): Promise<void> => {
-    checkName(name, kind.reservedName);
+    checkName(name);
     const existing = await unlessMissing(kind.get(api, tenant.id, name));
     if (existing) throw new InvalidField("/name", `A ${kind.noun} with this name exists. Choose another name.`);
   };
-  const finish = ({ data }: Versioned<T>): void => {
-    if (!former && data.updated_at !== data.created_at) {
-      showToast("warn", `Somebody created a ${kind.noun} with this name at the same moment. Yours has replaced it.`);
-    }
-    onSaved(data);
-  };
+  const condition = former ? { ifMatch: former.etag } : { ifNoneMatch: "*" };
   return (
     <Form
       submit={former ? "Save" : `Create ${kind.noun}`}
       needs="credentials:write"
       check={former ? undefined : checkIsFree}
-      send={(api) => put(api, tenant.id, name, { ...APPLIED, ifMatch: former?.etag })}
+      send={(api) => put(api, tenant.id, name, { ...APPLIED, ...condition })}
       done={`The ${kind.noun} is ${former ? "saved" : "created"}.`}
-      onDone={finish}
+      onDone={({ data }) => onSaved(data)}
       onCancel={onCancel}
     >
       {!former && <NameField value={name} onChange={setName} />}

@@ -34,8 +34,6 @@ export interface ObjectKind<T extends NamedObject> {
   loss: string;
   /** The parameter of the address that has the name of the open one. */
   param: string;
-  /** A name that the API's paths use for something else. */
-  reservedName?: string;
   hasWidePanel?: boolean;
   /** The columns between the name and the time of the last change. */
   columns: readonly Column<T>[];

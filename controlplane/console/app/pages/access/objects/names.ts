@@ -4,9 +4,8 @@ export const NAME_LENGTH_MAX = 63;
 const NAME_RULE = "Use lower-case letters, digits and hyphens. Begin with a letter, and do not end with a hyphen.";
 
 /** A name is part of the request's path, so the API cannot point at its field. Throws `InvalidField`. */
-export function checkName(name: string, reserved?: string): void {
+export function checkName(name: string): void {
   if (!/^[a-z]([a-z0-9-]*[a-z0-9])?$/.test(name)) throw new InvalidField("/name", NAME_RULE);
-  if (name === reserved) throw new InvalidField("/name", "The API uses this name itself. Choose another one.");
 }
 
 /** A valid name that begins with `prefix`, and has as much of `text` as a name can. */

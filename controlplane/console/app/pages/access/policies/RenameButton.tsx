@@ -9,9 +9,6 @@ import { Dialog } from "../../../ui/Modal";
 import { checkName } from "../objects/names";
 import { NameField } from "../objects/ObjectForm";
 
-/** `policies/test` is the path of the test, so a policy of this name could not be read. */
-export const RESERVED_POLICY_NAME = "test";
-
 export function RenameButton({ object: policy }: { object: SharedPolicy }): ReactNode {
   const tenant = useTenant();
   const changeSearch = useChangeSearch();
@@ -30,7 +27,7 @@ export function RenameButton({ object: policy }: { object: SharedPolicy }): Reac
         <Dialog title="Rename this policy" onClose={close}>
           <Form
             submit="Rename"
-            check={() => checkName(name, RESERVED_POLICY_NAME)}
+            check={() => checkName(name)}
             send={(api) => api.renamePolicy(tenant.id, policy.name, { name }, APPLIED)}
             done="The policy is renamed."
             onDone={({ data }) => follow(data)}

@@ -19,7 +19,6 @@ export function NewProviderPanel({ onClose }: { onClose: () => void }): ReactNod
   const [name, setName] = useState("");
   const [draft, bind] = useDraft(providerDraftOf());
   const origin = useSignInOptions().data?.public_url;
-  // The request would replace a provider of this name.
   const check = async (api: Tessera): Promise<void> => {
     if (!NAME.test(name)) throw new InvalidField("/name", "Use up to 63 of a-z, 0-9 and -, with a letter first.");
     if (await unlessMissing(api.getIdentityProvider(name)))
@@ -31,7 +30,7 @@ export function NewProviderPanel({ onClose }: { onClose: () => void }): ReactNod
         submit="Create provider"
         needs="users:write"
         check={check}
-        send={(api) => api.putIdentityProvider(name, providerRequestOf(draft))}
+        send={(api) => api.putIdentityProvider(name, providerRequestOf(draft), { ifNoneMatch: "*" })}
         done="The identity provider is created."
         onDone={() => change({ new: undefined, provider: name }, { replace: true })}
         onCancel={onClose}
