@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::FutureExt as _;
 use tessera_inbox::{
     AttachError, LiveGrant, LiveOutcome, SessionEnd, SessionError, SessionKind, SessionRef,
     SharedTarget, Target, WillEnd,
@@ -219,7 +220,8 @@ async fn of_many_connections_that_attach_at_once_one_owns_the_session() {
     assert_eq!(owners[0].0, 12, "each was the owner in its turn");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+/// On one thread, the shard cannot answer while the attach is polled for the first time.
+#[tokio::test]
 async fn an_attach_that_is_given_up_leaves_no_owner() {
     let node = Node::start().await;
     let second = SessionKind::Persistent { expiry_seconds: 1 };
@@ -228,18 +230,12 @@ async fn an_attach_that_is_given_up_leaves_no_owner() {
         let attach = node
             .inbox()
             .attach(request(tenant(1), "c", OWN, second, false, &calls));
-        tokio::select! {
-            biased;
-            () = tokio::task::yield_now() => {}
-            _ = attach => {}
-        }
+        assert!(attach.now_or_never().is_none());
+        tokio::task::yield_now().await;
         let held = node
             .inbox()
             .has_room(tenant(1), &ClientId::try_from("c").unwrap());
-        if held.is_some() {
-            // The attach was faster than the one who gave it up.
-            return;
-        }
+        assert!(held.is_none());
     }
     assert_eq!(node.expire().await.0, 0);
     node.wait(1_000);
