@@ -68,7 +68,10 @@ async fn the_figures_of_a_tenant_count_its_sessions_and_messages() {
         "not_authorized": 0,
         "outbox_full": 0,
         "queue_full": 0,
+        "rate_limited": 0,
         "refused": 0,
+        "retained_full": 0,
+        "session_ended": 0,
         "too_large": 0,
     });
     assert_eq!(figures["dropped"], none);

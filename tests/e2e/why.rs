@@ -93,6 +93,13 @@ impl Garden<'_> {
             .await;
         let last = ["reason", "client_id", "topic"].map(|name| &explained["drops"][0][name]);
         assert_eq!(last, ["queue_full", "sleeper", "night"]);
+        until("the quotas show the drop", || async {
+            let quotas = self.json("quota get garden").await;
+            let mut rows = quotas["data"].as_array().unwrap().iter();
+            quotas["dropped"]["queue_full"] == 1
+                && rows.any(|row| row["name"] == "queue_messages" && row["exceeded"] == 1)
+        })
+        .await;
     }
 
     async fn clients_that_are_kept_out(&self) {

@@ -35,7 +35,7 @@ pub struct ClientStatus {
     pub queued_messages: u64,
     /// How long its session lasts without a connection. 0: it ends with the connection. 4294967295: it never ends.
     pub session_expiry_seconds: u32,
-    /// When its session ends if it does not connect before; null while it is online, and if the session never ends.
+    /// When its session ends if it does not connect before; null while it is online or its tenant is suspended, and if the session never ends.
     #[serde(with = "time::serde::rfc3339::option")]
     pub expires_at: Option<OffsetDateTime>,
 }

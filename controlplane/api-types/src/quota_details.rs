@@ -21,6 +21,9 @@ use crate::quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas};
 pub struct TenantQuotas {
     /// One row for every quota there is.
     pub data: Vec<QuotaDetails>,
+    /// How many messages were ever dropped, by reason, such as `queue_full` or `session_ended`. Left out if none were.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub dropped: BTreeMap<String, u64>,
     /// The plan of the tenant.
     #[schema(value_type = String)]
     pub plan: PlanSlug,
@@ -221,6 +224,7 @@ impl From<Quotas> for TenantQuotas {
     fn from(quotas: Quotas) -> Self {
         Self {
             data: quotas.data.into_iter().map(QuotaDetails::from).collect(),
+            dropped: BTreeMap::new(),
             plan: quotas.plan,
             plan_version: first_version(),
             revision: quotas.revision,

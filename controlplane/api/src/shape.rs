@@ -159,6 +159,7 @@ pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> sh
         applied: None,
     });
     quotas.plan_version = rows.plan_version;
+    quotas.dropped = tessera_store::dropped_by_reason(usage);
     for (quota, limit) in quotas.data.iter_mut().zip(&LIMITS) {
         if let Some(to) = rows.overrides.get(limit.code) {
             quota.observe = to.observe;
@@ -173,7 +174,7 @@ pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> sh
         } else if limit.code == LimitCode::Credentials {
             quota.usage = Some(rows.credentials);
         }
-        if limit.kind.is_counted() {
+        if limit.kind.is_counted() || used.is_some_and(|used| used.exceeded > 0) {
             quota.exceeded = Some(used.map_or(0, |used| used.exceeded));
         }
         quota.reported_at = used.map(|used| used.reported_at);

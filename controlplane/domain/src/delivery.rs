@@ -6,11 +6,13 @@
 //! - `evidence` is what the database and the nodes know.
 //! - `sending` has the checks up to the publisher's acknowledgement, `receiver` those about the client and its rights, and
 //!   `transfer` those about the way to it.
+//! - `reconnects` recognizes a client or a publisher that connects again and again, and says why.
 //! - `difference` says why a filter does not match, and `words` has the parts that sentences share.
 
 mod difference;
 mod evidence;
 mod receiver;
+mod reconnects;
 mod sending;
 #[cfg(test)]
 mod tests;
@@ -110,6 +112,13 @@ impl Weight {
 }
 
 impl Finding {
+    /// The other finding, if there is one that weighs at least as much.
+    fn or_graver(self, other: Option<Self>) -> Self {
+        other
+            .filter(|other| other.weight <= self.weight)
+            .unwrap_or(self)
+    }
+
     fn advising(self, advice: impl Into<String>) -> Self {
         Self {
             advice: Some(advice.into()),
@@ -124,10 +133,16 @@ pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation
     let checks = [
         ("tenant", sending::tenant(&case)),
         ("message", sending::message(&case)),
-        ("publisher", sending::publisher(&case)),
+        (
+            "publisher",
+            sending::publisher(&case).or_graver(reconnects::of_publisher(&case)),
+        ),
         ("limits", sending::limits(&case)),
         ("admission", receiver::admission(&case)),
-        ("connection", receiver::connection(&case)),
+        (
+            "connection",
+            receiver::connection(&case).or_graver(reconnects::of_receiver(&case)),
+        ),
         ("subscription", receiver::subscription(&case)),
         ("reader", receiver::reader(&case)),
         ("group", transfer::group(&case)),
@@ -138,7 +153,13 @@ pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation
     ];
     let checks = Vec::from(checks.map(|(name, finding)| Check { name, finding }));
     let decisive = decisive(&checks);
-    let (verdict, summary) = conclusion(&case, decisive.map(|check| &check.finding));
+    let (verdict, mut summary) = conclusion(&case, decisive.map(|check| &check.finding));
+    // A loss must not hide behind another finding.
+    if decisive.is_some_and(|check| check.name != "drops")
+        && let Some(loss) = transfer::last_loss(&case)
+    {
+        summary = format!("{summary} {loss}");
+    }
     let advice = decisive.and_then(|check| check.finding.advice.clone());
     let watch = || {
         let trace = case.trace_command();

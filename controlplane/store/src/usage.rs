@@ -13,6 +13,17 @@ use crate::store::Tx;
 /// A reported number counts as at most this, so that sums of them fit into a column.
 const REPORTED_MAX: u64 = 1 << 53;
 
+/// Dropped messages are counted in the column `exceeded` of a row whose name is this, followed by their reason.
+const DROPPED_PREFIX: &str = "dropped:";
+
+/// How many messages were dropped for each reason, from the rows of [`Tx::usage`].
+pub fn dropped_by_reason(usage: &BTreeMap<String, UsageRow>) -> BTreeMap<String, u64> {
+    let dropped = usage.iter().filter_map(|(name, row)| {
+        Some((name.strip_prefix(DROPPED_PREFIX)?.to_owned(), row.exceeded))
+    });
+    dropped.collect()
+}
+
 /// What a tenant uses of one limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UsageRow {
@@ -41,9 +52,9 @@ pub struct NearLimitRow {
 
 /// One limit of one report.
 #[derive(Serialize)]
-struct Reported<'a> {
+struct Reported {
     tenant: String,
-    name: &'a str,
+    name: String,
     usage: u64,
     percent: u16,
     exceeded: u64,
@@ -80,7 +91,10 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        Ok(rows.into_iter().map(|row| (row.name, row.usage)).collect())
+        let limits = rows
+            .into_iter()
+            .filter(|row| !row.name.starts_with(DROPPED_PREFIX));
+        Ok(limits.map(|row| (row.name, row.usage)).collect())
     }
 
     /// At most `limit` of them after this slug and name, in that order.
@@ -139,17 +153,17 @@ impl Tx {
     }
 }
 
-fn reported(of: &TenantUsage) -> impl Iterator<Item = Reported<'_>> {
+fn reported(of: &TenantUsage) -> impl Iterator<Item = Reported> {
     let used = of.used.iter().flat_map(BTreeMap::keys);
     let names: BTreeSet<_> = used.chain(of.exceeded.keys()).collect();
     let known = names
         .into_iter()
         .filter(|name| LimitCode::named(name).is_some());
-    known.map(|name| {
+    let limits = known.map(|name| {
         let used = of.used.as_ref().and_then(|used| used.get(name));
         Reported {
             tenant: encode_hex(of.tenant.as_bytes()),
-            name,
+            name: name.clone(),
             usage: used.map_or(0, |used| used.usage.min(REPORTED_MAX)),
             percent: used.map_or(0, |used| used.percent),
             exceeded: of
@@ -157,5 +171,12 @@ fn reported(of: &TenantUsage) -> impl Iterator<Item = Reported<'_>> {
                 .get(name)
                 .map_or(0, |count| REPORTED_MAX.min(*count)),
         }
-    })
+    });
+    limits.chain(of.dropped.iter().map(|(reason, count)| Reported {
+        tenant: encode_hex(of.tenant.as_bytes()),
+        name: format!("{DROPPED_PREFIX}{reason}"),
+        usage: 0,
+        percent: 0,
+        exceeded: REPORTED_MAX.min(*count),
+    }))
 }

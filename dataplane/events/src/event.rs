@@ -97,6 +97,9 @@ pub enum Event {
         usage: u64,
         /// 80, 95 or 100.
         percent: u16,
+        /// For the limit of a queue: the client identifier, or the filter of the shared subscription.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        queue: Option<String>,
     },
     /// A spend limit of the tenant or of its organization has reached 50, 80 or 100 percent.
     SpendReached(SpendReached),

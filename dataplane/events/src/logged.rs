@@ -30,6 +30,19 @@ pub trait LogReaders: Send + Sync + fmt::Debug {
     /// The tenant's readers now. A new one gets the events from now on.
     fn readers(&self, tenant: TenantId) -> Vec<ObjectId>;
 
+    /// The index of the last of these events that the reader takes in one call. `None`: it takes all.
+    fn batch_end(
+        &self,
+        _tenant: TenantId,
+        _reader: ObjectId,
+        _events: &[LogEvent],
+    ) -> Option<usize> {
+        None
+    }
+
+    /// Ends a pause that the reader keeps by itself, because its owner wants events now.
+    fn end_pause(&self, _tenant: TenantId, _reader: ObjectId) {}
+
     /// Takes a reader's next events, of all types. There is one call at a time for each reader, on the node that leads the
     /// tenant's sessions. If events have left the log unread, the first one says so.
     ///
@@ -170,6 +183,7 @@ mod tests {
             value: 10,
             usage: 8,
             percent: 80,
+            queue: None,
         };
         let stored = LogEvent::of_data(TENANT, 42, 1_000, event.type_name(), &event.data());
         assert_eq!(

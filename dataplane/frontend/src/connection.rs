@@ -11,14 +11,17 @@
 
 mod admit;
 mod attach;
+mod broken;
 mod close;
 mod completions;
 mod connect;
+mod connect_rate;
 mod delivery_recorder;
 mod earlier_wills;
 mod events;
 mod fairness;
 mod forward;
+mod full_queue;
 mod inbox_delivery;
 mod inbox_session;
 mod interleave;
@@ -30,9 +33,11 @@ mod preview;
 mod publish;
 mod qos2;
 mod rate;
+mod rate_wait;
 mod read;
 mod reading;
 mod replay;
+mod response_lock;
 mod retained;
 mod rights;
 mod scram;
@@ -455,6 +460,14 @@ impl Connection {
     fn release_unread(&mut self) {
         if self.unread.is_empty() && self.unread.capacity() > 0 {
             buffers::give_back(std::mem::take(&mut self.unread));
+        }
+    }
+
+    /// Whether this is the node's own connection for HTTP requests.
+    fn is_inner(&self) -> bool {
+        match &self.session {
+            Some(session) => session.is_inner(),
+            None => self.peer.http().is_some(),
         }
     }
 

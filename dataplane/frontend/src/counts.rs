@@ -8,13 +8,14 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
-use tessera_limits::TenantLimits;
+use tessera_limits::{Refusal, TenantLimits};
 use tessera_mqtt::ReasonCode;
-use tessera_tenancy::{Meters, TenantId};
+use tessera_tenancy::{LimitCode, Meters, TenantId};
 
 use self::tally::Tally;
 use crate::clock::Clock;
 use crate::diagnostics::{Affected, Diagnostics, Loss};
+use crate::fairness::line::Line;
 use crate::fairness::throttle::TenantWork;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
 
@@ -33,6 +34,8 @@ pub(crate) struct TenantCounts {
     tally: Mutex<Tally>,
     metrics: Arc<Metrics>,
     pub(crate) work: Arc<TenantWork>,
+    /// The CONNECTs that wait for the tenant's rate. Nothing else of the tenant is loaded for them.
+    pub(crate) connect_line: Line,
     pub(crate) events: TenantEvents,
     pub(crate) diagnostics: Diagnostics,
     /// The front end's clock. It is here so that no outbox needs a copy.
@@ -114,8 +117,18 @@ impl TenantCounts {
     /// A message was refused for good.
     pub(crate) fn add_refused(&self, reason: ReasonCode, affected: Affected<'_>) {
         self.count_dropped(DropReason::Refused, 1);
+        if reason == ReasonCode::PacketTooLarge {
+            self.limits.count_exceeded(LimitCode::PacketBytesMax);
+        }
         self.diagnostics
             .note_loss(Loss::Refused(reason), 1, affected);
+    }
+
+    /// A message was refused at a rate.
+    pub(crate) fn add_rate_limited(&self, refusal: &Refusal, affected: Affected<'_>) {
+        self.count_dropped(DropReason::RateLimited, 1);
+        let loss = Loss::RateLimited(refusal.limit, refusal.value);
+        self.diagnostics.note_loss(loss, 1, affected);
     }
 
     fn count_dropped(&self, reason: DropReason, more: u64) {
@@ -189,6 +202,7 @@ impl AllCounts {
                 retained: Counter::default(),
                 tally: Mutex::default(),
                 work: Arc::new(TenantWork::new(tenant)),
+                connect_line: Line::default(),
                 events: self.events.of_tenant(tenant),
                 diagnostics: Diagnostics::new(self.clock),
                 clock: self.clock,

@@ -1,10 +1,12 @@
 //! What this node records so that a tenant can find out why a message did not arrive.
 //!
 //! - `recent_drops` keeps a sample of the tenant's last drops. `loss` names the ways in which a message is lost.
+//! - `client_history` keeps the last drop and the last broken connections of each client.
 //! - `trace` is one live trace, `records` describes packets for it, and `sent` finds them in the bytes for a client.
 //!
 //! Without a trace, a connection reads one flag for each read and each write.
 
+mod client_history;
 mod loss;
 mod recent_drops;
 pub(crate) mod records;
@@ -19,6 +21,7 @@ use parking_lot::RwLock;
 use tessera_tenancy::NodeRequestId;
 use tessera_tenancy::diagnosis::{NodeTraceRecord, RecentDrop, TracePage};
 
+use self::client_history::ClientHistory;
 use self::recent_drops::RecentDrops;
 use crate::clock::Clock;
 
@@ -39,6 +42,7 @@ pub(crate) struct Diagnostics {
     is_tracing: AtomicBool,
     traces: RwLock<Vec<Arc<Trace>>>,
     drops: RecentDrops,
+    pub(crate) clients: ClientHistory,
 }
 
 impl Diagnostics {
@@ -48,6 +52,7 @@ impl Diagnostics {
             is_tracing: AtomicBool::new(false),
             traces: RwLock::default(),
             drops: RecentDrops::default(),
+            clients: ClientHistory::default(),
         }
     }
 
@@ -78,7 +83,11 @@ impl Diagnostics {
     /// Messages were refused or dropped.
     #[cold]
     pub(crate) fn note_loss(&self, loss: Loss, count: u64, affected: Affected<'_>) {
-        self.drops.sample(self.clock.now(), loss, affected);
+        let now = self.clock.now();
+        self.drops.sample(now, loss, affected);
+        if let (Loss::Dropped(_), Some(receiver)) = (loss, affected.client) {
+            self.clients.note_drop(receiver, now, loss);
+        }
         self.trace_loss(loss, count, affected);
     }
 

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_config::{Config, ConfigChange, Listener};
 use tessera_events::Events;
-use tessera_limits::Directory;
+use tessera_limits::{Directory, TenantStanding};
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
 use tessera_store_base::MemoryBudgets;
@@ -20,7 +20,7 @@ use tessera_tenancy::{ServerKey, TenantId, TenantStatus};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::background::Background;
+use crate::background::{Background, remove_purged};
 use crate::clock::{Clock, Environment};
 use crate::cluster;
 use crate::connected::credential_uses::CredentialUses;
@@ -34,15 +34,17 @@ use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
-use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX, inbox_bounds};
+use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX};
 use crate::outbox::keep_alive::{TICK, Wheel};
 use crate::peers::forward::Forwarder;
 use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
 use crate::state::FrontendState;
+use crate::state::due_purges::DuePurges;
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
 use crate::tenant::connection_limits;
+use crate::tenant::eviction::bounds_with_overdraft;
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::usage::UsageMeter;
 use crate::usage::event_counts;
@@ -102,6 +104,7 @@ impl Frontend {
         state.tasks.spawn(watch_delays(Arc::clone(&state)));
         state.tasks.spawn(will::publish_due(Arc::clone(&state)));
         state.tasks.spawn(readers::run(Arc::clone(&state)));
+        state.tasks.spawn(remove_purged::run(Arc::clone(&state)));
         state
             .tasks
             .spawn(system_topics::publish(Arc::clone(&state)));
@@ -252,12 +255,17 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
     } = services.stores;
     let limits = Arc::new(Directory::new());
     let directory = Arc::clone(&limits);
+    let known_level = level.clone();
     inbox.limit_by(move |tenant| {
         directory
             .tenant(tenant)
-            .as_deref()
-            .map(inbox_bounds)
+            .map(|limits| bounds_with_overdraft(&limits, &known_level))
             .unwrap_or_default()
+    });
+    let directory = Arc::clone(&limits);
+    // The devices of a tenant that the configuration lacks are refused too, and its data stays.
+    inbox.pause_expiry_while(move |tenant| {
+        standing_of(&directory, tenant) != Some(TenantStanding::Active)
     });
     let clock = Clock::start();
     FrontendState {
@@ -267,6 +275,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
             services.server_key,
             services.login,
         )),
+        due_purges: DuePurges::default(),
         config: services.config,
         limits,
         dist,
@@ -300,6 +309,10 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         next_connection: AtomicU64::new(1),
         next_stream: AtomicU64::new(1),
     }
+}
+
+fn standing_of(directory: &Directory, tenant: TenantId) -> Option<TenantStanding> {
+    directory.tenant(tenant).map(|limits| limits.status())
 }
 
 async fn watch_delays(state: Arc<FrontendState>) {
@@ -345,6 +358,11 @@ impl Listener for ConfigListener {
             ConfigChange::TenantSet { tenant, record } => {
                 let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
                 let (before, was_log_on) = (wide(), state.is_log_configured(tenant));
+                let was_suspended = standing_of(limits, tenant) == Some(TenantStanding::Suspended);
+                if limits.tenant(tenant).is_none() {
+                    // A restart may have interrupted a purge.
+                    state.due_purges.add(tenant);
+                }
                 limits.set(tenant, record);
                 if tenant.is_spread() {
                     state.inbox.expect_spread_tenants();
@@ -353,6 +371,9 @@ impl Listener for ConfigListener {
                 if wide() != before {
                     // Each connection checks its subscriptions again.
                     connections.objects_changed(tenant);
+                }
+                if was_suspended != (record.status == TenantStatus::Suspended) {
+                    state.inbox.note_lock_out_changed(tenant);
                 }
                 match record.status {
                     TenantStatus::Active => {}
@@ -363,6 +384,9 @@ impl Listener for ConfigListener {
             }
             ConfigChange::TenantRemoved { tenant } | ConfigChange::TenantUnknown { tenant } => {
                 limits.remove(tenant);
+                if matches!(change, ConfigChange::TenantUnknown { .. }) {
+                    state.inbox.note_lock_out_changed(tenant);
+                }
                 counts.forget(tenant);
                 connections.end_tenant(tenant, EndReason::TenantClosed);
             }
@@ -375,6 +399,13 @@ impl Listener for ConfigListener {
             }
             ConfigChange::CredentialRemoved { tenant, id } => {
                 connections.end_credential(tenant, id);
+                if state
+                    .config
+                    .message_writer(tenant, id)
+                    .is_none_or(|writer| writer.is_purged())
+                {
+                    state.due_purges.add(tenant);
+                }
             }
             ConfigChange::ObjectsChanged { tenant } => {
                 state.end_banned(tenant);

@@ -160,17 +160,26 @@ pub enum DropReason {
     /// The message is never accepted: the policy does not allow it, it is too large, its topic has too many levels,
     /// or no client may publish to its topic. Publishers with MQTT 3 are not told.
     Refused,
+    /// The message was refused at one of the tenant's rates. A publisher at QoS 0 is not told.
+    RateLimited,
+    /// The message was not retained, because the tenant has as many retained messages or bytes as it may have.
+    RetainedFull,
+    /// The message was still queued when its session or shared subscription ended.
+    SessionEnded,
 }
 
 impl DropReason {
     /// All reasons, in the order of [`Drops`].
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 9] = [
         Self::QueueFull,
         Self::OutboxFull,
         Self::TooLarge,
         Self::Expired,
         Self::NotAuthorized,
         Self::Refused,
+        Self::RateLimited,
+        Self::RetainedFull,
+        Self::SessionEnded,
     ];
 
     /// The name in figures and metrics.
@@ -182,6 +191,9 @@ impl DropReason {
             Self::Expired => "expired",
             Self::NotAuthorized => "not_authorized",
             Self::Refused => "refused",
+            Self::RateLimited => "rate_limited",
+            Self::RetainedFull => "retained_full",
+            Self::SessionEnded => "session_ended",
         }
     }
 }

@@ -4,10 +4,12 @@
 //! comes once. Each node reports for itself how often a limit was exceeded.
 //!
 //! `totals` reads what a tenant has in the stores. `event_counts` sends tenants periodic events with their message counts.
-//! `meter_reader` reads what they have used, for their history and their bills.
+//! `meter_reader` reads what they have used, for their history and their bills. `queue_incidents` reports stored queues that
+//! fill up or lose messages.
 
 pub(crate) mod event_counts;
 pub(crate) mod meter_reader;
+mod queue_incidents;
 pub(crate) mod totals;
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -20,6 +22,8 @@ use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
 use tessera_shard::ReadError;
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
+use self::queue_incidents::IncidentReporter;
+use crate::metrics::DropReason;
 use crate::state::FrontendState;
 
 /// The percentages at which a tenant gets an event.
@@ -39,6 +43,7 @@ pub struct UsageMeter {
     round: usize,
     measured_at: Duration,
     reports: UsageReports,
+    incidents: IncidentReporter,
 }
 
 /// What was measured and is not reported yet: at most one entry for each tenant. Cheap to clone.
@@ -60,6 +65,8 @@ struct LastMeasurement {
     fingerprint: (u64, u64),
     was_active: bool,
     exceeded: BTreeMap<LimitCode, u64>,
+    /// By the name of the reason.
+    dropped: BTreeMap<&'static str, u64>,
     /// `None`: this node has not reported it.
     used: Option<Vec<(LimitCode, LimitUsage)>>,
     levels: BTreeMap<LimitCode, u16>,
@@ -73,6 +80,7 @@ impl UsageMeter {
             round: 0,
             measured_at: Duration::ZERO,
             reports: UsageReports::default(),
+            incidents: IncidentReporter::default(),
         }
     }
 
@@ -85,6 +93,9 @@ impl UsageMeter {
     pub async fn measure(&mut self) {
         let now = self.state.clock.now();
         let time = now.saturating_sub(std::mem::replace(&mut self.measured_at, now));
+        for (limits, warning) in self.incidents.report(&self.state).await {
+            self.tell(&limits, warning);
+        }
         let tenants = self.state.limits.tenants();
         let rounds = tenants.len().div_ceil(IDLE_PER_ROUND);
         // Deleted tenants stay behind in the former map.
@@ -131,11 +142,13 @@ impl UsageMeter {
                 Err(_unknown) => seen.was_active = true,
             }
         }
-        if used.is_some() || !exceeded.is_empty() {
+        let dropped = seen.newly_dropped(&self.state, limits.tenant());
+        if used.is_some() || !exceeded.is_empty() || !dropped.is_empty() {
             self.reports.add(TenantUsage {
                 tenant: limits.tenant(),
                 used,
                 exceeded: by_name(exceeded),
+                dropped,
             });
         }
     }
@@ -188,6 +201,7 @@ impl UsageMeter {
                     value,
                     usage,
                     percent,
+                    queue: None,
                 };
                 self.tell(limits, event);
             }
@@ -228,6 +242,9 @@ impl UsageReports {
             None => pending.order.push_back(new.tenant),
             Some(earlier) => {
                 new.used = new.used.or(earlier.used);
+                for (reason, count) in earlier.dropped {
+                    *new.dropped.entry(reason).or_default() += count;
+                }
                 for (name, count) in earlier.exceeded {
                     *new.exceeded.entry(name).or_default() += count;
                 }
@@ -238,6 +255,19 @@ impl UsageReports {
 }
 
 impl LastMeasurement {
+    fn newly_dropped(&mut self, state: &FrontendState, tenant: TenantId) -> BTreeMap<String, u64> {
+        let Some(counts) = state.counts.get(tenant) else {
+            return BTreeMap::new();
+        };
+        let totals = DropReason::ALL.map(|reason| (reason.name(), counts.dropped(reason)));
+        let totals = totals.into_iter().filter(|(_, total)| *total > 0);
+        let new = totals.filter_map(|(reason, total)| {
+            let before = self.dropped.insert(reason, total).unwrap_or(0);
+            (total > before).then(|| (reason.to_owned(), total - before))
+        });
+        new.collect()
+    }
+
     fn newly_exceeded(&mut self, limits: &TenantLimits) -> BTreeMap<LimitCode, u64> {
         let counts = LIMITS
             .iter()

@@ -13,7 +13,7 @@ use tessera_tenancy::{
 };
 
 use self::rates::Rates;
-use crate::connections::Connections;
+use crate::connections::{ConnectionKind, Connections};
 use crate::refusal::{Refusal, RefusalCause};
 use crate::terms::{TenantStanding, Terms};
 
@@ -53,10 +53,10 @@ impl TenantLimits {
     }
 
     /// Counts one more connection, if the limit has room for it.
-    pub(crate) fn count_connection(&self) -> Result<(), Refusal> {
+    pub(crate) fn count_connection(&self, kind: ConnectionKind) -> Result<(), Refusal> {
         // The terms change under the same lock: after a change has returned, nothing is granted under the
         // former ones.
-        let granted = self.connections.grant(|used| {
+        let granted = self.connections.grant(kind, |used| {
             let terms = self.terms.load();
             terms.check_standing(LimitCode::Connections)?;
             match terms.limits.get(LimitCode::Connections) {
@@ -198,9 +198,14 @@ impl TenantLimits {
 
     /// Counts that the caller had to enforce a limit.
     pub fn count_exceeded(&self, code: LimitCode) {
+        self.count_exceeded_times(code, 1);
+    }
+
+    /// The same for several messages at once.
+    pub fn count_exceeded_times(&self, code: LimitCode, times: u64) {
         let counts = self
             .exceeded
             .get_or_init(|| Box::new([const { AtomicU64::new(0) }; _]));
-        counts[code.index()].fetch_add(1, Ordering::Relaxed);
+        counts[code.index()].fetch_add(times, Ordering::Relaxed);
     }
 }

@@ -70,6 +70,46 @@ pub struct Inspection {
     pub is_retained: bool,
     /// A sample of the tenant's last drops on this node, the oldest first.
     pub drops: Vec<RecentDrop>,
+    /// The last connections on this node that ended abnormally: those of the client, and those of others whose PUBLISH ended them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub broken_connections: Vec<BrokenConnection>,
+    /// The oldest message in the client's stored queue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_queued: Option<FirstQueued>,
+}
+
+/// A connection that was lost, that the server has ended, or that has left a message unacknowledged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BrokenConnection {
+    /// Its client identifier.
+    pub client_id: String,
+    /// Its user name.
+    pub username: String,
+    /// When it ended, in Unix milliseconds.
+    pub ended_ms: u64,
+    /// How long it lasted.
+    pub lasted_seconds: u64,
+    /// Why it ended, by the name that events have for it.
+    pub cause: String,
+    /// The same in words.
+    pub detail: String,
+    /// Whether the server has ended it because of a message that the client published.
+    pub is_publish_refused: bool,
+    /// The topic of that message, if the node had read it.
+    pub topic: Option<String>,
+    /// The sequence number of the first queued message that it was sent, and did not acknowledge.
+    pub unacknowledged: Option<u64>,
+}
+
+/// The oldest message in a stored queue.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FirstQueued {
+    /// Its sequence number.
+    pub sequence: u64,
+    /// Its topic.
+    pub topic: String,
+    /// The length of its payload.
+    pub payload_bytes: u64,
 }
 
 /// A client that is connected or has a stored session.

@@ -109,6 +109,9 @@ pub struct TenantUsage {
     pub used: Option<BTreeMap<String, LimitUsage>>,
     /// How often each limit was exceeded on this node since its last report.
     pub exceeded: BTreeMap<String, u64>,
+    /// How many messages this node has dropped since its last report, by reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub dropped: BTreeMap<String, u64>,
 }
 
 /// What is used of one limit.

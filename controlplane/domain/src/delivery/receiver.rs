@@ -5,7 +5,7 @@ use tessera_tenancy::object::BanSubject;
 use tessera_tenancy::{Action, EventLog, Policy, Presence, WideSubscriptions};
 
 use super::difference::difference;
-use super::evidence::{Case, RefusedLogin};
+use super::evidence::{Case, RefusedLogin, Standing};
 use super::words::{action_name, denial, quoted, span};
 use super::{Finding, Weight};
 
@@ -118,7 +118,12 @@ fn offline(case: &Case<'_>, since_ms: Option<u64>, expires_ms: Option<u64>) -> F
         detail += &format!(", with the cause {}", quoted(&last.cause));
     }
     detail += &expires_ms.map_or_else(
-        || ". Its session never expires.".to_owned(),
+        || match case.evidence.tenant.standing {
+            Standing::Active => ". Its session never expires.".to_owned(),
+            Standing::Suspended | Standing::Stopped => {
+                ". Its session does not expire while the tenant is locked out.".to_owned()
+            }
+        },
         |expires_ms| format!(". Its session expires in {}.", span(now_ms, expires_ms)),
     );
     Weight::Delays

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 use tessera_tenancy::diagnosis::{
-    ClientRights, InspectedClient, Inspection, LastConnection, MatchingSubscription, RecentDrop,
-    Sharing,
+    BrokenConnection, ClientRights, FirstQueued, InspectedClient, Inspection, LastConnection,
+    MatchingSubscription, RecentDrop, Sharing,
 };
 use tessera_tenancy::object::Ban;
 use tessera_tenancy::{
@@ -221,6 +221,11 @@ fn a_message_that_the_tenant_never_accepts_is_named() {
     let to = |topic: &str| healthy().with(|t| t.question.topic = topic.to_owned());
     for (trial, text) in [
         (to("$SYS/x"), "reserved"),
+        (to("$delayed/5/a"), "another broker"),
+        (
+            to("$SYS/events/dropped").with(|t| t.evidence.publisher = None),
+            "`event_log` is off",
+        ),
         (to("$queue/a"), "only shared subscriptions"),
         (to("a\u{1}"), "control character"),
         (
@@ -544,4 +549,111 @@ fn only_recent_drops_of_this_client_or_topic_warn() {
     ] {
         unrelated.gives(Delivered, "", "Yes.");
     }
+}
+
+/// The client has lost a connection every second, on two nodes in turn. `pump` has just connected.
+fn looping(client: &str, count: usize, change: impl Fn(&mut BrokenConnection)) -> Trial {
+    healthy().with(|trial| {
+        if let Presence::Here { since_ms, .. } = &mut trial.client().state.presence {
+            *since_ms = NOW_MS;
+        }
+        for number in 0..count {
+            let mut broken = BrokenConnection {
+                client_id: client.to_owned(),
+                username: "backend".to_owned(),
+                ended_ms: NOW_MS - 1_000 * number as u64,
+                lasted_seconds: 0,
+                cause: "connection_lost".to_owned(),
+                detail: "it ended".to_owned(),
+                is_publish_refused: false,
+                topic: None,
+                unacknowledged: None,
+            };
+            change(&mut broken);
+            trial.evidence.inspections[number % 2]
+                .broken_connections
+                .push(broken);
+        }
+    })
+}
+
+#[test]
+fn a_publisher_that_loops_over_a_refused_message_is_named_until_it_stops() {
+    let oversized = |of: &mut BrokenConnection| {
+        (of.is_publish_refused, of.topic) = (true, Some("plant/7/cmd".to_owned()));
+        of.detail = "it is too large".to_owned();
+    };
+    let camera = looping("camera", 3, oversized);
+    camera.gives(NotDelivered, "publisher", "`camera` reconnects in a loop");
+    let other_topic = camera.with(|t| t.question.topic = "plant/8/cmd".to_owned());
+    other_topic.gives(
+        Unknown,
+        "publisher",
+        "on `plant/7/cmd` is refused: it is too large.",
+    );
+    for unrelated in [
+        looping("camera", 2, oversized),
+        camera.with(|t| t.evidence.now_ms += MINUTE_MS),
+        camera.with(|t| t.question.publisher_client_id = Some("other".to_owned())),
+    ] {
+        unrelated.gives(Delivered, "", "Yes.");
+    }
+    other_topic.with(|t| t.evidence.publisher = None).gives(
+        Delivered,
+        "publisher",
+        "`camera` reconnects in a loop",
+    );
+    let itself =
+        looping("pump", 3, oversized).with(|t| t.question.topic = "plant/8/cmd".to_owned());
+    itself.gives(NotDelivered, "connection", "it is too large");
+}
+
+#[test]
+fn a_receiver_that_disconnects_on_one_message_is_told_while_that_message_is_first() {
+    let with_first = |sequence| {
+        looping("pump", 3, |of| of.unacknowledged = Some(7)).with(|t| {
+            t.evidence.inspections[0].first_queued = Some(FirstQueued {
+                sequence,
+                topic: "firmware".to_owned(),
+                payload_bytes: 9_000,
+            });
+        })
+    };
+    with_first(7).gives(NotDelivered, "connection", "on `firmware` with 9000 bytes");
+    with_first(8).gives(Delivered, "", "Yes.");
+}
+
+#[test]
+fn other_loops_leave_no_plain_yes_until_a_connection_lasts() {
+    let twins = looping("pump", 3, |of| of.cause = "taken_over".to_owned());
+    twins.gives(Unknown, "connection", "`taken_over`");
+    looping("pump", 5, |_| {}).gives(Unknown, "connection", "`connection_lost`");
+    twins
+        .with(|t| t.evidence.now_ms += 10_000)
+        .gives(Delivered, "", "Yes.");
+    looping("pump", 5, |of| of.lasted_seconds = 600).gives(Delivered, "", "Yes.");
+}
+
+#[test]
+fn a_loss_is_in_the_summary_whatever_the_verdict_is() {
+    let after = |trial: Trial, reason: &str| {
+        trial.with(|t| {
+            t.evidence.inspections[1].drops.push(RecentDrop {
+                at_ms: NOW_MS,
+                is_refusal: reason == "packet_too_large",
+                client_id: Some("pump".to_owned()),
+                topic: None,
+                reason: reason.to_owned(),
+                detail: reason.to_owned(),
+            });
+        })
+    };
+    after(absent(), "session_ended").gives(NotDelivered, "connection", "session_ended");
+    after(offline(), "queue_full").gives(Queued, "queue", "`session_bytes`");
+    after(healthy(), "packet_too_large").gives(Delivered, "drops", "packet_too_large");
+    let filling = healthy().with(|t| {
+        t.limit(LimitCode::QueueMessages, 10);
+        t.client().state.queued_messages = 8;
+    });
+    filling.gives(Delivered, "queue", "nearly full");
 }

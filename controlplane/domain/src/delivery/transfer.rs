@@ -11,6 +11,8 @@ use super::{Finding, Weight};
 const DROP_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;
 /// The size of the message is not known. So a queue with less than this part of its bytes left may be full.
 const NEARLY_FULL_DIVISOR: u64 = 10;
+/// From this share of `queue_messages` on, the check warns. Webhooks are warned at the same share.
+const WARNING_PERCENT: u64 = 80;
 
 fn without_subscription() -> Finding {
     Weight::Skipped.because("It depends on a subscription that matches.")
@@ -96,7 +98,32 @@ pub(super) fn queue(case: &Case<'_>) -> Finding {
             .because(format!("{name} is connected, but has to read and acknowledge earlier messages first. Its queue has {waiting}."))
             .advising("If that lasts, make sure that the device acknowledges each message, and that its handler does not block.");
     }
+    if let Some(filling) = filling_queue(case, client) {
+        return filling;
+    }
     Weight::Passes.because(format!("Its queue has {waiting}, and room for more."))
+}
+
+/// The finding if a stored queue will soon be full, or has overflowed below its own limits.
+fn filling_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
+    let (name, queued) = (case.client_name(), client.state.queued_messages);
+    let max = case
+        .evidence
+        .tenant
+        .limits
+        .at_most(LimitCode::QueueMessages);
+    let has_overflowed =
+        || recent_drops(case).any(|drop| drop.reason == "queue_full" && drop.client_id.is_some());
+    let is_nearly_full = client.state.session_expiry_seconds > 0
+        && queued.saturating_mul(100) >= max.saturating_mul(WARNING_PERCENT);
+    let finding = if case.is_offline() && has_overflowed() {
+        Weight::Delays.because(format!("{name} is offline, and its queue has overflowed. All queues of the tenant share the limit `session_bytes`."))
+    } else if is_nearly_full {
+        Weight::Warns.because(format!("The queue of {name} is nearly full: it has {queued} messages, and the limit `queue_messages` is {max}."))
+    } else {
+        return None;
+    };
+    Some(finding.advising(format!("Let the client take its messages. `tessera quota get {}` shows which limits were exceeded.", case.slug())))
 }
 
 /// The finding if the stored queue of a persistent session is full or nearly so.
@@ -155,16 +182,24 @@ pub(super) fn retained(case: &Case<'_>) -> Finding {
 }
 
 pub(super) fn drops(case: &Case<'_>) -> Finding {
-    let now_ms = case.evidence.now_ms;
-    let is_recent = |drop: &RecentDrop| now_ms.saturating_sub(drop.at_ms) <= DROP_COUNTS_FOR_MS;
-    let relevant = case
-        .drops()
-        .filter(|drop| is_recent(drop) && may_concern(case, drop));
-    let Some(last) = relevant.max_by_key(|drop| drop.at_ms) else {
-        return Weight::Passes.because(
-            "The nodes' sample of drops has none of the last hour for this client and topic. It does not have every drop.",
-        );
-    };
+    // A refusal without a topic may concern other receivers only, so all other drops come first.
+    let last = recent_drops(case)
+        .max_by_key(|drop| (!drop.is_refusal || drop.topic.is_some(), drop.at_ms));
+    match last.map(|last| describe_drop(case, last)) {
+Some(loss) => Weight::Warns.because(loss).advising(format!("Watch for more with {}.", case.trace_command())),
+None => Weight::Passes.because(
+"The nodes' sample of drops has none of the last hour for this client and topic. It does not have every drop.",
+),
+}
+}
+
+/// A sentence about the last message of this client or topic that was accepted and then dropped.
+pub(super) fn last_loss(case: &Case<'_>) -> Option<String> {
+    let lost = recent_drops(case).filter(|drop| !drop.is_refusal);
+    Some(describe_drop(case, lost.max_by_key(|drop| drop.at_ms)?))
+}
+
+fn describe_drop(case: &Case<'_>, last: &RecentDrop) -> String {
     let topic = last
         .topic
         .as_deref()
@@ -177,17 +212,26 @@ pub(super) fn drops(case: &Case<'_>) -> Finding {
         true => format!("A message{topic} from {client} was refused"),
         false => format!("A message{topic} for {client} was dropped"),
     };
-    Weight::Warns
-        .because(format!(
-            "{what} {} ago: {}.",
-            span(last.at_ms, now_ms),
-            last.detail
-        ))
-        .advising(format!("Watch for more with {}.", case.trace_command()))
+    let ago = span(last.at_ms, case.evidence.now_ms);
+    format!("{what} {ago} ago: {}.", last.detail)
 }
 
-/// Whether a drop may have been of this topic and for this client. At least one of the two must be known.
+fn recent_drops<'a>(case: &Case<'a>) -> impl Iterator<Item = &'a RecentDrop> {
+    case.drops().filter(move |drop| {
+        case.evidence.now_ms.saturating_sub(drop.at_ms) <= DROP_COUNTS_FOR_MS
+            && may_concern(case, drop)
+    })
+}
+
+/// Whether a drop may have been of this topic and for this client.
 fn may_concern(case: &Case<'_>, drop: &RecentDrop) -> bool {
+    if drop.is_refusal && drop.topic.is_none() {
+        return match &case.question.publisher_client_id {
+            Some(publisher) => drop.client_id.as_ref() == Some(publisher),
+            // A node skips such a packet unread, and no other check can find this cause.
+            None => drop.reason == "packet_too_large",
+        };
+    }
     let is_of_topic = drop
         .topic
         .as_ref()

@@ -37,6 +37,7 @@ impl Connection {
         // The flush and the will must come after the last messages.
         self.submit_batches();
         self.store_last_publishes(&end).await;
+        self.note_if_broken(&end);
         let pending_disconnect = self.report_ended(&end);
         let Some(session) = &mut self.session else {
             self.state.metrics.connects_refused.add(1);
@@ -48,7 +49,7 @@ impl Connection {
         // Messages that are in the outbox now are still written. No more are accepted.
         session.take(&self.state, &mut self.unwritten);
         let acknowledged_below = session.acknowledged_below();
-        let loans = session.outbox.take_loans();
+        let loans = session.discard_queue();
         session.outbox.close();
         session.needs_flush |= matches!(end, End::Error(_))
             || self.inbound.has_unanswered_publishes()
@@ -70,7 +71,13 @@ impl Connection {
         };
         self.state.metrics.connections.add(-1);
         session.trace_closed(&end);
-        let is_stored = session.inbox.has_queue();
+        if session.is_inner() {
+            session
+                .tenant
+                .response_locks
+                .unlock_all(session.outbox.id());
+        }
+        let is_stored = session.inbox.has_queue() && !session.is_inner();
         session.tenant.stored_online.add(-i64::from(is_stored));
         session.tenant.counts.note_disconnected();
         let connections = &self.state.connections;

@@ -12,7 +12,7 @@ use super::session::Session;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
-use crate::diagnostics::{Affected, Loss};
+use crate::diagnostics::Affected;
 use crate::publish::route::{submit_batches, submit_batches_soon};
 
 impl Connection {
@@ -191,13 +191,8 @@ impl Connection {
         self.state.metrics.publishes_refused.add(1);
         self.report_limit(refusal);
         if let Some(session) = &self.session {
-            let loss = Loss::RateLimited(refusal.limit, refusal.value);
             let affected = Affected::new(session.outbox.client(), topic);
-            session
-                .tenant
-                .counts
-                .diagnostics
-                .note_loss(loss, 1, affected);
+            session.tenant.counts.add_rate_limited(refusal, affected);
         }
     }
 
@@ -238,6 +233,11 @@ impl Connection {
     pub(super) fn complete_one(&mut self, completion: Completion) -> Result<(), End> {
         match completion {
             Completion::Stored(publish, stored) => self.complete_stored(publish, stored),
+            Completion::Publish(publish, Err(PublishError::NotStored(error)))
+                if self.await_room(publish, &error) =>
+            {
+                Ok(())
+            }
             Completion::Publish(publish, outcome) => self.complete_pending(publish, outcome),
             Completion::Released {
                 packet_ids,

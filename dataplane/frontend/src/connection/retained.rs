@@ -29,7 +29,7 @@ use super::{Connection, End};
 use crate::clock::waited;
 use crate::metrics::DropReason;
 use crate::outbox::EndReason;
-use crate::outbox::bounds::queue_bounds;
+use crate::outbox::bounds::{limit_of, queue_bounds};
 use crate::outbox::{HeldMessage, Position};
 use crate::state::FrontendState;
 use crate::tenant::publisher_rights::RightsUnreadable;
@@ -169,7 +169,7 @@ impl Session {
         };
         self.replay.open().is_some_and(may_send)
             && self.outbox.inspect(|outbound, bytes| {
-                outbound.window_room() > 0 && bytes < outbound.bounds().buffer_bytes_max / 2
+                outbound.room_until_busy() > 0 && bytes < outbound.bounds().buffer_bytes_max / 2
             })
     }
 
@@ -374,7 +374,7 @@ impl Session {
                 // The client makes room in its own queue, but not in those of others.
                 Ok([InsertOutcome::Refused { full }]) => {
                     if !fits_empty_queue || *full == QueueBound::TenantBytes {
-                        outbox.note_dropped(DropReason::QueueFull, 1);
+                        outbox.note_overflow(limit_of(*full), 1);
                         return Completion::RetainedQueued(None);
                     }
                 }

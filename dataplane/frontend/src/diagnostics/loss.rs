@@ -32,7 +32,7 @@ impl Loss {
     pub(super) fn name(self) -> String {
         match self {
             Self::Refused(reason) => return name_of(reason),
-            Self::RateLimited(..) => "rate_limited",
+            Self::RateLimited(..) => DropReason::RateLimited.name(),
             Self::Dropped(reason) => reason.name(),
             Self::NoReceivers => "no_receivers",
             Self::Offline => "offline",
@@ -47,6 +47,7 @@ impl Loss {
             Self::Refused(ReasonCode::NotAuthorized) => {
                 "the policy does not allow publishing to this topic"
             }
+Self::Refused(ReasonCode::PacketTooLarge) => "the packet is too large for the limit `packet_bytes_max`",
             Self::Refused(reason) => return format!("the message is refused with {reason}"),
             Self::RateLimited(limit, value) => {
                 return format!("the limit {limit} of {value} is reached");
@@ -63,6 +64,9 @@ impl Loss {
                 "the receiver may not read the stored message any more, or its publisher may not publish it"
             }
             Self::Dropped(DropReason::Refused) => "the message is refused",
+Self::Dropped(DropReason::RateLimited) => "a rate of the tenant is exceeded",
+Self::Dropped(DropReason::RetainedFull) => "it was not retained, because the limit `retained_messages` or `retained_bytes` is reached",
+Self::Dropped(DropReason::SessionEnded) => "it was still queued when the session expired, or ended in another way",
             Self::NoReceivers => "no subscription matches the topic",
             Self::Offline => "the receiver is offline, and messages of QoS 0 are not queued",
             Self::Filtered => "the receiver's policy does not allow this topic",

@@ -15,14 +15,12 @@ use crate::metrics::DropReason;
 const DROPS_MAX: usize = 64;
 /// The shortest time between two kept drops of one reason.
 const INTERVAL_MS: u64 = 1_000;
-/// Refusals at a rate are sampled apart from the reasons that metrics count.
-const RATE_LIMITED: usize = DropReason::ALL.len();
 
 /// It allocates nothing until there is a drop.
 #[derive(Debug, Default)]
 pub(super) struct RecentDrops {
     /// For each reason, from when on the next drop is kept. So most drops take no lock.
-    next_ms: [AtomicU64; RATE_LIMITED + 1],
+    next_ms: [AtomicU64; DropReason::ALL.len()],
     /// Their times are monotonic.
     kept: Mutex<VecDeque<RecentDrop>>,
 }
@@ -32,7 +30,7 @@ impl RecentDrops {
         let reason = match loss {
             Loss::Dropped(reason) => reason as usize,
             Loss::Refused(_) => DropReason::Refused as usize,
-            Loss::RateLimited(..) => RATE_LIMITED,
+            Loss::RateLimited(..) => DropReason::RateLimited as usize,
             Loss::NoReceivers | Loss::Offline | Loss::Filtered => return,
         };
         let at_ms = milliseconds(now);

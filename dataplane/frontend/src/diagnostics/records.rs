@@ -40,7 +40,7 @@ pub(crate) fn shortened(text: &str) -> String {
     format!("{}…", &text[..end])
 }
 
-pub(super) fn milliseconds(time: Duration) -> u64 {
+pub(crate) fn milliseconds(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 

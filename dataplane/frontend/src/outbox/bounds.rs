@@ -4,15 +4,16 @@ use std::fmt;
 
 use tessera_inbox::{OverflowPolicy, QueueBound, QueueBounds, QueueUse, TenantBounds};
 use tessera_limits::TenantLimits;
+use tessera_mqtt::Message;
 use tessera_retain::RetainBounds;
 use tessera_session::OutboundBounds;
 use tessera_tenancy::{LimitCode, QueueOverflow};
 
-/// QoS 1 and 2 messages that a client may have without having acknowledged them. A client can ask for fewer, not
-/// for more.
-pub(crate) const WINDOW_MAX: u16 = 256;
-/// A member of a shared subscription may have more small QoS 1 messages than that, up to about this many bytes.
-const WIDE_WINDOW_BYTES: usize = 1024 * 1024;
+/// KiB of the QoS 1 and 2 messages that a client may have without having acknowledged them. A consumer that writes in
+/// batches acknowledges only after a thousand messages or more.
+const WINDOW_KIB_MAX: u16 = 8 * 1024;
+/// With so many unacknowledged messages, a member of a shared subscription loses its turn, and retained messages wait.
+pub(crate) const BUSY_AT: u16 = 256;
 /// Bytes that may wait to be written to one client. Above this, QoS 0 messages are dropped.
 const OUTBOX_BYTES_MAX: usize = 256 * 1024;
 /// QoS 1 and 2 messages that may wait until the client has acknowledged earlier ones.
@@ -36,8 +37,8 @@ pub(crate) const STORED_BYTES_MIN: u64 = 1_024;
 
 /// The bounds of one client together.
 pub(crate) static OUTBOX_BOUNDS: OutboundBounds = OutboundBounds {
-    window_max: WINDOW_MAX,
-    wide_window_bytes: WIDE_WINDOW_BYTES,
+    window_kib_max: WINDOW_KIB_MAX,
+    busy_at: BUSY_AT,
     lent_bytes_max: usize::MAX,
     queue_messages_max: QUEUE_MESSAGES_MAX,
     queue_bytes_max: QUEUE_BYTES_MAX,
@@ -52,7 +53,6 @@ pub(crate) const MEMORY_STEP_BYTES: usize = 8 * 1024;
 
 /// The bounds of a client for which messages wait while its tenant is at `memory_bytes`.
 pub(crate) static SCARCE_BOUNDS: OutboundBounds = OutboundBounds {
-    wide_window_bytes: 0,
     lent_bytes_max: MEMORY_STEP_BYTES,
     queue_bytes_max: MEMORY_STEP_BYTES,
     buffer_bytes_max: MEMORY_STEP_BYTES,
@@ -85,6 +85,14 @@ pub(crate) fn is_far_from_full(limits: &TenantLimits, queue_use: QueueUse) -> bo
     )
 }
 
+/// Whether an empty queue of the tenant has room for the message.
+pub(crate) fn can_ever_queue(limits: &TenantLimits, message: &Message) -> bool {
+    let mut bounds = queue_bounds(limits, true);
+    let of_tenant = limits.limit(LimitCode::SessionBytes).unwrap_or(u64::MAX);
+    bounds.bytes_max = bounds.bytes_max.min(of_tenant);
+    bounds.fits_when_empty(message)
+}
+
 /// What the tenant's setting means for a full queue. If the publisher cannot be refused, the new message is dropped
 /// instead.
 pub(crate) const fn overflow_policy(overflow: QueueOverflow, refusable: bool) -> OverflowPolicy {
@@ -112,6 +120,15 @@ pub(crate) fn retain_bounds(limits: &TenantLimits) -> RetainBounds {
         messages_max: values.at_most(LimitCode::RetainedMessages),
         bytes_max: values.at_most(LimitCode::RetainedBytes),
     })
+}
+
+/// The tenant's limit behind a bound of a stored queue.
+pub(crate) const fn limit_of(bound: QueueBound) -> LimitCode {
+    match bound {
+        QueueBound::Messages => LimitCode::QueueMessages,
+        QueueBound::Bytes => LimitCode::QueueBytes,
+        QueueBound::TenantBytes => LimitCode::SessionBytes,
+    }
 }
 
 /// A full queue or store.
@@ -162,12 +179,7 @@ impl Full {
 
     /// The same for the stored queue of a persistent session.
     pub(crate) fn stored(limits: &TenantLimits, bound: QueueBound) -> Self {
-        let of = match bound {
-            QueueBound::Messages => LimitCode::QueueMessages,
-            QueueBound::Bytes => LimitCode::QueueBytes,
-            QueueBound::TenantBytes => LimitCode::SessionBytes,
-        };
-        Self::at_limit(limits, of)
+        Self::at_limit(limits, limit_of(bound))
     }
 }
 

@@ -6,15 +6,15 @@
 //! stored queue.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared};
 use tessera_inbox::OverflowPolicy;
 use tessera_limits::TenantLimits;
-use tessera_mqtt::Message;
+use tessera_mqtt::{Message, Qos, SubscriptionIds};
 use tessera_session::{Grant, LoanTerms, Outbound, QueuePosition};
 use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
@@ -51,11 +51,56 @@ pub(crate) enum HeldOutcome {
 /// Resolves when no copy of a message is held any more. Cheap to clone.
 pub(crate) type HeldCopies = Shared<BoxFuture<'static, HeldOutcome>>;
 
+/// The copy of a message that was held for one client, without the message itself.
+#[derive(Debug, Clone)]
+pub(crate) struct HeldCopy {
+    outcome: Shared<oneshot::Receiver<HeldOutcome>>,
+    outbox: Weak<Outbox>,
+    qos: Qos,
+    retain: bool,
+    subscription_ids: SubscriptionIds,
+    loan: Option<Arc<LoanTerms>>,
+}
+
+impl HeldCopy {
+    /// The publisher has sent the message again. If the client has refused it, it is held once more. `false`: nobody has to
+    /// wait for this copy, because its connection has ended.
+    pub(crate) fn retry(
+        &mut self,
+        tasks: &TaskTracker,
+        limits: &Arc<TenantLimits>,
+        message: &Message,
+        expires_at: Option<Duration>,
+    ) -> bool {
+        let Some(outbox) = self.outbox.upgrade() else {
+            return false;
+        };
+        if let Some(Ok(HeldOutcome::Refused(_))) = self.outcome.clone().now_or_never() {
+            let grant = Grant {
+                qos: self.qos,
+                retain: self.retain,
+                dup: false,
+                sequence: None,
+                subscription_ids: &self.subscription_ids,
+                expires_at,
+            };
+            let copy = HeldMessage {
+                message,
+                grant,
+                loan: self.loan.as_ref(),
+            };
+            self.outcome = outbox.hold_until_told(tasks, limits, &copy, true).shared();
+        }
+        true
+    }
+}
+
 /// `None`: there are no copies. One refusal decides, and a receiver whose connection has ended refuses nothing.
-pub(crate) fn join_held(copies: Vec<oneshot::Receiver<HeldOutcome>>) -> Option<HeldCopies> {
+pub(crate) fn join_held(copies: &[HeldCopy]) -> Option<HeldCopies> {
     if copies.is_empty() {
         return None;
     }
+    let copies: Vec<_> = copies.iter().map(|copy| copy.outcome.clone()).collect();
     let all = async move {
         let mut outcome = HeldOutcome::Queued;
         for copy in copies {
@@ -162,6 +207,25 @@ impl Outbox {
         limits: &Arc<TenantLimits>,
         copy: &HeldMessage<'_>,
         refusable: bool,
+    ) -> HeldCopy {
+        HeldCopy {
+            outcome: self
+                .hold_until_told(tasks, limits, copy, refusable)
+                .shared(),
+            outbox: Arc::downgrade(self),
+            qos: copy.grant.qos,
+            retain: copy.grant.retain,
+            subscription_ids: copy.grant.subscription_ids.into(),
+            loan: copy.loan.cloned(),
+        }
+    }
+
+    fn hold_until_told(
+        self: &Arc<Self>,
+        tasks: &TaskTracker,
+        limits: &Arc<TenantLimits>,
+        copy: &HeldMessage<'_>,
+        refusable: bool,
     ) -> oneshot::Receiver<HeldOutcome> {
         let overflow = overflow_policy(limits.settings().queue_overflow, refusable);
         let (told, outcome) = oneshot::channel();
@@ -173,6 +237,7 @@ impl Outbox {
             state.held.get_mut().publishers.push_back((position, told));
         } else {
             self.note_dropped_message(DropReason::QueueFull, copy.message);
+            self.count_exceeded(self.full(&state).of, 1);
             let refused = overflow == OverflowPolicy::RefusePublisher;
             let outcome = if refused {
                 HeldOutcome::Refused(self.full(&state))
@@ -207,11 +272,12 @@ impl Outbox {
     ) -> Option<QueuePosition> {
         loop {
             let position = state.outbound.hold(copy.message, &copy.grant, copy.loan);
+            let limit = self.full(state).of;
             let drops_first = overflow == OverflowPolicy::DropOldest;
             if position.is_some() || !drops_first || !state.outbound.drop_first() {
                 return position;
             }
-            self.note_dropped(DropReason::QueueFull, 1);
+            self.note_overflow(limit, 1);
         }
     }
 
@@ -237,8 +303,9 @@ impl Outbox {
         progress.has_taken |= self.reads.swap(false, Ordering::Relaxed);
         progress.update(self.counts.clock.now());
         if progress.has_stalled && state.outbound.is_holding() {
+            let limit = self.full(state).of;
             let dropped = self.drop_messages(state, overflow);
-            self.note_dropped(DropReason::QueueFull, dropped);
+            self.note_overflow(limit, dropped);
             self.count_memory(state);
         }
         state.held.settle(&state.outbound);
@@ -287,6 +354,19 @@ impl Outbox {
         }
     }
 
+    /// Counts messages that the client's queue has dropped at a limit.
+    pub(crate) fn note_overflow(&self, limit: LimitCode, messages: u64) {
+        self.note_dropped(DropReason::QueueFull, messages);
+        self.count_exceeded(limit, messages);
+    }
+
+    fn count_exceeded(&self, limit: LimitCode, messages: u64) {
+        // `memory_bytes` was counted when these messages found no room.
+        if limit != LimitCode::MemoryBytes {
+            self.counts.limits.count_exceeded_times(limit, messages);
+        }
+    }
+
     /// Which bound of the queue is reached.
     fn full(&self, state: &State) -> Full {
         if state.is_memory_scarce() {
@@ -304,6 +384,21 @@ impl Outbox {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl HeldCopy {
+        pub(crate) fn without_client() -> (oneshot::Sender<HeldOutcome>, Self) {
+            let (told, outcome) = oneshot::channel();
+            let copy = Self {
+                outcome: outcome.shared(),
+                outbox: Weak::new(),
+                qos: Qos::AtLeastOnce,
+                retain: false,
+                subscription_ids: SubscriptionIds::new(),
+                loan: None,
+            };
+            (told, copy)
+        }
+    }
 
     const fn ms(ms: u64) -> Duration {
         Duration::from_millis(ms)

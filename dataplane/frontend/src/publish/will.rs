@@ -13,7 +13,7 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use tessera_inbox::{DueWill, SessionError, SessionRef};
 use tessera_mqtt::Qos;
 use tessera_shard::ReadError;
-use tessera_tenancy::{TenantId, TenantStatus};
+use tessera_tenancy::TenantId;
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
@@ -157,17 +157,15 @@ async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillEr
     Ok(state.inbox.forget_will(&will).await?)
 }
 
-/// Whether the tenant is active and the credential may publish the will now.
+/// Whether the tenant exists and the credential may publish the will now. A suspension does not hold it back, or a retained
+/// `online` would stay.
 fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnreadable> {
-    let serves = state
-        .config
-        .tenant(will.tenant)
-        .is_some_and(|tenant| tenant.status == TenantStatus::Active);
+    let exists = state.config.tenant(will.tenant).is_some();
     let topic = &will.message.topic;
     // An older version may have stored such a topic.
     let is_fit = !will.message.has_disallowed_characters();
     let mut rights = state.publisher_rights.of(will.tenant);
-    Ok(serves && is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
+    Ok(exists && is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
 }
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {

@@ -1,6 +1,6 @@
 //! What a node tells a tenant that looks for a fault.
 
-mod inspection;
+pub(crate) mod inspection;
 mod preview;
 mod trace;
 

@@ -29,6 +29,7 @@ mod large_messages;
 mod lifetimes;
 mod limits;
 mod logins;
+mod losses;
 mod management;
 mod many_subscriptions;
 mod messages;

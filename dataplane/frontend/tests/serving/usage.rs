@@ -123,6 +123,7 @@ async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
             value: 20,
             usage,
             percent,
+            queue: None,
         };
         assert_eq!(harness.told.next("tessera.limit.usage.v1").await, expected);
     }
@@ -134,7 +135,7 @@ async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn at_the_limit_of_all_queues_a_queue_drops_its_own_oldest_messages() {
+async fn at_the_limit_of_all_queues_an_offline_client_gives_way_before_a_connected_one() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::SessionBytes, 3_000)));
     for name in ["a", "b"] {
@@ -143,12 +144,18 @@ async fn at_the_limit_of_all_queues_a_queue_drops_its_own_oldest_messages() {
         device.farewell().await;
     }
     let mut writer = harness.connected(&Hello::new(ACME, "writer")).await;
-    for (topic, letter) in [("a", "1"), ("b", "2"), ("b", "3"), ("b", "4")] {
+    let connected = harness.connected(&Hello::persistent(ACME, "b")).await;
+    for (topic, letter) in [("a", "1"), ("a", "2"), ("b", "3"), ("b", "4")] {
         writer
             .publish_acknowledged(topic, &letter.repeat(900))
             .await;
     }
-    for (name, kept) in [("a", "1"), ("b", "34")] {
+    let live = || harness.frontend.tenant_live(tenant_id(ACME)).unwrap();
+    while live().dropped.iter().all(|(_, count)| *count == 0) {
+        assert!(writer.is_served().await);
+    }
+    drop(connected);
+    for (name, kept) in [("a", "2"), ("b", "34")] {
         let mut device = harness.connected(&Hello::persistent(ACME, name)).await;
         for letter in kept.chars() {
             assert!(device.receive_payload().await.starts_with(letter));

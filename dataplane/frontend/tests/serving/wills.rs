@@ -254,7 +254,7 @@ async fn a_restart_publishes_the_wills_of_those_who_do_not_come_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_revoked_credential_and_a_suspended_tenant_leave_no_will() {
+async fn a_revoked_credential_leaves_no_will_but_a_suspended_tenant_does() {
     let harness = Harness::start().await;
     let watcher = kept_watcher(&harness).await;
     // The writer's credential is gone when its connection ends.
@@ -283,7 +283,9 @@ async fn a_revoked_credential_and_a_suspended_tenant_leave_no_will() {
     let mut watcher = harness
         .connected(&Hello::persistent(ACME, "watcher").by("two"))
         .await;
+    assert_eq!(payload(&watcher.receive().await), b"waits");
     watcher.subscribe("gone/+", QOS1).await;
+    assert_eq!(payload(&watcher.receive().await), b"waits");
     watcher.expect_nothing().await;
 }
 

@@ -116,6 +116,9 @@ impl Contents {
                 return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
+        if self.sessions.has_expiry_clock() && self.level < ClusterLevel::PAUSED_EXPIRY {
+            return Err(BackupError::Level(ClusterLevel::PAUSED_EXPIRY));
+        }
         if has_large_message && self.level < ClusterLevel::LARGE_MESSAGES {
             return Err(BackupError::Level(ClusterLevel::LARGE_MESSAGES));
         }

@@ -38,7 +38,7 @@ pub(super) struct Load {
 ///                                └─> Routes ─> Finishing
 /// ```
 enum Stage {
-    /// The tenant's connections are ending. They could still store something.
+    /// The tenant's connections are ending. They and their wills could still store something.
     Disconnecting {
         since: Instant,
     },
@@ -78,7 +78,9 @@ impl Load {
             return Err(BackupError::NotSuspended);
         }
         self.stage = match &self.stage {
-            Stage::Disconnecting { since } => disconnect(frontend, stores, tenant, *since).await?,
+            Stage::Disconnecting { since } => {
+                disconnect(frontend, stores, tenant, *since, now_ms).await?
+            }
             Stage::Erasing => erase(stores, tenant).await?,
             Stage::Reading => {
                 self.stage = match self.records.read()? {
@@ -108,10 +110,12 @@ async fn disconnect(
     stores: &Stores,
     tenant: TenantId,
     since: Instant,
+    now_ms: u64,
 ) -> Result<Stage, BackupError> {
     stores.inbox.refresh_figures(tenant).await;
-    let is_in_use =
-        frontend.has_connections(tenant) || stores.inbox.figures(tenant)?.connections > 0;
+    let is_in_use = frontend.has_connections(tenant)
+        || stores.inbox.figures(tenant)?.connections > 0
+        || stores.inbox.has_due_wills(tenant, now_ms);
     if !is_in_use || since.elapsed() >= CONNECTIONS_END_MAX {
         return Ok(Stage::Erasing);
     }

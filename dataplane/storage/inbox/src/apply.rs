@@ -35,6 +35,8 @@ use tessera_tenancy::{NodeId, TenantId};
 
 use crate::command::{Command, PartitionCommand};
 use crate::handoff::{QueueChange, QueueName};
+use crate::incidents::{Incidents, QueueIncident};
+use crate::keys::Row;
 use crate::lookup::Lookup;
 use crate::notice::leave_notices;
 use crate::owners::Owners;
@@ -59,6 +61,7 @@ pub(crate) struct Machine {
     full_scan_due: Arc<AtomicBool>,
     /// The readers of partitions are woken by notices, so commits must not wake them too.
     are_partitions_remote: bool,
+    incidents: Arc<Incidents>,
     pending: Mutex<Pending>,
 }
 
@@ -87,6 +90,8 @@ struct Pending {
 pub(crate) struct Effects {
     /// Queues that grew, or dropped messages.
     pub(crate) queue_changes: Vec<QueueChange>,
+    /// Queues that have become nearly full or have lost messages, each with its usage or with the number of these messages.
+    pub(crate) incidents: Vec<(QueueName, QueueIncident, u64)>,
     /// Clients whose registration has changed.
     pub(crate) registered: Vec<QueueName>,
     /// When the first session ends of those that were set offline, or a large payload can be removed.
@@ -118,6 +123,7 @@ impl Machine {
             logs_due,
             full_scan_due,
             are_partitions_remote: false,
+            incidents: Arc::default(),
             pending: Mutex::default(),
         }
     }
@@ -127,7 +133,14 @@ impl Machine {
         self
     }
 
-    fn note(&self, tenant: TenantId, effects: Effects) {
+    pub(crate) fn reporting_to(self, incidents: Arc<Incidents>) -> Self {
+        Self { incidents, ..self }
+    }
+
+    fn note(&self, tenant: TenantId, at_ms: u64, effects: Effects) {
+        if !effects.incidents.is_empty() {
+            self.incidents.add(tenant, at_ms, effects.incidents);
+        }
         if let Some(due_ms) = effects.due_ms {
             note_first(&mut self.pending.lock().due, tenant, due_ms);
         }
@@ -168,7 +181,7 @@ impl StateMachine for Machine {
             return Ok(Reply::Malformed.encode());
         };
         let (reply, effects) = apply_command(cx, rows, tenant, &command)?;
-        self.note(tenant, effects);
+        self.note(tenant, cx.time_ms, effects);
         Ok(reply.encode())
     }
 
@@ -249,9 +262,17 @@ pub(crate) fn apply_command(
     if *command == Command::FinishLoad {
         let effects = Effects {
             is_loaded: true,
+            // The expiry clock of the backup may have to be paused or resumed.
+            due_ms: Some(0),
             ..Effects::default()
         };
         return Ok((load::finish(rows, tenant)?, effects));
+    }
+    // Such a command may come after the tenant was erased, and must leave no row then.
+    if matches!(command, Command::PauseExpiry | Command::ResumeExpiry)
+        && rows.get(&Row::Tenant.key(tenant))?.is_none()
+    {
+        return Ok((Reply::Done, Effects::default()));
     }
     // The own id of a spread tenant has nothing but its event log.
     if tenant.is_spread() && !tenant.is_partition() && !matches!(command, Command::Log(_)) {
@@ -271,6 +292,7 @@ pub(crate) fn apply_command(
 fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, RowError> {
     match command {
         Command::Attach(attach) => attach::attach(change, attach),
+        Command::AttachHttp(attach) => attach::attach_http(change, attach),
         Command::StoreSession(keep) => attach::store_session(change, keep),
         Command::Detach {
             fence,
@@ -288,6 +310,8 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             registration,
         } => registration::unregister(change, client, *registration),
         Command::Expire { client } => remove::expire(change, client),
+        Command::PauseExpiry => Ok(remove::set_expiry_paused(change, true)),
+        Command::ResumeExpiry => Ok(remove::set_expiry_paused(change, false)),
         Command::RemoveEnded {
             incarnation,
             through,

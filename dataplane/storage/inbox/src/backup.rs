@@ -49,6 +49,7 @@ pub struct SessionsCheck {
     /// The sum of the hashes of the blocks, minus those of the rows that count references.
     blocks: u64,
     payloads: PayloadsCheck,
+    has_expiry_clock: bool,
 }
 
 impl SessionsCheck {
@@ -84,9 +85,18 @@ impl SessionsCheck {
         self.payloads.has_rows()
     }
 
+    /// Whether the expiry of the tenant's sessions was ever paused.
+    pub const fn has_expiry_clock(&self) -> bool {
+        self.has_expiry_clock
+    }
+
     fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
         match row {
-            Row::Tenant => check_tenant(&TenantRow::decode(value)?),
+            Row::Tenant => {
+                let row = TenantRow::decode(value)?;
+                self.has_expiry_clock |= row.expiry_clock.has_ever_paused();
+                check_tenant(&row)
+            }
             Row::Session { .. } => check_session(&SessionRow::decode(value)?),
             Row::Ended { .. } => check_session(&EndedRow::decode(value)?.session),
             Row::Received { .. } => ReceivedRow::decode(value).map(drop),
@@ -142,6 +152,8 @@ fn check_tenant(row: &TenantRow) -> Option<()> {
         row.queue_bytes,
         row.last_incarnation,
         row.registrations,
+        row.http_sessions,
+        row.http_registrations,
     ];
     check_counters(&counters).filter(|()| row.is_erased && !row.has_log)
 }
@@ -250,6 +262,11 @@ fn shifted_row(key: Vec<u8>, value: &[u8], by_ms: i64) -> Option<OwnedRow> {
                 value.to_vec(),
             )
         }
+        Some((_, Row::Tenant)) => {
+            let mut row = TenantRow::decode(value)?;
+            row.expiry_clock = row.expiry_clock.shifted(by_ms);
+            (key, row.encode())
+        }
         Some((_, Row::Session { .. })) => {
             let mut session = SessionRow::decode(value)?;
             if let Presence::Offline { due_ms } = &mut session.presence {
@@ -267,6 +284,7 @@ fn marked(value: &[u8]) -> Option<Vec<u8>> {
     let row = TenantRow {
         is_erased: true,
         registrations: 0,
+        http_registrations: 0,
         has_log: false,
         block_index: 0,
         block_chunk: 0,

@@ -40,8 +40,9 @@ pub enum StoredPresence {
     /// It is not.
     Offline {
         /// Since when, in Unix milliseconds. `None`: this is not stored for sessions that never end.
+        /// If several lock-outs have come since, it is late by all but the last one.
         since_ms: Option<u64>,
-        /// When the session ends. `None`: never.
+        /// When the session ends. `None`: never, or the tenant is locked out.
         expires_ms: Option<u64>,
     },
 }
@@ -131,10 +132,13 @@ pub(crate) fn stored_client(
             let registration = query::registration(rows, tenant, name)?;
             StoredPresence::Online(registration.map(|row| row.owner))
         }
-        Presence::Offline { due_ms } => StoredPresence::Offline {
-            since_ms: due_ms.and_then(|due_ms| offline_since(&row, due_ms)),
-            expires_ms: due_ms,
-        },
+        Presence::Offline { due_ms } => {
+            let clock = query::expiry_clock(rows, tenant)?.unwrap_or_default();
+            StoredPresence::Offline {
+                since_ms: due_ms.and_then(|due_ms| clock.reaches(offline_since(&row, due_ms)?)),
+                expires_ms: due_ms.and_then(|due_ms| clock.reaches(due_ms)),
+            }
+        }
     };
     Ok(Some(StoredClient {
         client,
@@ -147,7 +151,7 @@ pub(crate) fn stored_client(
     }))
 }
 
-fn offline_since(row: &SessionRow, due_ms: u64) -> Option<u64> {
+pub(crate) fn offline_since(row: &SessionRow, due_ms: u64) -> Option<u64> {
     debug_assert_ne!(row.expiry_seconds, EXPIRY_NEVER, "it has no end");
     due_ms.checked_sub(u64::from(row.expiry_seconds) * 1_000)
 }

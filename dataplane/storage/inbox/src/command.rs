@@ -43,6 +43,9 @@ pub(crate) struct Fence<'a> {
 pub(crate) enum Command<'a> {
     /// A connection becomes the owner of a stored session, or a new session is made.
     Attach(Attach<'a>),
+    /// The same for an inner connection, which takes no place from devices. Needs
+    /// [`ClusterLevel::HTTP_COUNTED_APART`](tessera_tenancy::ClusterLevel::HTTP_COUNTED_APART).
+    AttachHttp(Attach<'a>),
     /// Makes a stored session for a connection with a transient one. It ends with the connection.
     /// Needed to join a shared subscription that has a queue.
     StoreSession(StoreSession<'a>),
@@ -65,6 +68,11 @@ pub(crate) enum Command<'a> {
     /// Ends a session that has expired. For an offline session: continues to return messages to
     /// shared queues.
     Expire { client: &'a [u8] },
+    /// Stops the clock by which the tenant's sessions expire. Needs
+    /// [`ClusterLevel::PAUSED_EXPIRY`](tessera_tenancy::ClusterLevel::PAUSED_EXPIRY).
+    PauseExpiry,
+    /// Lets that clock run on. Needs the same level.
+    ResumeExpiry,
     /// Removes some of the rows that an ended session has left: subscriptions up to `through`,
     /// whose routes are removed already, then the rest.
     RemoveEnded {
@@ -269,6 +277,8 @@ impl Command<'_> {
             | Self::SetOffline { .. }
             | Self::Unregister { .. }
             | Self::Expire { .. }
+            | Self::PauseExpiry
+            | Self::ResumeExpiry
             | Self::RemoveEnded { .. }
             | Self::Unsubscribe { .. }
             | Self::Confirm { .. }
@@ -289,6 +299,7 @@ impl Command<'_> {
             | Self::Partition(_)
             | Self::Erase => DiskUse::Frees,
             Self::Attach(_)
+            | Self::AttachHttp(_)
             | Self::StoreSession(_)
             | Self::Publishing { .. }
             | Self::PublishingAgain(_) => DiskUse::Serves,

@@ -7,9 +7,10 @@ use tessera_store_base::{first_tenant, next_tenant};
 use tessera_tenancy::TenantId;
 
 use crate::event_log::keys::head_key;
+use crate::expiry_clock::ExpiryClock;
 use crate::keys::{Row, Span, online_of, registrations_of};
 use crate::owners::SessionKey;
-use crate::query::registration;
+use crate::query::{expiry_clock, registration};
 use crate::registration::RegistrationRow;
 use crate::scan::{first_due, first_will_due, has_ended};
 
@@ -88,6 +89,10 @@ pub(crate) fn full_scan(
         scanned
             .wills_due
             .extend(first_will_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
+        // The lock-out may have ended while this node was down.
+        if expiry_clock(rows, tenant)?.is_some_and(ExpiryClock::is_paused) {
+            scanned.dues.push((tenant, 0));
+        }
         if has_ended(rows, tenant)? {
             scanned.ended.push(tenant);
         }

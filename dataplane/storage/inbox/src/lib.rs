@@ -31,6 +31,8 @@
 //! - `lookup`, `notice`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
 //! - [`ClientLocator`], `directories`, `directory`: how it knows where clients are connected.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
+//! - `incidents`: queues that fill up or lose messages, for the front end to report.
+//! - `eviction`, `service/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
@@ -94,6 +96,8 @@
 //!   incarnations. So queues can remember the will like a publish of a publisher.
 //! - **If the server failed and not the client, a will waits at least 5 seconds.** The client
 //!   cancels it by connecting again.
+//! - **Sessions expire by a clock of their tenant** (`expiry_clock.rs`), which the leader pauses while the tenant is locked out.
+//!   Messages and wills keep the group's time: a command that is valid for a minute must not arrive after a week.
 //! - **Memory knows which tenants have sessions that expire.** It learns this from commits and,
 //!   after a start, from one full scan. A tenant with nothing to expire costs nothing.
 //! - All rows of a tenant are in one shard. A spread tenant has each client in the partition that its hash names, and `apply`
@@ -112,10 +116,13 @@ mod directories;
 mod directory;
 mod error;
 mod event_log;
+mod eviction;
+mod expiry_clock;
 mod full_scan;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod handoff;
+mod incidents;
 mod keys;
 mod locator;
 mod lookup;
@@ -150,6 +157,7 @@ pub use event_log::{
     GoneEvents, LogBounds, LogState, LoggedConnection, LoggedDevice, LoggedEvent, NewConnection,
     Note, ReaderCursor, SeenClient, SeenPage, event_origin,
 };
+pub use incidents::{IncidentReport, QueueIncident, QueueOwner};
 pub use locator::ClientLocator;
 pub use queue::{
     Fetched, InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds,

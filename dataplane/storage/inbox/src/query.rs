@@ -12,6 +12,7 @@ use tessera_tenancy::TenantId;
 
 use crate::batch::{Batch, Reference};
 use crate::body::{decode_body, large_payload_of};
+use crate::expiry_clock::ExpiryClock;
 use crate::keys::{
     BlockId, Row, SessionPrefix, marks_from, queue_from, read_filter, subscriptions_of, wills_of,
 };
@@ -65,6 +66,24 @@ pub(crate) fn is_known(rows: &dyn Rows, tenant: TenantId, client: &[u8]) -> Resu
     Ok(found)
 }
 
+/// The clock by which the tenant's sessions expire. `None`: the tenant has no rows, or they are being erased or loaded.
+pub(crate) fn expiry_clock(
+    rows: &dyn Rows,
+    tenant: TenantId,
+) -> Result<Option<ExpiryClock>, RowError> {
+    let key = Row::Tenant.key(tenant);
+    // An older node leaves this row out of its response to a query. No clock has paused while there is such a node.
+    if !rows.covers(&key) {
+        return Ok(None);
+    }
+    let Some(value) = rows.get(&key)? else {
+        return Ok(None);
+    };
+    // A damaged row must not stop the scan of other tenants. No command accepts it, so no session ends by a wrong clock.
+    let row = TenantRow::decode(&value).filter(|row| !row.is_erased);
+    Ok(row.map(|row| row.expiry_clock))
+}
+
 /// The last number that the tenant has given to a session, a will or a registration.
 pub(crate) fn last_number(rows: &dyn Rows, tenant: TenantId) -> Result<u64, RowError> {
     match rows.get(&Row::Tenant.key(tenant))? {
@@ -78,14 +97,21 @@ pub(crate) fn figures(rows: &dyn Rows, tenant: TenantId) -> Result<TenantFigures
     let Some(value) = rows.get(&Row::Tenant.key(tenant))? else {
         return Ok(TenantFigures::default());
     };
-    let row = decoded(TenantRow::decode(&value), "tenant")?;
-    Ok(TenantFigures {
-        connections: row.registrations,
-        sessions: row.sessions,
-        subscriptions: row.subscriptions,
-        queue_messages: row.queue_messages,
-        queue_bytes: row.queue_bytes,
-    })
+    decoded(TenantRow::decode(&value), "tenant").map(TenantFigures::from)
+}
+
+impl From<TenantRow> for TenantFigures {
+    fn from(row: TenantRow) -> Self {
+        Self {
+            connections: row.registrations,
+            http_connections: row.http_registrations,
+            sessions: row.sessions.saturating_sub(row.http_sessions),
+            http_sessions: row.http_sessions,
+            subscriptions: row.subscriptions,
+            queue_messages: row.queue_messages,
+            queue_bytes: row.queue_bytes,
+        }
+    }
 }
 
 /// The next subscriptions of a session after the filter `after`, in the order of their keys; at

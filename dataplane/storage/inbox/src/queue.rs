@@ -50,9 +50,7 @@ pub const SHARED_TARGETS_MAX: usize = 64;
 impl InsertRequest {
     /// Whether an empty queue surely has room for the message.
     pub fn fits_empty_queue(&self) -> bool {
-        // The reference to a large payload is shorter than the other fields.
-        let bytes = self.message.body_bytes() + 2 * FIELDS_LEN;
-        self.bounds.messages_max > 0 && bytes as u64 <= self.bounds.bytes_max
+        self.bounds.fits_when_empty(&self.message)
     }
 }
 
@@ -100,6 +98,15 @@ pub struct QueueBounds {
     pub overflow: OverflowPolicy,
 }
 
+impl QueueBounds {
+    /// Whether an empty queue surely has room for the message.
+    pub fn fits_when_empty(&self, message: &Message) -> bool {
+        // The reference to a large payload is shorter than the other fields.
+        let bytes = message.body_bytes() + 2 * FIELDS_LEN;
+        self.messages_max > 0 && bytes as u64 <= self.bytes_max
+    }
+}
+
 impl Default for QueueBounds {
     /// 1,000 messages, 64 `MiB`, the oldest messages are dropped.
     fn default() -> Self {
@@ -126,7 +133,7 @@ pub enum OverflowPolicy {
 }
 
 /// One of the limits of a queue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum QueueBound {
     /// [`QueueBounds::messages_max`].
     Messages,

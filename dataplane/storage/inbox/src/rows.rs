@@ -4,6 +4,7 @@ use tessera_mqtt::PacketId;
 use tessera_store_base::{Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
+use crate::expiry_clock::ExpiryClock;
 use crate::keys::SessionPrefix;
 
 /// The form of every value that this version writes.
@@ -31,6 +32,12 @@ pub(crate) struct TenantRow {
     pub(crate) registrations: u64,
     /// Its event log is open. So the commands of other tenants need not look for one.
     pub(crate) has_log: bool,
+    /// The clock by which its sessions expire.
+    pub(crate) expiry_clock: ExpiryClock,
+    /// How many of `sessions` belong to inner connections. It is too low until those from before level 5 have ended.
+    pub(crate) http_sessions: u64,
+    /// The same for `registrations`.
+    pub(crate) http_registrations: u64,
 }
 
 impl TenantRow {
@@ -42,14 +49,23 @@ impl TenantRow {
         row.varint(self.queue_messages).varint(self.queue_bytes);
         row.varint(self.last_incarnation).varint(self.block_index);
         row.varint(u64::from(self.block_chunk));
-        if self.is_erased || self.registrations > 0 || self.has_log {
+        let has_http = self.http_sessions > 0 || self.http_registrations > 0;
+        let has_clock = self.expiry_clock.has_ever_paused() || has_http;
+        if self.is_erased || self.registrations > 0 || self.has_log || has_clock {
             row.flag(self.is_erased);
         }
-        if self.registrations > 0 || self.has_log {
+        if self.registrations > 0 || self.has_log || has_clock {
             row.varint(self.registrations);
         }
-        if self.has_log {
-            row.flag(true);
+        if self.has_log || has_clock {
+            row.flag(self.has_log);
+        }
+        if has_clock {
+            self.expiry_clock.write(&mut row);
+        }
+        if has_http {
+            row.varint(self.http_sessions)
+                .varint(self.http_registrations);
         }
         row.finish()
     }
@@ -76,6 +92,18 @@ impl TenantRow {
                 [] => false,
                 _ => row.flag()?,
             },
+            expiry_clock: match row.rest() {
+                [] => ExpiryClock::default(),
+                _ => ExpiryClock::read(&mut row)?,
+            },
+            http_sessions: match row.rest() {
+                [] => 0,
+                _ => row.varint()?,
+            },
+            http_registrations: match row.rest() {
+                [] => 0,
+                _ => row.varint()?,
+            },
         };
         row.end(decoded)
     }
@@ -93,7 +121,7 @@ impl TenantRow {
 pub(crate) enum Presence {
     /// A connection owns it.
     Online,
-    /// It has no connection. It ends at this time; `None`: never.
+    /// It has no connection. It ends at this time of the [`ExpiryClock`]; `None`: never.
     Offline { due_ms: Option<u64> },
     /// It has ended. Only an earlier version wrote this into the row of a session.
     Ended,
@@ -157,7 +185,7 @@ impl SessionRow {
         self.expiry_seconds == 0 && self.epoch == FIRST_EPOCH
     }
 
-    /// Whether the session has not ended at this time.
+    /// Whether the session has not ended at this time of the [`ExpiryClock`].
     pub(crate) fn is_alive(&self, now_ms: u64) -> bool {
         match self.presence {
             Presence::Online | Presence::Offline { due_ms: None } => true,

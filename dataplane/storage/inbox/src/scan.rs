@@ -16,17 +16,19 @@ use crate::keys::{
 };
 use crate::owners::SessionKey;
 use crate::partition::Review;
+use crate::query::expiry_clock;
 use crate::rows::EndedRow;
 use crate::session::EndedSession;
 use crate::will::{DueWill, WillNumber, WillRow, WillState};
 
 /// When the first session of a tenant ends, its first large payload can be removed, or its first review is due.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
+    let clock = expiry_clock(rows, tenant)?.unwrap_or_default();
     let mut first = None;
     let (from, until) = due_until(tenant, u64::MAX);
     rows.scan(&from, &until, &mut |key, _| {
         if let Some((_, Row::Due { due_ms, .. })) = Row::parse(key) {
-            first = Some(due_ms);
+            first = clock.reaches(due_ms);
         }
         ControlFlow::Break(())
     })?;
@@ -257,7 +259,8 @@ pub(crate) fn due_sessions(
     now_ms: u64,
     max: usize,
 ) -> Result<Vec<SessionKey>, RowError> {
-    let (from, until) = due_until(tenant, now_ms);
+    let clock = expiry_clock(rows, tenant)?.unwrap_or_default();
+    let (from, until) = due_until(tenant, clock.time_at(now_ms));
     let mut found = Vec::new();
     rows.scan(&from, &until, &mut |key, _| {
         if found.len() >= max {

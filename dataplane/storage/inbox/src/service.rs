@@ -10,9 +10,11 @@ mod detach;
 mod ended;
 mod erase;
 mod event_log;
+mod evict;
 mod expire;
 mod handover;
 mod insert;
+mod lock_out;
 mod owner;
 mod qos2_publishes;
 mod remote;
@@ -48,6 +50,7 @@ use crate::attached::SessionRef;
 use crate::client_lock::ClientLocks;
 use crate::command::{Command, PUT_PART_PREFIX};
 use crate::directories::Directories;
+use crate::incidents::{IncidentReport, Incidents};
 use crate::keys::Row;
 use crate::owners::{Owners, SessionKey};
 use crate::query;
@@ -96,6 +99,8 @@ struct Inner {
     directories: Arc<Directories>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
+    is_locked_out: OnceLock<Box<dyn Fn(TenantId) -> bool + Send + Sync>>,
+    incidents: Arc<Incidents>,
     owners: Arc<Owners>,
     /// Members of shared subscriptions that are connected here.
     shared_members: Arc<SharedMembers>,
@@ -142,7 +147,10 @@ impl Inbox {
         nodes: Option<Arc<dyn Nodes>>,
     ) -> Result<Self, OpenError> {
         debug_assert_eq!(nodes.is_some(), engine.transport().is_some());
-        let memory = Memory::default();
+        let memory = Memory {
+            incidents: Arc::new(Incidents::since(engine.time_ms())),
+            ..Memory::default()
+        };
         let store =
             engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker(nodes.is_some()));
         Ok(Self::new(engine, store.await?, memory, nodes))
@@ -169,6 +177,8 @@ impl Inbox {
             directories: memory.directories,
             store,
             bounds_of: OnceLock::new(),
+            is_locked_out: OnceLock::new(),
+            incidents: memory.incidents,
             owners: memory.owners,
             shared_members: memory.shared_members,
             client_locks: ClientLocks::default(),
@@ -243,6 +253,11 @@ impl Inbox {
     /// Says where the limits of tenants are found. Until then they have none. The first call counts.
     pub fn limit_by(&self, bounds_of: impl Fn(TenantId) -> TenantBounds + Send + Sync + 'static) {
         self.inner.bounds_of.get_or_init(|| Box::new(bounds_of));
+    }
+
+    /// The queues that have filled up or lost messages since the last call, in the shards that this node leads.
+    pub fn take_incidents(&self) -> Vec<IncidentReport> {
+        self.inner.incidents.take(|id| self.leads_tenant(id))
     }
 
     /// Whether this node does the background work for a tenant.
@@ -361,7 +376,10 @@ impl Inbox {
         };
         if partition.is_partition() {
             let (own, others) = self.inner.spread_figures.own_and_others(partition);
-            bounds = bounds.of_partition(own, others);
+            bounds = match matches!(command, Command::AttachHttp(_)) {
+                true => bounds.of_partition(own.for_http(), others.for_http()),
+                false => bounds.of_partition(own.for_devices(), others.for_devices()),
+            };
         }
         Command::Bounded(Box::new((bounds, command)))
     }
@@ -437,6 +455,7 @@ impl fmt::Debug for Inbox {
 /// What the service and the state machines of all shards share.
 #[derive(Default)]
 struct Memory {
+    incidents: Arc<Incidents>,
     owners: Arc<Owners>,
     shared_members: Arc<SharedMembers>,
     due: Arc<DueTenants>,
@@ -455,6 +474,7 @@ impl Memory {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
+        let incidents = Arc::clone(&self.incidents);
         move |_shard| {
             Machine::new(
                 Arc::clone(&owners),
@@ -463,6 +483,7 @@ impl Memory {
                 Arc::clone(&full_scan_due),
             )
             .with_remote_partitions(are_partitions_remote)
+            .reporting_to(Arc::clone(&incidents))
         }
     }
 }

@@ -13,7 +13,7 @@ use time::format_description::well_known::Rfc3339;
 use super::units::seconds;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, print};
+use crate::output::{Format, Table, note, print};
 
 /// The value of a quota without a limit.
 pub(crate) const UNLIMITED: &str = "unlimited";
@@ -196,7 +196,18 @@ impl Change {
 }
 
 pub(super) fn show(format: Format, quotas: &TenantQuotas) -> anyhow::Result<()> {
-    show_only(format, quotas, |_| true)
+    show_only(format, quotas, |_| true)?;
+    if matches!(format, Format::Table) && !quotas.dropped.is_empty() {
+        let counts = quotas
+            .dropped
+            .iter()
+            .map(|(reason, count)| format!("{reason} {count}"));
+        note(&format!(
+            "dropped messages: {}",
+            counts.collect::<Vec<_>>().join(", ")
+        ));
+    }
+    Ok(())
 }
 
 /// JSON always has all quotas.

@@ -11,14 +11,15 @@ use tessera_inbox::SubscriptionState;
 use tessera_mqtt::{ClientId, FilterSpec, SubscriptionOptions, TopicName};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::diagnosis::{
-    ClientRights, InspectedClient, Inspection, LastConnection, MatchingSubscription, Sharing,
+    ClientRights, FirstQueued, InspectedClient, Inspection, LastConnection, MatchingSubscription,
+    Sharing,
 };
 use tessera_tenancy::{ClientState, CredentialId, TenantId};
 use tokio::time::{Instant, timeout};
 
 use super::nearest::Distance;
 use crate::connected::mailboxes::MailboxRequest;
-use crate::diagnostics::records::shortened;
+use crate::diagnostics::records::{milliseconds, shortened};
 use crate::frontend::Frontend;
 use crate::outbox::{ListedClient, Outbox};
 
@@ -51,12 +52,7 @@ impl Frontend {
         topic: &str,
     ) -> Result<Inspection, ReadError> {
         let state = &self.state;
-        let (counts, date_ms) = (state.counts.get(tenant), state.environment.date_ms());
-        let drops = counts.map(|counts| counts.diagnostics.recent_drops(date_ms));
-        let mut inspection = Inspection {
-            drops: drops.unwrap_or_default(),
-            ..Inspection::default()
-        };
+        let mut inspection = self.history(tenant, &client);
         let is_serving = self.is_up_to_date(tenant, &client).await;
         let Some(topic) = TopicName::try_from(topic).ok().filter(|_| is_serving) else {
             return Ok(inspection);
@@ -73,7 +69,54 @@ impl Frontend {
             let inspected = self.inspect_client(tenant, (&client, outbox.as_ref()), listed, &topic);
             inspection.client = Some(inspected.await?);
         }
+        if inspection
+            .client
+            .as_ref()
+            .is_some_and(|of| of.queued_bytes > 0)
+        {
+            inspection.first_queued = self.first_queued(tenant, &client).await;
+        }
         Ok(inspection)
+    }
+
+    /// What this node remembers of drops and broken connections.
+    fn history(&self, tenant: TenantId, client: &ClientId) -> Inspection {
+        let Some(counts) = self.state.counts.get(tenant) else {
+            return Inspection::default();
+        };
+        let (now_ms, date_ms) = (
+            milliseconds(self.state.clock.now()),
+            self.state.environment.date_ms(),
+        );
+        let date_of = |at_ms| date_ms.saturating_sub(now_ms.saturating_sub(at_ms));
+        let (mut drops, clients) = (
+            counts.diagnostics.recent_drops(date_ms),
+            &counts.diagnostics.clients,
+        );
+        if let Some(last) = clients.last_drop(client, date_of)
+            && !drops
+                .iter()
+                .any(|of| of.client_id == last.client_id && of.reason == last.reason)
+        {
+            drops.insert(drops.partition_point(|of| of.at_ms <= last.at_ms), last);
+        }
+        Inspection {
+            drops,
+            broken_connections: clients.broken_connections(client, date_of),
+            ..Inspection::default()
+        }
+    }
+
+    /// `None` also if the queue cannot be read now.
+    async fn first_queued(&self, tenant: TenantId, client: &ClientId) -> Option<FirstQueued> {
+        let (inbox, now_ms) = (&self.state.inbox, self.state.environment.now_ms());
+        let page = timeout(WAIT_MAX, inbox.browse_queue(tenant, client, (0, 1), now_ms)).await;
+        let (queued, payload) = page.ok()?.ok()??.messages.into_iter().next()?;
+        Some(FirstQueued {
+            sequence: queued.sequence,
+            topic: shortened(queued.message.topic.as_str()),
+            payload_bytes: payload.payload_len as u64,
+        })
     }
 
     /// Whether this node has the tenant's data or the client's connection, and shows all that was committed for its sessions.

@@ -19,12 +19,14 @@ use super::share::give_to_group;
 use crate::clock::waited;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::outbox::bounds::{Full, queue_bounds, retain_bounds};
+use crate::outbox::bounds::{Full, STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Pending, Size, SubmitPlan};
-use crate::tenant::store_future::{DeliveryError, Refused, StoreFuture, within_deadline};
+use crate::tenant::store_future::{
+    DeliveryError, Refused, StoreFuture, StoredQueue, within_deadline,
+};
 
 /// Submits the tenant's open batches to the inbox and to the store of retained messages.
 pub(crate) fn submit_batches(state: &Arc<FrontendState>, tenant: &Arc<Tenant>) {
@@ -111,7 +113,9 @@ impl Walk<'_> {
                     give_to_group(&state, &tenant, publication, others).await?;
                 }
             }
-            check_outcomes(&state, &tenant, &request, &outcomes)
+            check_outcomes(&state, &tenant, &request, &outcomes)?;
+            evict_if_full(&state, &tenant, std::slice::from_ref(&request)).await;
+            Ok(())
         }));
     }
 
@@ -183,8 +187,39 @@ fn send_inserts(
             rest = others;
             check_outcomes(&state, &tenant, request, own)
         });
-        stored.collect()
+        let stored: Arc<[_]> = stored.collect();
+        // A failure must end its connection at once.
+        if stored.iter().all(Result::is_ok) {
+            evict_if_full(&state, &tenant, &requests).await;
+        }
+        stored
     })
+}
+
+/// These messages are stored. If they have overdrawn the tenant's storage, other messages give way.
+async fn evict_if_full(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, stored: &[InsertRequest]) {
+    let bytes = stored.iter().map(|request| {
+        request.targets.len() as u64 * STORED_BYTES_MIN.max(request.message.body_bytes() as u64)
+    });
+    if !tenant
+        .eviction
+        .is_due(bytes.sum(), &tenant.limits, &state.inbox, &state.level)
+    {
+        return;
+    }
+    let start = || state.detach(evict(Arc::clone(state), Arc::clone(tenant)));
+    Box::pin(tenant.eviction.request(start)).await;
+}
+
+async fn evict(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
+    let running = tenant.eviction.run(
+        &tenant.counts,
+        &state.inbox,
+        &state.level,
+        &state.environment,
+    );
+    state.shutdown.run_until_cancelled(Box::pin(running)).await;
+    state.tenants.release(tenant);
 }
 
 /// The store of retained messages keeps rows for each publishing session, for days. So a will must not count as a session of
@@ -260,6 +295,10 @@ fn check_put(
             let bytes = request.message.body_bytes() as u64;
             let with_it = (has.messages + 1, has.bytes.saturating_add(bytes));
             let full = Full::retained(&tenant.limits, with_it, request.bounds);
+            let affected = Affected::topic(&request.message.topic);
+            tenant
+                .counts
+                .add_dropped(DropReason::RetainedFull, 1, affected);
             // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
             let now = (state.clock.now(), || state.environment.date_ms());
             let event = |count| Event::LimitReached {
@@ -295,9 +334,10 @@ fn check_outcomes(
         };
         match outcome {
             InsertOutcome::Overflowed { dropped, stored } => {
-                // If this message is stored, older ones have given way.
+                // If this message is stored, older ones have given way. A shared queue has no client, so only the topic
+                // leads an explanation to its drops.
                 let mut affected = affected();
-                affected.topic.take_if(|_| *stored);
+                affected.topic.take_if(|_| *stored && is_own_queue(target));
                 counts.add_dropped(DropReason::QueueFull, u64::from(*dropped), affected);
             }
             InsertOutcome::NoSubscription | InsertOutcome::StoredForShare => {
@@ -307,7 +347,11 @@ fn check_outcomes(
             InsertOutcome::Refused { full } => {
                 counts.add_dropped(DropReason::QueueFull, 1, affected());
                 let full = Full::stored(&tenant.limits, *full);
-                outcome_of_all = Err(Refused::QueueFull(full).into());
+                let queue = Box::new(StoredQueue {
+                    client: target.client.clone(),
+                    share: target.share.as_ref().map(|turn| turn.filter.clone()),
+                });
+                outcome_of_all = Err(Refused::QueueFull(full, Some(queue)).into());
             }
             InsertOutcome::Withheld => {
                 outcome_of_all = outcome_of_all.and_then(|()| {

@@ -7,7 +7,12 @@ use super::diagnose;
 use crate::client::Hello;
 use crate::harness::{ACME, BETA, Harness};
 
-async fn inspect(harness: &Harness, tenant: u8, client: &str, topic: &str) -> Inspection {
+pub(crate) async fn inspect(
+    harness: &Harness,
+    tenant: u8,
+    client: &str,
+    topic: &str,
+) -> Inspection {
     let (client_id, topic) = (client.to_owned(), topic.to_owned());
     let request = DiagnosisRequest::Inspect { client_id, topic };
     let DiagnosisResponse::Inspection(inspection) = diagnose(harness, tenant, request).await else {

@@ -13,13 +13,41 @@ use crate::command::{Attach, Fence, StoreSession};
 use crate::keys::Row;
 use crate::reply::{AttachOutcome, Attachment, Reply};
 use crate::rows::{Presence, SessionRow};
-use crate::session::{EXPIRY_NEVER, WillEnd};
+use crate::session::{EXPIRY_NEVER, TenantFigures, WillEnd};
 use crate::session_end::SessionEnd;
 use crate::tenant_bounds::is_full;
 
 /// Takes a stored session over, or makes a new one. With clean start, or if the old session has
 /// expired, the old session ends first.
 pub(super) fn attach(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Reply, RowError> {
+    let used = TenantFigures::from(change.figures).for_devices();
+    attach_within_bounds(change, attach, used)
+}
+
+/// The same for an inner connection, whose session and registration are counted apart from those of devices.
+pub(super) fn attach_http(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Reply, RowError> {
+    let was_registered = registration::number(change, attach.client)?.is_some();
+    let used = TenantFigures::from(change.figures).for_http();
+    let reply = attach_within_bounds(change, attach, used)?;
+    if let Reply::Attach {
+        outcome,
+        registration,
+        ..
+    } = &reply
+    {
+        let is_new = matches!(outcome, AttachOutcome::Owned { resumed: false, .. });
+        change.figures.http_sessions += u64::from(is_new);
+        change.figures.http_registrations += u64::from(registration.is_some() && !was_registered);
+    }
+    Ok(reply)
+}
+
+/// `used` is what counts against the tenant's bounds for this kind of client.
+fn attach_within_bounds(
+    change: &mut Change<'_>,
+    attach: &Attach<'_>,
+    used: TenantFigures,
+) -> Result<Reply, RowError> {
     if registration::is_of_other_principal(change, attach)? {
         return Ok(refused(AttachOutcome::OtherPrincipal));
     }
@@ -30,24 +58,25 @@ pub(super) fn attach(change: &mut Change<'_>, attach: &Attach<'_>) -> Result<Rep
     if let Some(elsewhere) = registration::elsewhere(change, attach)? {
         return Ok(refused(elsewhere));
     }
-    if is_full(change.figures.registrations, change.bounds.connections)
+    if is_full(used.connections, change.bounds.connections)
         && attach.owner.is_some()
         && registration::number(change, attach.client)?.is_none()
     {
         return Ok(refused(AttachOutcome::TooManyConnections));
     }
     let Some(mut row) = change.session(attach.client)? else {
-        if attach.create && is_full(change.figures.sessions, change.bounds.sessions) {
+        if attach.create && is_full(used.sessions, change.bounds.sessions) {
             return Ok(refused(AttachOutcome::TooManySessions));
         }
         return begin(change, attach, None);
     };
-    let alive = row.is_alive(attach.arrived_ms.min(change.now_ms()));
+    let arrived_ms = attach.arrived_ms.min(change.now_ms());
+    let alive = row.is_alive(change.figures.expiry_clock.time_at(arrived_ms));
     if alive && row.principal != attach.principal {
         return Ok(refused(AttachOutcome::OtherPrincipal));
     }
     // A session for shared subscriptions was made whatever the limit. It must not become one that stays.
-    let others = change.figures.sessions.saturating_sub(1);
+    let others = used.sessions.saturating_sub(1);
     if attach.create && row.is_only_for_shares() && is_full(others, change.bounds.sessions) {
         return Ok(refused(AttachOutcome::TooManySessions));
     }
@@ -257,12 +286,13 @@ fn go_offline(
     unsent_from: u64,
 ) -> Result<Reply, RowError> {
     registration::remove(change, client)?;
-    let due_ms = due(change.now_ms(), row.expiry_seconds);
-    will::connection_ended(change, client, will, due_ms)?;
+    let will_deadline_ms = due(change.now_ms(), row.expiry_seconds);
+    will::connection_ended(change, client, will, will_deadline_ms)?;
     if row.expiry_seconds == 0 {
         end(change, client, row)?;
         return Ok(Reply::Ended);
     }
+    let due_ms = due(change.expiry_now_ms(), row.expiry_seconds);
     change.set_presence(client, &mut row, Presence::Offline { due_ms })?;
     change.put_session(client, &row);
     Ok(Reply::Offline {

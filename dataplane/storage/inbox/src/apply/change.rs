@@ -18,6 +18,7 @@ use super::write_buffer::WriteBuffer;
 use crate::bounds::{MOVED_MAX, REMOVED_BLOCKS_MAX};
 use crate::command::Fence;
 use crate::handoff::{QueueChange, QueueName};
+use crate::incidents::QueueIncident;
 use crate::keys::{BlockId, Row, SessionPrefix, Span};
 use crate::partition::numbers_start;
 use crate::rows::{Presence, ReceivedRow, SessionRow, SubscriptionRow, TenantRow};
@@ -106,6 +107,11 @@ impl<'a> Change<'a> {
     /// The group's time in Unix milliseconds.
     pub(super) fn now_ms(&self) -> u64 {
         self.cx.time_ms
+    }
+
+    /// The time by which the tenant's sessions expire.
+    pub(super) fn expiry_now_ms(&self) -> u64 {
+        self.figures.expiry_clock.time_at(self.cx.time_ms)
     }
 
     /// The log entry of this command.
@@ -259,7 +265,9 @@ impl<'a> Change<'a> {
         let Some(index_row) = index_row_of(client, presence) else {
             return Ok(());
         };
-        if let Row::Due { due_ms, .. } = index_row {
+        if let Row::Due { due_ms, .. } = index_row
+            && let Some(due_ms) = self.figures.expiry_clock.reaches(due_ms)
+        {
             self.note_due(due_ms);
         }
         self.put(index_row, &[])
@@ -300,6 +308,15 @@ impl<'a> Change<'a> {
                 name: QueueName::from_slice(name),
                 appended: None,
             });
+        }
+    }
+
+    /// The tenant is to learn what has happened to a queue. An amount of 0 is left out.
+    pub(super) fn report(&mut self, queue: &[u8], incident: QueueIncident, amount: u64) {
+        if amount > 0 {
+            self.effects
+                .incidents
+                .push((QueueName::from_slice(queue), incident, amount));
         }
     }
 

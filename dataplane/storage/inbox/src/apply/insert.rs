@@ -19,6 +19,7 @@ use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, SPAN_MAX,
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::handoff::Appended;
+use crate::incidents::QueueIncident;
 use crate::keys::{Row, shared_queue_name};
 use crate::partition::{Review, is_foreign};
 use crate::queue::{InsertOutcome, OverflowPolicy, SHARED_TARGETS_MAX};
@@ -264,7 +265,7 @@ fn recipient<'a>(
     target: &'a InsertTarget<'_>,
     room: &Room,
 ) -> Result<Option<Recipient<'a>>, RowError> {
-    let now_ms = change.now_ms();
+    let now_ms = change.expiry_now_ms();
     let takes = |row: &SessionRow| row.incarnation == target.incarnation && row.is_alive(now_ms);
     let own = change.session(target.client)?.filter(takes);
     let waiting = match &target.delivery.share {
@@ -334,7 +335,11 @@ impl Insertion<'_> {
         };
         let row = &mut recipient.row;
         let room = room.of_queue(change, row, 0);
+        let reached = room.reached(row, 0);
         if let Some(outcome) = self.refuse_if_full(&room, row) {
+            if let (Some(bound), InsertOutcome::Overflowed { .. }) = (reached, outcome) {
+                change.report(&recipient.name, QueueIncident::Overflowed(bound), 1);
+            }
             return Ok(outcome);
         }
         let sent_below = match recipient.sent_below {
@@ -357,6 +362,15 @@ impl Insertion<'_> {
         }
         change.put_session(&recipient.name, &recipient.row);
         let lost = dropped.saturating_add(u32::from(!stored));
+        if let Some(bound) = reached {
+            change.report(
+                &recipient.name,
+                QueueIncident::Overflowed(bound),
+                lost.into(),
+            );
+        } else if let Some((bound, usage)) = room.became_nearly_full(&recipient.row) {
+            change.report(&recipient.name, QueueIncident::NearlyFull(bound), usage);
+        }
         Ok(match lost {
             0 if recipient.session_is_gone => InsertOutcome::StoredForShare,
             0 => InsertOutcome::Stored,

@@ -8,6 +8,7 @@ use super::change::{Change, decoded};
 use crate::batch::Batch;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX, SPAN_MAX};
 use crate::command::DropQueued;
+use crate::incidents::QueueIncident;
 use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
 use crate::query::read_batch;
 use crate::queue::{QueueBound, QueueBounds};
@@ -67,6 +68,21 @@ impl Room {
     /// Whether the message fits into this queue.
     pub(super) fn fits(&self, row: &SessionRow) -> bool {
         self.reached(row, 0).is_none()
+    }
+
+    /// The limit that the queue has come near to by taking this message, and what it uses of that limit.
+    pub(super) fn became_nearly_full(&self, row: &SessionRow) -> Option<(QueueBound, u64)> {
+        let has_crossed = |usage: u64, added: u64, max: u64| {
+            let threshold = max
+                .saturating_mul(QueueIncident::NEARLY_FULL_PERCENT.into())
+                .div_ceil(100);
+            usage >= threshold && usage - threshold < added
+        };
+        if has_crossed(row.queue_messages(), 1, self.messages_max) {
+            return Some((QueueBound::Messages, row.queue_messages()));
+        }
+        has_crossed(row.queue_bytes, self.len, self.bytes_max)
+            .then_some((QueueBound::Bytes, row.queue_bytes))
     }
 
     /// The limit that this message would exceed, if `copies` copies of it were added before.

@@ -11,6 +11,7 @@ use super::ended::{ended_row, keep_ended, remove_session};
 use super::share::{self, continue_return};
 use crate::batch::Batch;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
+use crate::incidents::QueueIncident;
 use crate::keys::{Row, is_shared_queue_name, session_rows_of};
 use crate::reply::Reply;
 use crate::rows::{EndedRow, Presence, SessionRow};
@@ -24,12 +25,21 @@ pub(super) fn expire(change: &mut Change<'_>, client: &[u8]) -> Result<Reply, Ro
     if row.presence == Presence::Online {
         return Ok(Reply::Done);
     }
-    if !row.is_alive(change.now_ms()) {
+    if !row.is_alive(change.expiry_now_ms()) {
         end(change, client, row)?;
         return Ok(Reply::Ended);
     }
     let step = continue_return(change, client, &row)?;
     Ok(step.map_or(Reply::Done, |done| Reply::Offline { done }))
+}
+
+/// Pauses or resumes the expiry of all sessions of the tenant.
+pub(super) fn set_expiry_paused(change: &mut Change<'_>, is_paused: bool) -> Reply {
+    let now_ms = change.now_ms();
+    change.figures.expiry_clock.set_paused(is_paused, now_ms);
+    // The leader looks again: sessions are due at other times now, and this command may have come late.
+    change.note_due(0);
+    Reply::Done
 }
 
 /// Ends a session or a shared queue. It cannot be resumed and does not count any more, and another
@@ -90,7 +100,8 @@ fn remove_step(
         match row {
             Row::Queue { last, .. } => {
                 let batch = decoded(Batch::decode(value), "batch")?;
-                share::return_batch(change, name, session, last, &batch)?;
+                let lost = share::return_batch(change, name, session, last, &batch)?;
+                change.report(name, QueueIncident::Ended, lost);
                 change.delete_batch(key, &batch)?;
                 continue;
             }

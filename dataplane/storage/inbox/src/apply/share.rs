@@ -199,20 +199,28 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
 }
 
 /// A session has ended. Messages of one batch that came through shared subscriptions and were not
-/// acknowledged go back to the shared queues.
+/// acknowledged go back to the shared queues. Returns how many others are lost.
 pub(super) fn return_batch(
     change: &mut Change<'_>,
     client: &[u8],
     row: &SessionRow,
     last: u64,
     batch: &Batch,
-) -> Result<(), RowError> {
+) -> Result<u64, RowError> {
+    let (of, mut lost) = (row.prefix(client), 0);
     for (sequence, reference) in batch.numbered(last) {
-        if sequence >= row.cursor {
-            return_message(change, client, row, sequence, (batch, reference))?;
+        if sequence < row.cursor
+            || return_message(change, client, row, sequence, (batch, reference))?
+        {
+            continue;
         }
+        // A mark says that the client has the message, or that it was returned earlier.
+        let may_be_marked =
+            reference.delivery.share.is_some() || reference.delivery.qos == Qos::ExactlyOnce;
+        let is_marked = may_be_marked && change.get(Row::Mark { of, sequence })?.is_some();
+        lost += u64::from(!is_marked);
     }
-    Ok(())
+    Ok(lost)
 }
 
 /// A session goes offline. Messages that came through shared subscriptions and were not sent go

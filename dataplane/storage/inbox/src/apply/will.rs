@@ -100,7 +100,9 @@ pub(super) fn end_will(
     };
     let session = change.session(client)?;
     let ends_ms = match session.map(|row| row.presence) {
-        Some(Presence::Offline { due_ms }) => due_ms,
+        Some(Presence::Offline { due_ms }) => {
+            due_ms.and_then(|due_ms| change.figures.expiry_clock.reaches(due_ms))
+        }
         Some(Presence::Online | Presence::Ended) | None => Some(change.now_ms()),
     };
     if row.state.due_ms().is_none() && session.is_none() {

@@ -70,6 +70,7 @@ impl<'a> Command<'a> {
     fn write(&self, out: &mut Writer) {
         match self {
             Self::Attach(attach) => attach.write(out.u8(kind::ATTACH)),
+            Self::AttachHttp(attach) => attach.write(out.u8(kind::ATTACH_HTTP)),
             Self::StoreSession(keep) => keep.write(out.u8(kind::STORE_SESSION)),
             Self::Detach {
                 fence,
@@ -138,17 +139,21 @@ impl<'a> Command<'a> {
             Self::ForgetWill { client, number } => {
                 write_will(out, kind::FORGET_WILL, client, *number);
             }
+            Self::PauseExpiry => write_without_fields(out, kind::PAUSE_EXPIRY),
+            Self::ResumeExpiry => write_without_fields(out, kind::RESUME_EXPIRY),
             Self::Erase => write_without_fields(out, kind::ERASE),
             Self::Load { page } => write_load(out, page),
             Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
             Self::Log(command) => command.write(out),
             Self::Partition(command) => command.write(out),
-            Self::Bounded(bounded) => {
-                bounded.0.write(out.u8(kind::BOUNDED));
-                bounded.1.write(out);
-            }
+            Self::Bounded(bounded) => write_bounded(out, &bounded.0, &bounded.1),
         }
     }
+}
+
+fn write_bounded(out: &mut Writer, bounds: &TenantBounds, command: &Command<'_>) {
+    bounds.write(out.u8(kind::BOUNDED));
+    command.write(out);
 }
 
 fn write_without_fields(out: &mut Writer, kind: u8) {
@@ -227,6 +232,7 @@ fn read_mark<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
 fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     Some(match kind {
         kind::ATTACH => Command::Attach(Attach::read(reader)?),
+        kind::ATTACH_HTTP => Command::AttachHttp(Attach::read(reader)?),
         kind::STORE_SESSION => Command::StoreSession(StoreSession::read(reader)?),
         kind::DETACH => read_detach(reader)?,
         kind::SET_OFFLINE => Command::SetOffline {
@@ -289,6 +295,8 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         }
         kind::PUT_PART => Command::PutPart(Part::read(reader)?),
         kind::REMOVE_PARTS => Command::RemoveParts,
+        kind::PAUSE_EXPIRY => Command::PauseExpiry,
+        kind::RESUME_EXPIRY => Command::ResumeExpiry,
         kind::ERASE => Command::Erase,
         kind::LOAD => Command::Load {
             page: reader.blob()?,

@@ -50,3 +50,6 @@ pub(super) const REVIEW: u8 = 83;
 pub(super) const HOLD_WILL: u8 = 84;
 pub(super) const QOS2_STEPS: u8 = 85;
 pub(super) const CLAIM_WILL: u8 = 86;
+pub(super) const ATTACH_HTTP: u8 = 110;
+pub(super) const PAUSE_EXPIRY: u8 = 89;
+pub(super) const RESUME_EXPIRY: u8 = 90;

@@ -89,6 +89,7 @@ impl Inbox {
         now_ms: u64,
         expired: &mut Expired,
     ) -> Result<bool, SessionError> {
+        self.reconcile_expiry_clock(tenant, now_ms).await?;
         let shard = self.shard(tenant);
         let keys = shard.read(|rows| due_sessions(rows, tenant, now_ms, SESSIONS_PER_TURN))?;
         let mut proposals: Vec<Proposal> = Vec::with_capacity(keys.len());

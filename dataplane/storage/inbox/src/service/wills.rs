@@ -39,6 +39,20 @@ impl Inbox {
         led
     }
 
+    /// Whether the tenant has wills to publish now, as far as the replicas of this node show.
+    pub fn has_due_wills(&self, tenant: TenantId, now_ms: u64) -> bool {
+        let first_due = |id| {
+            self.inner
+                .store
+                .read_replica(id, |rows| first_will_due(rows, id))
+                .ok()?
+        };
+        tenant
+            .partitions()
+            .filter_map(first_due)
+            .any(|due_ms| due_ms <= now_ms)
+    }
+
     /// The tenant's wills that are due, the oldest time first; at most `max`. It returns no will
     /// that any node removed before the call.
     pub async fn due_wills(

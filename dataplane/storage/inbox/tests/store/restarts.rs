@@ -267,3 +267,28 @@ async fn a_waiting_will_is_announced() {
     assert_eq!(node.due_wills(tenant(1)).await, ["bye"]);
     inbox.note_next_will(tenant(1), 0).unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lock_out_pauses_expiry_across_restarts_and_its_end_is_found_without_a_notice() {
+    const MINUTE_MS: u64 = 60_000;
+    let mut node = Node::start().await;
+    node.inbox().pause_expiry_while(|_| true);
+    let client = node.attach(tenant(1), "c", HOUR).await;
+    node.inbox()
+        .detach(client.session(), None, WillEnd::Dropped)
+        .await
+        .unwrap();
+    node.wait(20 * MINUTE_MS);
+    node.inbox().note_lock_out_changed(tenant(1));
+    assert_eq!(node.expire().await.0, 0);
+    for is_locked_out in [true, false] {
+        node.wait(1_000 * MINUTE_MS);
+        node.restart().await;
+        node.inbox().pause_expiry_while(move |_| is_locked_out);
+        assert_eq!(node.expire().await.0, 0);
+    }
+    node.wait(39 * MINUTE_MS);
+    assert_eq!(node.expire().await.0, 0);
+    node.wait(2 * MINUTE_MS);
+    assert_eq!(node.expire().await.0, 1);
+}

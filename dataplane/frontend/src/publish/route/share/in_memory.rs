@@ -6,6 +6,8 @@ use tessera_mqtt::{ClientId, Message};
 use tessera_session::Loan;
 
 use super::{Members, Readiness, give_to_group};
+use crate::diagnostics::Affected;
+use crate::metrics::DropReason;
 use crate::publish::route::{Publication, Walk};
 use crate::publish::targets::{LocalTarget, Origin, Targets};
 use crate::state::FrontendState;
@@ -48,6 +50,12 @@ pub(crate) async fn return_loan(
     let targets = Targets::find(tenant, &message.topic, origin).await;
     let mut groups = targets.unwrap_or_default().groups;
     groups.retain(|group| group.filter == terms.filter);
+    if groups.is_empty() {
+        let affected = Affected::new(&client, &message.topic);
+        tenant
+            .counts
+            .add_dropped(DropReason::SessionEnded, 1, affected);
+    }
     let publication = Publication {
         message: Message {
             retain: false,

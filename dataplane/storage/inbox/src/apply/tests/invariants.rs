@@ -178,6 +178,7 @@ impl Seen {
             last_incarnation: self.figures.last_incarnation,
             block_index: self.figures.block_index,
             block_chunk: self.figures.block_chunk,
+            expiry_clock: self.figures.expiry_clock,
             ..self.sums
         };
         assert_eq!(self.figures, kept, "figures");

@@ -321,6 +321,8 @@ fn golden_of_wills() -> Vec<(Command<'static>, &'static str)> {
         (Command::Erase, "0120"),
         (Command::Load { page: b"p" }, "01300170"),
         (Command::FinishLoad, "0131"),
+        (Command::PauseExpiry, "0159"),
+        (Command::ResumeExpiry, "015a"),
     ]
 }
 

@@ -1,0 +1,113 @@
+//! Records what a connection loses with its end, and whether it ended abnormally. From several such ends, an explanation
+//! recognizes a client that reconnects in a loop.
+
+use tessera_mqtt::{PacketType, ReasonCode, TopicName};
+use tessera_session::Loan;
+use tessera_tenancy::diagnosis::BrokenConnection;
+use tessera_tenancy::is_http_client;
+
+use super::presence::connection_end;
+use super::session::Session;
+use super::{Connection, End};
+use crate::diagnostics::records::{milliseconds, shortened};
+use crate::metrics::DropReason;
+
+/// Only a PUBLISH ends a connection with one of these, and it would do so again each time.
+const PUBLISH_FAULTS: [ReasonCode; 3] = [
+    ReasonCode::QosNotSupported,
+    ReasonCode::RetainNotSupported,
+    ReasonCode::TopicAliasInvalid,
+];
+/// With these the decoder refuses a packet of any type, and leaves it unread.
+const DECODE_FAULTS: [ReasonCode; 3] = [
+    ReasonCode::PacketTooLarge,
+    ReasonCode::MalformedPacket,
+    ReasonCode::TopicNameInvalid,
+];
+/// The bit of a byte of the Remaining Length which says that another byte follows.
+const CONTINUES: u8 = 0x80;
+
+impl Connection {
+    /// Call it before the outbox is closed.
+    pub(super) fn note_if_broken(&self, end: &End) {
+        let Some(session) = &self.session else { return };
+        let (client, history) = (
+            session.outbox.client(),
+            &session.tenant.counts.diagnostics.clients,
+        );
+        let refused = self.refused_publish(end);
+        if let Some((reason, topic)) = &refused {
+            self.note_refused(*reason, topic.as_ref());
+        }
+        let unacknowledged = Some(session.acknowledged_below())
+            .filter(|first| session.inbox.is_persistent() && *first < session.inbox.next_fetch);
+        let is_normal = matches!(end, End::Client(disconnect) if !disconnect.reason.is_failure());
+        if (is_normal && unacknowledged.is_none()) || is_http_client(client.as_bytes()) {
+            return history.forget_broken(client);
+        }
+        let (ended, now_seconds) = (connection_end(end), self.state.environment.now_ms() / 1_000);
+        let broken = BrokenConnection {
+            client_id: client.as_str().to_owned(),
+            username: session.device.identity.username.to_string(),
+            ended_ms: milliseconds(self.state.clock.now()),
+            lasted_seconds: now_seconds.saturating_sub(session.outbox.id().unix_seconds()),
+            cause: ended.cause,
+            detail: with_limit(ended.reason, end),
+            is_publish_refused: refused.is_some(),
+            topic: refused.and_then(|(_, topic)| Some(shortened(topic?.as_str()))),
+            unacknowledged,
+        };
+        history.note_broken(client, broken);
+    }
+
+    /// If a PUBLISH of the client has ended the connection: the reason, and its topic if that is known.
+    fn refused_publish(&self, end: &End) -> Option<(ReasonCode, Option<TopicName>)> {
+        let End::Error(refusal) = end else {
+            return None;
+        };
+        if PUBLISH_FAULTS.contains(&refusal.reason) {
+            return Some((refusal.reason, None));
+        }
+        let (first, rest) = self.unread.split_first()?;
+        let is_publish = first >> 4 == PacketType::Publish as u8;
+        (is_publish && DECODE_FAULTS.contains(&refusal.reason))
+            .then(|| (refusal.reason, topic_of(rest)))
+    }
+}
+
+impl Session {
+    /// Empties the queue in memory, and counts what a transient session loses with it. Returns the messages that go to other
+    /// members of their shared subscriptions instead.
+    pub(super) fn discard_queue(&self) -> Vec<Loan> {
+        let queued = self
+            .outbox
+            .inspect(|outbound, _| outbound.queued_messages());
+        let loans = self.outbox.take_loans();
+        if !self.inbox.is_persistent() {
+            let lost = queued.saturating_sub(loans.len()) as u64;
+            self.outbox.note_dropped(DropReason::SessionEnded, lost);
+        }
+        loans
+    }
+}
+
+/// Adds the name of the limit or setting that has ended the connection.
+fn with_limit(text: String, end: &End) -> String {
+    if let End::Error(refusal) = end
+        && let Some(limit) = refusal.detail.user_properties.get("limit")
+    {
+        return format!("{text} (`{limit}`)");
+    }
+    text
+}
+
+/// The topic of a PUBLISH, from the bytes after its first one. The packet need not be complete.
+fn topic_of(bytes: &[u8]) -> Option<TopicName> {
+    let length_end = bytes
+        .iter()
+        .take(4)
+        .position(|byte| byte & CONTINUES == 0)?;
+    let (len, rest) = bytes.get(length_end + 1..)?.split_first_chunk()?;
+    let topic = rest.get(..usize::from(u16::from_be_bytes(*len)))?;
+    TopicName::try_from(str::from_utf8(topic).ok()?).ok()
+}

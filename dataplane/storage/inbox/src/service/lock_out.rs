@@ -1,0 +1,76 @@
+//! Pauses the expiry of a tenant's sessions while its devices cannot connect to keep them.
+//!
+//! The leader of a shard sends the command as soon as it learns of a change. That command may be lost. So before it ends any
+//! session, it also compares the stored [clock](crate::expiry_clock) with its configuration.
+
+use tessera_tenancy::{ClusterLevel, TenantId};
+
+use super::Inbox;
+use crate::command::Command;
+use crate::error::SessionError;
+use crate::query::expiry_clock;
+
+/// How often the leader checks whether a lock-out still lasts, for the case that it was not told of its end.
+const RECHECK_PAUSE_MS: u64 = 10_000;
+
+impl Inbox {
+    /// Says how to find out whether a tenant is locked out. Until then none is. The first call counts.
+    pub fn pause_expiry_while(
+        &self,
+        is_locked_out: impl Fn(TenantId) -> bool + Send + Sync + 'static,
+    ) {
+        self.inner
+            .is_locked_out
+            .get_or_init(|| Box::new(is_locked_out));
+    }
+
+    /// A lock-out of the tenant has begun or ended. It does not wait.
+    pub fn note_lock_out_changed(&self, tenant: TenantId) {
+        let command = command_for(self.is_locked_out(tenant));
+        for partition in tenant.partitions() {
+            self.inner.due.note(partition, 0);
+            if self.can_pause_expiry() && self.leads_tenant(partition) {
+                drop(self.submit(partition, &command));
+            }
+        }
+    }
+
+    /// Pauses or resumes the clock of a tenant or partition, if it differs from the configuration.
+    pub(super) async fn reconcile_expiry_clock(
+        &self,
+        partition: TenantId,
+        now_ms: u64,
+    ) -> Result<(), SessionError> {
+        let Some(clock) = self
+            .shard(partition)
+            .read(|rows| expiry_clock(rows, partition))?
+        else {
+            return Ok(());
+        };
+        let is_locked_out = self.is_locked_out(partition.whole());
+        if is_locked_out || clock.is_paused() {
+            self.inner
+                .due
+                .note(partition, now_ms.saturating_add(RECHECK_PAUSE_MS));
+        }
+        if is_locked_out != clock.is_paused() && self.can_pause_expiry() {
+            self.propose(partition, command_for(is_locked_out)).await?;
+        }
+        Ok(())
+    }
+
+    fn is_locked_out(&self, tenant: TenantId) -> bool {
+        self.inner.is_locked_out.get().is_some_and(|is| is(tenant))
+    }
+
+    fn can_pause_expiry(&self) -> bool {
+        self.inner.store.level().allows(ClusterLevel::PAUSED_EXPIRY)
+    }
+}
+
+const fn command_for(is_locked_out: bool) -> Command<'static> {
+    match is_locked_out {
+        true => Command::PauseExpiry,
+        false => Command::ResumeExpiry,
+    }
+}
