@@ -9,6 +9,7 @@ mod import {
     mod found;
     pub(crate) mod fuzzing;
     mod mosquitto;
+    mod records;
     mod sharing;
     mod text;
 }

@@ -22,6 +22,55 @@ Pump 4,ef0a1e6d93ba7bdbc7c749a6062377c4d8c7a928fe458a3395a667ecf8f9afcc,de1024f4
 ";
 
 #[tokio::test]
+async fn a_dry_run_of_a_sheet_tells_what_its_import_then_does() {
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let file = sandbox.path("devices.csv");
+    let sheet = b"Username;Password;Policy;Labels\r\nK\xfcche;pass,word 1;;site=north\r\nb;password 2;missing\r\nc;\r\n";
+    fs::write(&file, sheet).unwrap();
+    let line = format!("credential import demo {} -o json", file.display());
+    for (outcome, lines) in [
+        ("created: 1, refused: 2", 3..=4),
+        ("created: 0, refused: 3", 2..=4),
+    ] {
+        for option in ["--dry-run", ""] {
+            let done = sandbox.tessera(&format!("{line} {option}")).await;
+            let said = text(&done.stderr);
+            assert!(
+                done.status.code() == Some(1) && said.contains(outcome),
+                "{said}"
+            );
+            let refused: Vec<(String, String)> = serde_json::from_slice(&done.stdout).unwrap();
+            let places = refused
+                .iter()
+                .map(|(_, why)| why.split(':').next().unwrap());
+            assert!(
+                places.eq(lines.clone().map(|line| format!("line {line}"))),
+                "{refused:?}"
+            );
+        }
+    }
+    let login = Login {
+        port: sandbox.mqtt_port,
+        username: "demo.Küche".to_owned(),
+        password: "pass,word 1".to_owned(),
+    };
+    assert!(login.is_accepted().await);
+    assert_eq!(
+        json(&sandbox, "credential get demo Küche").await["labels"]["site"],
+        "north"
+    );
+
+    fs::write(
+        &file,
+        r#"{"credentials": [{"username": "x", "password_hash": "no hash"}]}"#,
+    )
+    .unwrap();
+    assert_eq!(sandbox.tessera(&line).await.status.code(), Some(1));
+    dev.stop().await;
+}
+
+#[tokio::test]
 async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;

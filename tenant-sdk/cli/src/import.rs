@@ -1,8 +1,9 @@
 //! `tessera import`: takes over the logins of another MQTT server, with the hashes of their passwords, so that no
-//! device needs a new one.
+//! device needs a new one. `tessera credential import` does so for a spreadsheet.
 //!
 //! # Contents
-//! - [`text`]: files of every editor as one kind of text.
+//! - [`text`]: files of every editor as one kind of text. [`records`]: the rows of CSV files.
+//! - [`credential_file`]: reads the files of `credential import`. [`credentials`]: checks or creates what they have.
 //! - [`mosquitto`], [`emqx`]: read the files of these servers. Their `read` is a pure function of bytes.
 //! - [`found`]: what they find: logins and remarks. [`sharing`]: which logins share a policy.
 //! - [`upload`]: changes the tenant. [`report`]: prints the result.
@@ -11,11 +12,14 @@
 //! - What cannot be taken over is named with its file and line. The rest is imported.
 //! - No device may do more than before.
 
+mod credential_file;
+mod credentials;
 mod emqx;
 mod found;
 #[cfg(test)]
 mod fuzzing;
 mod mosquitto;
+mod records;
 mod report;
 mod sharing;
 mod text;
@@ -25,9 +29,10 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
+use tessera_sdk::rest::{Client, Wait};
 
 use crate::access::ApiArgs;
-use crate::output::note;
+use crate::output::{Format, note};
 use found::Found;
 use report::Files;
 
@@ -72,6 +77,49 @@ enum Source {
         #[command(flatten)]
         options: emqx::Options,
     },
+}
+
+/// The arguments of `tessera credential import`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct CredentialFileArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// CSV with the columns `username` and `password` or `password_hash`, and optionally `policy`, `labels` and
+    /// `label.NAME`. Or JSON: `{"credentials": [{"username": "…", "password_hash": "…"}]}`.
+    file: PathBuf,
+    /// The name of a shared policy for the entries that have none. Without it, they may do everything in the tenant.
+    #[arg(long, value_name = "NAME")]
+    policy: Option<String>,
+    /// Checks the file against the tenant's credentials, policies and quota, and changes nothing.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl CredentialFileArgs {
+    pub(crate) async fn run(
+        self,
+        client: &Client,
+        format: Format,
+        wait: Wait,
+    ) -> anyhow::Result<()> {
+        let file = credential_file::read(&read(&self.file)?, self.policy.as_deref());
+        let mut file = file.with_context(|| format!("reading {}", self.file.display()))?;
+        for remark in &file.remarks {
+            note(&remark.text);
+        }
+        let outcome = if self.dry_run {
+            format!(
+                "would be created: {}",
+                credentials::check(client, &self.tenant, &mut file).await?
+            )
+        } else {
+            format!(
+                "created: {}",
+                credentials::create(&client.tenant(self.tenant), &mut file, wait).await?
+            )
+        };
+        credentials::print_result(&outcome, file.refusals, format)
+    }
 }
 
 impl ImportArgs {

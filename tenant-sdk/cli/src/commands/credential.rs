@@ -1,12 +1,10 @@
 //! `tessera credential`: the logins of a tenant's devices.
 
-use std::path::{Path, PathBuf};
-
 use anyhow::Context as _;
 use tessera_api_types::{
-    CreatedCredential, CredentialChange, CredentialDetails, CredentialImport, NewCredential, Secret,
+    CreatedCredential, CredentialChange, CredentialDetails, NewCredential, Secret,
 };
-use tessera_sdk::rest::{Client, TenantClient, Wait};
+use tessera_sdk::rest::{Client, TenantClient};
 use tessera_tenancy::ObjectName;
 
 use super::client::time_text;
@@ -15,12 +13,11 @@ use super::policy_args::{PolicyArgs, policy_text};
 use super::tenant::key_value;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
+use crate::import::CredentialFileArgs;
 use crate::output::{Format, Table, note, print};
 
 /// The most credentials that are listed.
 const CREDENTIALS_MAX: usize = 100_000;
-/// Credentials that one request imports at most.
-const IMPORT_MAX: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CredentialArgs {
@@ -65,12 +62,12 @@ enum Action {
     Login(Box<ChangeLoginArgs>),
     /// Sets labels of a credential, or removes them.
     Label(LabelArgs),
-    /// Creates credentials with the hashes of their passwords, from a file with the JSON that the REST API takes.
+    /// Creates credentials from a spreadsheet's CSV file, or from the JSON that the REST API takes.
+    ///
+    /// Each entry that is refused is listed, and the exit code is then 1. The others are created.
     Import {
-        /// The tenant's id or slug.
-        tenant: String,
-        /// `{"credentials": [{"username": "…", "password_hash": "…"}]}`
-        file: PathBuf,
+        #[command(flatten)]
+        import: CredentialFileArgs,
         #[command(flatten)]
         wait: WaitArgs,
     },
@@ -209,9 +206,7 @@ impl CredentialArgs {
             }
             Action::Login(login) => login.run(&client, format).await,
             Action::Label(label) => label.run(&client, format).await,
-            Action::Import { tenant, file, wait } => {
-                import(&client.tenant(tenant), format, &file, wait).await
-            }
+            Action::Import { import, wait } => import.run(&client, format, wait.wait()).await,
             Action::Rotate {
                 tenant,
                 credential,
@@ -367,45 +362,6 @@ fn show_secret(format: Format, what: &str, made: &CreatedCredential) -> anyhow::
         note("Store the password now: it cannot be shown again.");
     }
     note_applied(what, made.credential.applied);
-    Ok(())
-}
-
-/// Sends the credentials of a file in as many requests as they need, and prints those that were refused.
-async fn import(
-    tenant: &TenantClient,
-    format: Format,
-    file: &Path,
-    wait: WaitArgs,
-) -> anyhow::Result<()> {
-    let text = std::fs::read(file).with_context(|| format!("reading {}", file.display()))?;
-    let import: CredentialImport =
-        serde_json::from_slice(&text).with_context(|| format!("reading {}", file.display()))?;
-    let (mut created, mut refused) = (0, Vec::new());
-    let mut parts = import.credentials.chunks(IMPORT_MAX).peekable();
-    while let Some(credentials) = parts.next() {
-        let part = CredentialImport {
-            credentials: credentials.to_vec(),
-        };
-        // Only the last part is waited for: nodes apply changes in their order.
-        let wait = parts
-            .peek()
-            .map_or_else(|| wait.wait(), |_| Wait::Committed);
-        let done = tenant.import_credentials(&part, wait).await;
-        let done = done.context("importing credentials")?;
-        created += done.created;
-        for (credential, result) in credentials.iter().zip(done.results) {
-            let errors = result.errors.into_iter();
-            refused.extend(errors.map(|error| (credential.username.clone(), error.detail)));
-        }
-    }
-    print(format, &refused, || {
-        let mut table = Table::new(&["refused", "why"]);
-        for (username, why) in &refused {
-            table.row([username.clone(), why.clone()]);
-        }
-        table
-    })?;
-    note(&format!("created: {created}, refused: {}", refused.len()));
     Ok(())
 }
 

@@ -1,10 +1,7 @@
 //! Reads the user files of EMQX's built-in database: CSV with a header line, JSON, or the export of version 4.
-//!
-//! Spreadsheets save CSV with other separators and more lines above the header, which is found nevertheless.
 
 mod export;
 mod hash;
-mod records;
 
 #[cfg(test)]
 mod tests;
@@ -19,10 +16,15 @@ use tessera_login_methods::password::password_matches;
 use super::found::{
     Device, Found, Location, Password, Remark, Rights, read_username, without_repetitions,
 };
+use super::records::{self, Header, Record, listed, unknown_columns};
 use super::text;
 use hash::HashingArgs;
-use records::Record;
 
+const HEADER: Header = Header {
+    key: "user_id",
+    name_of: records::column_name,
+    example: "user_id,password_hash,salt,is_superuser",
+};
 /// The columns that are read.
 const COLUMNS: [&str; 7] = [
     "user_id",
@@ -35,8 +37,6 @@ const COLUMNS: [&str; 7] = [
 ];
 /// What EMQX calls the namespace of users that have none.
 const GLOBAL: &str = "global";
-/// Namespaces or columns that one message lists.
-const NAMES_SHOWN_MAX: usize = 20;
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// What the file does not say.
@@ -71,22 +71,41 @@ pub(super) fn read(bytes: &[u8], options: &Options) -> anyhow::Result<Found> {
         !bytes.starts_with(&GZIP_MAGIC),
         "it is compressed. A backup of EMQX 5 or 6 cannot be read: moving.md has a command that writes their users as JSON"
     );
-    let text = text::decode(bytes);
+    let (text, guess) = text::decode_sheet(bytes);
     let rights = options
         .policy
         .clone()
         .map_or(Rights::Everything, Rights::ExistingPolicy);
     let mut found = match text.trim_start().chars().next() {
         Some('{') => export::read(&text, &rights)?,
-        Some('[') => read_records(records::read_json(&text)?, options, &rights)?,
-        Some(_) | None => read_records(records::read_csv(&text)?, options, &rights)?,
+        first => {
+            let mut records = if first == Some('[') {
+                records::read_json(&text)?
+            } else {
+                records::read_csv(&text, &HEADER)?
+            };
+            if guess.is_some() {
+                refuse_guessed_salts(&mut records);
+            }
+            read_records(records, options, &rights)?
+        }
     };
+    found.remarks.extend(guess);
     found.devices = without_repetitions(found.devices, &mut found.remarks);
     if let (Some(name), Some(password)) = (&options.test_user, &options.test_password) {
         test_login(&found.devices, name, password)?;
         found.has_untested_hashes = false;
     }
     Ok(found)
+}
+
+/// A salt may be raw bytes, which a guessed encoding would change.
+fn refuse_guessed_salts(records: &mut [Record]) {
+    for record in records {
+        if record.get("salt").is_some_and(|salt| !salt.is_ascii()) {
+            record.fault = Some("cannot log in: `salt` is not in UTF-8: save the file as UTF-8");
+        }
+    }
 }
 
 fn read_records(
@@ -96,7 +115,9 @@ fn read_records(
 ) -> anyhow::Result<Found> {
     ensure!(!records.is_empty(), "the file names no user");
     let mut found = Found::default();
-    found.remarks.extend(unknown_columns(&records));
+    found
+        .remarks
+        .extend(unknown_columns(&records, |name| COLUMNS.contains(&name)));
     found.remarks.extend(keep_one_namespace(
         &mut records,
         options.namespace.as_deref(),
@@ -112,14 +133,6 @@ fn read_records(
         .filter_map(|record| record.get("password_hash"));
     found.has_untested_hashes = hashes.any(|hash| !hash::is_bcrypt(hash));
     Ok(found)
-}
-
-/// A column such as `disabled` must not be passed over in silence.
-fn unknown_columns(records: &[Record]) -> Option<Remark> {
-    let columns = records.iter().flat_map(Record::columns);
-    let unknown: BTreeSet<&str> = columns.filter(|name| !COLUMNS.contains(name)).collect();
-    let text = format!("these columns are not read: {}", listed(&unknown));
-    (!unknown.is_empty()).then(|| Remark::note(Location::WholeFile, text))
 }
 
 /// Users of different namespaces are strangers to each other, and in one tenant they would share all topics.
@@ -157,17 +170,6 @@ fn namespace_of(record: &Record) -> &str {
     record.get("namespace").unwrap_or(GLOBAL)
 }
 
-fn listed(names: &BTreeSet<&str>) -> String {
-    let shown = names.iter().take(NAMES_SHOWN_MAX);
-    let shown: Vec<String> = shown.map(|name| format!("{name:?}")).collect();
-    let more = if shown.len() < names.len() {
-        ", …"
-    } else {
-        ""
-    };
-    shown.join(", ") + more
-}
-
 fn test_login(devices: &[Device], name: &str, password: &str) -> anyhow::Result<()> {
     let device = devices
         .iter()
@@ -190,10 +192,8 @@ fn test_login(devices: &[Device], name: &str, password: &str) -> anyhow::Result<
 fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<Device, String> {
     let name = record.get("user_id").ok_or("there is no `user_id`")?;
     let username = read_username(name)?;
-    if record.has_extra_fields {
-        return Err(format!(
-            "{name:?} has more fields than the header: put a field with a separator in quotes"
-        ));
+    if let Some(fault) = record.fault {
+        return Err(format!("{name:?} {fault}"));
     }
     let password = read_password(record, hashing)
         .map_err(|error| format!("{name:?} cannot log in: {error}"))?;

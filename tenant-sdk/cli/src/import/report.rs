@@ -60,7 +60,8 @@ pub(super) fn print_result(
         credentials,
         remarks,
     };
-    print(format, &report, || report.table())?;
+    // A closed pipe is no error, and must not hide that something was left out.
+    let printed = print(format, &report, || report.table());
     for remark in report.remarks.iter().take(REMARKS_SHOWN_MAX) {
         note(&format!(
             "{}, {}: {}",
@@ -84,7 +85,7 @@ pub(super) fn print_result(
         format!("{count} credentials imported")
     });
     match report.remarks.iter().filter(|one| one.left_out).count() {
-        0 => Ok(()),
+        0 => printed,
         losses => bail!("left out: {losses}, as listed above"),
     }
 }

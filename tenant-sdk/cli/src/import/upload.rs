@@ -151,14 +151,9 @@ pub(super) async fn create_credentials(
 
 fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
     let hash = match &device.password {
-        Password::Hash(hash) => hash.clone(),
-        Password::Plain(password) => {
-            let mut salt = [0; 16];
-            getrandom::fill(&mut salt).context("getting random bytes")?;
-            hash_password(password.as_bytes(), salt)
-        }
+        Password::Hash(hash) => Secret::new(hash.as_str().to_owned()),
+        Password::Plain(password) => salted_hash(password)?,
     };
-    let hash = Secret::new(hash.as_str().to_owned());
     let mut credential = ImportedCredential::new(device.username.as_str(), hash);
     match &device.rights {
         Rights::Everything => {}
@@ -172,6 +167,14 @@ fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
         }
     }
     Ok(credential)
+}
+
+pub(super) fn salted_hash(password: &str) -> anyhow::Result<Secret> {
+    let mut salt = [0; 16];
+    getrandom::fill(&mut salt).context("getting random bytes")?;
+    Ok(Secret::new(
+        hash_password(password.as_bytes(), salt).as_str().to_owned(),
+    ))
 }
 
 fn rules_of(statements: &Statements) -> Vec<PolicyRule> {

@@ -230,3 +230,19 @@ fn a_salt_that_is_no_text_is_given_in_base64() {
     let text = r#"[{"user_id": "a", "password_hash": "3af458574e6ce203df6a8424a9d3d3e7", "salt_base64": "/wCcIQ=="}]"#;
     assert!(matches(&read(text, "--algorithm md5").0[0], "secret"));
 }
+
+#[test]
+fn windows_1252_is_guessed_for_names_and_passwords_but_not_for_salts() {
+    let file = [
+        b"user_id;password;salt;password_hash\nK\xfcche;5\x80\nb;;\xfc;",
+        SUFFIX.as_bytes(),
+    ]
+    .concat();
+    let found = super::read(&file, &Line::parse_from(["x"]).options).unwrap();
+    assert_eq!(
+        (found.devices.len(), found.devices[0].username.as_str()),
+        (1, "Küche")
+    );
+    assert!(matches(&found.devices[0], "5€"));
+    assert!(found.remarks[0].is_loss && found.remarks[1].text.contains("Windows-1252"));
+}

@@ -70,7 +70,7 @@ export function ImportPanel(): ReactNode {
           />
           <PolicyField {...bind("policy")} />
           <Notice>
-            <Prose text="For more than 1,000, use `tessera credential import`. For the files of mosquitto and EMQX, use `tessera import`." />
+            <Prose text="For a CSV file or more than 1,000, use `tessera credential import`. For the files of mosquitto and EMQX, use `tessera import`." />
           </Notice>
         </Form>
       )}
