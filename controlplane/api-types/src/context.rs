@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use tessera_tenancy::encoding::to_utf8;
 
 use crate::Secret;
 
@@ -120,7 +121,7 @@ impl Context {
     }
 
     fn parse(json: &[u8]) -> serde_json::Result<Self> {
-        let value: serde_json::Value = serde_json::from_slice(json)?;
+        let value: serde_json::Value = serde_json::from_slice(&to_utf8(json))?;
         if value.get("node_pids").is_some() {
             return ReadyFile::deserialize(value).map(Self::from);
         }

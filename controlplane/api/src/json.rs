@@ -10,6 +10,7 @@ use serde_path_to_error::Segment;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Violation;
 use tessera_domain::text::member;
+use tessera_tenancy::encoding::to_utf8;
 
 use crate::error::ApiError;
 use crate::quote::shortened;
@@ -42,10 +43,9 @@ pub(crate) fn read_json<T: DeserializeOwned>(
 
 fn parse(bytes: &[u8]) -> Result<Value, ApiError> {
     let malformed = |detail| ApiError::new(ErrorCode::MalformedJson, detail);
-    let text = std::str::from_utf8(bytes)
+    let bytes = to_utf8(bytes);
+    let text = std::str::from_utf8(&bytes)
         .map_err(|_| malformed("the body is not text in UTF-8".to_owned()))?;
-    // Editors and shells on Windows write a byte-order mark.
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if text.trim().is_empty() {
         let detail = "the body is empty; this request needs a JSON object".to_owned();
         return Err(malformed(detail));
@@ -200,6 +200,7 @@ mod tests {
     fn a_byte_order_mark_is_passed_over() {
         let body = b"\xef\xbb\xbf{\"slug\":\"a\",\"plan\":\"free\"}";
         assert!(read_json::<TenantCreate>(body, |_| Vec::new()).is_ok());
+        assert_eq!(parse(b"\xff\xfe7\0").unwrap(), 7);
     }
 
     #[test]

@@ -23,6 +23,7 @@ use tessera_egress::{
 use tessera_login_methods::token::id_token::{self, Expected, IdTokenError, Identity, Profile};
 use tessera_store::ProviderSettings;
 use tessera_tenancy::ObjectName;
+use tessera_tenancy::encoding::to_utf8;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 use url::form_urlencoded::{Serializer, byte_serialize};
@@ -187,7 +188,8 @@ impl Discovered<'_> {
             .redeem(code, &pending.code_verifier, redirect_uri)
             .await?;
         let keys = get(self.https, &self.metadata.jwks_uri).await?;
-        let keys = String::from_utf8_lossy(successful("the key set", &keys)?);
+        let keys = to_utf8(successful("the key set", &keys)?);
+        let keys = String::from_utf8_lossy(&keys);
         let expected = Expected {
             issuer: &self.provider.issuer,
             client_id: &self.provider.client_id,
@@ -234,7 +236,7 @@ impl Discovered<'_> {
             .post(&endpoint, &headers, body.into())
             .await
             .map_err(unusable)?;
-        match serde_json::from_slice(&response.body) {
+        match serde_json::from_slice(&to_utf8(&response.body)) {
             Ok(TokenRefusal { error }) if error == "invalid_grant" => Err(OidcError::CodeRefused),
             Ok(TokenRefusal { error }) => Err(unusable(format!(
                 "the token endpoint refuses with {:?}",
@@ -329,7 +331,7 @@ fn successful<'a>(what: &str, response: &'a Response) -> Result<&'a [u8], OidcEr
 }
 
 fn read_json<T: DeserializeOwned>(what: &str, response: &Response) -> Result<T, OidcError> {
-    let read = serde_json::from_slice(successful(what, response)?);
+    let read = serde_json::from_slice(&to_utf8(successful(what, response)?));
     read.map_err(|error| {
         unusable(format!(
             "{what} cannot be read: {}",

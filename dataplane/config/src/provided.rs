@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::registry::SettingRow;
 use tessera_tenancy::{LimitCode, TenantRecord};
 
@@ -43,7 +44,8 @@ impl ProvidedValues {
     /// # Errors
     /// It has another form.
     pub fn read(json: &[u8]) -> Result<Self, NotValues> {
-        let object: Map<String, Value> = serde_json::from_slice(json).map_err(not_values)?;
+        let object: Map<String, Value> =
+            serde_json::from_slice(&to_utf8(json)).map_err(not_values)?;
         Self::from_json(object.into())
     }
 

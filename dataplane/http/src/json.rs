@@ -5,6 +5,7 @@ use std::fmt;
 use serde::de::{DeserializeOwned, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_path_to_error::Segment;
+use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::message::BATCH_MESSAGES_MAX;
 use tessera_tenancy::{MessageError, MessageErrorCode, NewMessage};
 
@@ -21,8 +22,7 @@ pub(crate) struct MessageBatch {
 
 /// Reads an object. A wrong one is read a second time, to find the place of its fault.
 pub(crate) fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, MessageError> {
-    // Editors and shells on Windows write a byte-order mark.
-    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    let body = &*to_utf8(body);
     // A derived reader takes an array for a struct, member by member.
     let is_object = body.trim_ascii_start().starts_with(b"{");
     if is_object && let Ok(value) = serde_json::from_slice(body) {

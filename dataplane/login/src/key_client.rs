@@ -1,6 +1,7 @@
 //! Reads the keys of token issuers over HTTPS, from a private network only if the operator allows it.
 
 use tessera_egress::HttpsClient;
+use tessera_tenancy::encoding::to_utf8;
 
 use crate::keys::{KeySource, KeysFuture};
 
@@ -17,7 +18,7 @@ impl KeySource for HttpsClient {
                     answer.status
                 ));
             }
-            String::from_utf8(answer.body.to_vec()).map_err(|error| error.to_string())
+            String::from_utf8(to_utf8(&answer.body).into_owned()).map_err(|error| error.to_string())
         })
     }
 }
@@ -29,14 +30,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn keys_are_the_body_of_a_good_answer() {
+    async fn keys_are_the_body_of_a_good_answer_without_its_byte_order_mark() {
         let server = TestServer::start("login.example.com", |request| {
             let status = if request.line == "GET /keys" {
                 200
             } else {
                 404
             };
-            TestReaction::Response(status, b"the keys".to_vec())
+            TestReaction::Response(status, "\u{feff}the keys".into())
         });
         let server = server.await;
         let client = server.client();

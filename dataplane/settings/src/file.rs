@@ -10,6 +10,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tessera_config::ProvidedValues;
+use tessera_tenancy::encoding::to_utf8;
 use tokio::time::Instant;
 
 use crate::provider::{SettingsFuture, SettingsProvider, SettingsQuestion};
@@ -93,7 +94,7 @@ fn read(path: &Path) -> Result<Tenants, String> {
         return Err(failed(&format_args!("longer than {FILE_BYTES_MAX} bytes")));
     }
     let tenants: HashMap<String, Value> =
-        serde_json::from_slice(&text).map_err(|error| failed(&error))?;
+        serde_json::from_slice(&to_utf8(&text)).map_err(|error| failed(&error))?;
     let values = |json| ProvidedValues::from_json(json).map_err(|error| failed(&error));
     let tenants = tenants.into_iter();
     Ok(tenants.map(|(slug, json)| (slug, values(json))).collect())

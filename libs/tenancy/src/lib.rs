@@ -18,6 +18,7 @@
 //! - [`message`]: messages that are published over HTTP.
 //! - [`stored`]: its requests about retained messages, queues and the receivers of a topic.
 //! - [`metering`]: what tenants have used.
+//! - [`encoding`]: text with a byte-order mark, for all that read JSON from outside.
 //! - [`EventCursor`]: a position in a tenant's event log.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
 //!
@@ -31,6 +32,7 @@ pub mod backup;
 pub mod change;
 pub mod diagnosis;
 mod encoded_change;
+pub mod encoding;
 pub mod event_request;
 pub mod history;
 pub mod ids;

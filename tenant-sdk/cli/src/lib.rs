@@ -6,10 +6,10 @@
 //!   codes and error messages.
 //! - `access`: which API and key a command uses. `session_file`: the session of a user who has no key. `trust`: which
 //!   certificates it trusts.
-//! - `output`: tables for people, JSON for programs.
+//! - `input`: text files. `output`: tables for people, JSON for programs.
 //! - `commands`: the client commands: those that call the REST API, and `pub` and `sub`. `commands::api` calls any
 //!   operation, so others exist only for what people type often.
-//! - `import`: takes over the logins of another MQTT server.
+//! - `import`: takes over the logins of a spreadsheet or of another MQTT server.
 //! - `backup`: `backup` and `restore`.
 //!
 //! The server commands are in the crate `tessera-server`.
@@ -26,6 +26,7 @@ mod commands;
 mod early_options;
 mod exit;
 mod import;
+mod input;
 mod output;
 mod session_file;
 mod trust;

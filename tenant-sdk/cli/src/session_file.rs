@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_api_types::Secret;
+use tessera_tenancy::encoding::to_utf8;
 
 /// Where the file is unless it is named, relative to the home folder.
 const PATH_DEFAULT: &str = ".config/tessera/session.json";
@@ -33,7 +34,7 @@ impl SessionFile {
         };
         let reading = || format!("reading {}", path.display());
         match fs::read(&path) {
-            Ok(json) => serde_json::from_slice(&json).with_context(reading),
+            Ok(json) => serde_json::from_slice(&to_utf8(&json)).with_context(reading),
             // A service's account often has no home folder that it can read.
             Err(error)
                 if self.session_file.is_none() || error.kind() == io::ErrorKind::NotFound =>

@@ -3,7 +3,8 @@ import { InvalidField } from "./failure";
 /** Reads the JSON that a field holds. Throws `InvalidField` at `pointer` if it is broken. */
 export function parseJson(text: string, pointer: string): unknown {
   try {
-    return JSON.parse(text);
+    // Text that is copied from a file may begin with its byte-order mark.
+    return JSON.parse(text.replace(/^\ufeff/, ""));
   } catch (error) {
     throw new InvalidField(pointer, `This is not valid JSON. ${error instanceof Error ? error.message : ""}`.trim());
   }

@@ -33,3 +33,15 @@ async fn the_file_is_read_again_and_says_of_each_tenant_what_holds() {
     std::fs::write(&path, "{}").unwrap();
     assert_eq!(ask(ACME, "acme").await, Ok(ProvidedValues::default()));
 }
+
+#[tokio::test]
+async fn the_file_and_the_answer_of_a_service_may_have_a_byte_order_mark() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("tenants.json");
+    let values = r#"{"limits":{"connections":5}}"#;
+    std::fs::write(&path, format!("\u{feff}{{\"acme\":{values}}}")).unwrap();
+    let answered = ProvidedValues::read(format!("\u{feff}{values}").as_bytes()).unwrap();
+    assert_ne!(answered, ProvidedValues::default());
+    let settings = FileSettings::open(path);
+    assert_eq!(settings.values(&question(ACME, "acme")).await, Ok(answered));
+}

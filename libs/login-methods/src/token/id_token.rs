@@ -1,6 +1,7 @@
 //! ID tokens (`OpenID` Connect Core 1.0, 3.1.3.7), with which an identity provider says who has signed in.
 
 use serde_json::Value;
+use tessera_tenancy::encoding::to_utf8;
 
 use super::claims::{Claims, Parts};
 use super::keys::KeySet;
@@ -100,7 +101,7 @@ pub fn verify(
 impl Identity {
     /// Reads the response of the provider's `UserInfo` endpoint. `None` if it is about somebody else, or is no JSON object.
     pub fn profile_in(&self, user_info: &[u8]) -> Option<Profile> {
-        let claims: Claims = serde_json::from_slice(user_info).ok()?;
+        let claims: Claims = serde_json::from_slice(&to_utf8(user_info)).ok()?;
         (claims.text("sub") == Some(self.subject.as_str())).then(|| Profile::of(&claims))
     }
 }

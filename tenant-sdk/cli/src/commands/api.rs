@@ -8,10 +8,9 @@ mod request;
 mod response;
 mod schema;
 
-use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use clap::{Args as _, Command};
 
 use self::document::Operation;
@@ -21,13 +20,12 @@ pub(crate) use self::response::print_download;
 use self::response::print_stream;
 use crate::access::AccessArgs;
 use crate::exit::WrongArgument;
+use crate::input::read_text;
 use crate::output::print_text;
 
 /// The first line of the help.
 pub(crate) const ABOUT: &str =
     "Calls any operation of the REST API. Without arguments it lists them";
-/// Largest file that is read. The API takes no body of this size.
-const FILE_BYTES_MAX: u64 = 16 << 20;
 
 #[derive(Debug, clap::Args)]
 #[command(disable_help_flag = true)]
@@ -95,27 +93,12 @@ impl ApiCallArgs {
 fn file_reader() -> impl FnMut(&Path) -> anyhow::Result<String> {
     let mut is_input_read = false;
     move |path| {
-        let source: Box<dyn std::io::Read> = if path == Path::new("-") {
+        if path == Path::new("-") {
             let twice = || WrongArgument("standard input can be read only once".to_owned());
             ensure!(!std::mem::replace(&mut is_input_read, true), twice());
-            Box::new(std::io::stdin())
-        } else {
-            Box::new(std::fs::File::open(path).with_context(|| reading(path))?)
-        };
-        let mut text = String::new();
-        let read = source.take(FILE_BYTES_MAX + 1).read_to_string(&mut text);
-        let bytes = read.with_context(|| reading(path))? as u64;
-        ensure!(
-            bytes <= FILE_BYTES_MAX,
-            "{} has more than {FILE_BYTES_MAX} bytes",
-            path.display()
-        );
-        Ok(text)
+        }
+        read_text(path)
     }
-}
-
-fn reading(path: &Path) -> String {
-    format!("reading {}", path.display())
 }
 
 #[cfg(test)]

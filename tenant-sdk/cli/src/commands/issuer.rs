@@ -1,6 +1,6 @@
 //! `tessera token-issuer` and `tessera certificate-authority`: who else may say who a device is.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Context as _;
 use tessera_api_types::{
@@ -10,6 +10,7 @@ use tessera_api_types::{
 use super::objects::{ObjectAction, Printed, SetArgs};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
+use crate::input::read_text;
 use crate::output::{Table, print};
 use crate::trust::certificates_in;
 
@@ -122,7 +123,7 @@ impl SetIssuerArgs {
         put.audience.clone_from(&self.audience);
         put.any_audience = self.any_audience;
         if let Some(file) = &self.keys_file {
-            let keys = serde_json::from_str(&read(file)?);
+            let keys = serde_json::from_str(&read_text(file)?);
             put.keys = Some(keys.with_context(|| format!("{} is not JSON", file.display()))?);
         }
         put.keys_url.clone_from(&self.keys_url);
@@ -169,10 +170,6 @@ impl CertificateAuthorityArgs {
             }
         }
     }
-}
-
-fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("reading {}", file.display()))
 }
 
 /// Reads a word as it stands in JSON.

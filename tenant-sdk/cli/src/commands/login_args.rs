@@ -1,11 +1,10 @@
 //! The options that say how the devices of a credential log in.
 
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use tessera_api_types::{CredentialChange, NewCredential, Secret, SecretForm};
 
+use crate::input::read_text;
 use crate::trust::certificates_in;
 
 /// Passwords come from files: everybody on the machine can read the arguments of a process.
@@ -90,13 +89,7 @@ fn certificate(given: &str) -> anyhow::Result<String> {
 
 /// The first line of a file, or of standard input.
 pub(super) fn secret_in(file: &Path) -> anyhow::Result<Secret> {
-    let text = if file == Path::new("-") {
-        let mut text = String::new();
-        std::io::stdin().read_to_string(&mut text).map(|_| text)
-    } else {
-        std::fs::read_to_string(file)
-    };
-    let text = text.with_context(|| format!("reading {}", file.display()))?;
+    let text = read_text(file)?;
     let line = text.lines().next().unwrap_or_default();
     Ok(Secret::new(line.to_owned()))
 }

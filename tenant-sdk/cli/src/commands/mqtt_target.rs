@@ -7,6 +7,7 @@ use clap::ArgGroup;
 use tessera_sdk::mqtt::{ConnectOptions, Connected, ProtocolVersion, Qos, ServerUrl, connect};
 
 use crate::access::ContextArgs;
+use crate::input::read_text;
 use crate::trust::{TrustArgs, warn_of_plain_text};
 use tessera_api_types::context::Context;
 
@@ -228,8 +229,7 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// The password in a file. The end of its line does not belong to it.
 fn read_password(path: &Path) -> anyhow::Result<String> {
-    let text = String::from_utf8(read(path)?);
-    let text = text.map_err(|_secret| anyhow::anyhow!("{} is not UTF-8", path.display()))?;
+    let text = read_text(path)?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 

@@ -15,7 +15,7 @@ export function FileTextArea(props: ComponentProps<typeof TextArea> & { label: s
     const file = target.files?.[0];
     if (!file) return;
     if (file.size > FILE_BYTES_MAX) showToast("warn", `The file is larger than ${formatBytes(FILE_BYTES_MAX)}.`);
-    else await file.text().then(props.onChange, () => showToast("warn", "The file cannot be read."));
+    else await textOf(file).then(props.onChange, () => showToast("warn", "The file cannot be read."));
     // Otherwise, choosing the same file again after it was corrected would do nothing.
     target.value = "";
   };
@@ -30,4 +30,14 @@ export function FileTextArea(props: ComponentProps<typeof TextArea> & { label: s
       <input ref={chooser} type="file" hidden onChange={read} />
     </fieldset>
   );
+}
+
+/** Unlike `file.text()`, this follows the byte-order mark of UTF-16, which PowerShell writes. */
+function textOf(file: File): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = (): void => resolve(String(reader.result));
+    reader.onerror = (): void => reject(reader.error);
+    reader.readAsText(file);
+  });
 }
