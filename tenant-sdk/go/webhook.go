@@ -1,6 +1,7 @@
 package tessera
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -30,9 +31,13 @@ func ReadWebhookEvents(secret Secret, r *http.Request) ([]Event, error) {
 	if err := VerifyWebhook(secret, r.Header, body); err != nil {
 		return nil, err
 	}
+	// A webhook with the format single gets an event without a list around it.
+	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		body = fmt.Appendf(nil, "[%s]", body)
+	}
 	var events []Event
 	if err := json.Unmarshal(body, &events); err != nil {
-		return nil, fmt.Errorf("tessera: the request to the webhook has no list of events: %w", err)
+		return nil, fmt.Errorf("tessera: the request to the webhook has neither an event nor a list of events: %w", err)
 	}
 	return events, nil
 }

@@ -32,6 +32,8 @@ const QUEUE_BYTES: usize = 128 * 1_024;
 /// A webhook on loopback.
 #[derive(Default)]
 struct Receiver {
+    /// It takes one event in each request, and only with its key.
+    is_single: bool,
     fails: AtomicBool,
     accepted: Mutex<Vec<Event>>,
 }
@@ -45,6 +47,7 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
         Receiver::add(&sandbox, "healthy").await,
         Receiver::add(&sandbox, "failing").await,
     );
+    let single = Receiver::add(&sandbox, "single").await;
     failing.fails.store(true, Ordering::Relaxed);
     let rest = Client::builder(dev.ready["api_url"].as_str().unwrap());
     let rest = rest
@@ -95,6 +98,7 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
         }
     }
     healthy.until_it_has(&streamed).await;
+    single.until_it_has(&streamed).await;
     dev.until_ready_again(&before).await;
     let seen = run(&sandbox, &format!("presence get demo {} -o json", ids[0])).await;
     assert_eq!(
@@ -187,7 +191,16 @@ impl Receiver {
     async fn add(sandbox: &Sandbox, name: &str) -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/events", listener.local_addr().unwrap());
-        let receiver = Arc::<Self>::default();
+        let is_single = name == "single";
+        let options = if is_single {
+            "--format single --header X-Key:7"
+        } else {
+            ""
+        };
+        let receiver = Arc::new(Self {
+            is_single,
+            ..Self::default()
+        });
         let serving = Arc::clone(&receiver);
         tokio::spawn(async move {
             while let Ok((connection, _)) = listener.accept().await {
@@ -196,7 +209,7 @@ impl Receiver {
         });
         let created = run(
             sandbox,
-            &format!("event-webhook set demo {name} --url {url} -o json"),
+            &format!("event-webhook set demo {name} --url {url} {options} -o json"),
         )
         .await;
         assert_eq!(created["event_log"], true);
@@ -206,12 +219,13 @@ impl Receiver {
     /// Answers one request. `None`: its node was killed.
     async fn serve(self: Arc<Self>, connection: TcpStream) -> Option<()> {
         let (mut connection, mut length) = (BufReader::new(connection), 0);
+        let mut has_key = false;
         loop {
             let line = (&mut connection).lines().next_line().await.ok()??;
             match line.strip_prefix("content-length: ") {
                 Some(number) => length = number.parse().unwrap(),
                 None if line.is_empty() => break,
-                None => {}
+                None => has_key |= line == "x-key: 7",
             }
         }
         let mut body = vec![0; length];
@@ -219,7 +233,12 @@ impl Receiver {
         let status = if self.fails.load(Ordering::Relaxed) {
             "500 Internal Server Error"
         } else {
-            let events: Vec<Event> = serde_json::from_slice(&body).unwrap();
+            assert_eq!(has_key, self.is_single);
+            let events: Vec<Event> = if self.is_single {
+                vec![serde_json::from_slice(&body).unwrap()]
+            } else {
+                serde_json::from_slice(&body).unwrap()
+            };
             self.accepted.lock().unwrap().extend(events);
             "200 OK"
         };

@@ -3,6 +3,8 @@
 //! Each has a name, which stands in its path. `PUT` creates it or replaces it whole. What a request may say is
 //! `…Put`; the answer has the same members.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tessera_tenancy::object::{CertificateField, TokenAlgorithm};
@@ -249,8 +251,21 @@ object! {
         #[serde(default)]
         #[schema(value_type = Vec<named::EventType>)]
         events: Vec<String>,
+        /// How many events a request has; `batch` if it is absent.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        format: Option<WebhookFormat>,
+    }
+    request {
+        /// Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are never
+        /// shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep its
+        /// scheme, host and port.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        headers: Option<BTreeMap<String, Secret>>,
     }
     answer {
+        /// The names of the headers that were given in `headers`.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        header_names: Vec<String>,
         /// Whether the tenant's setting `event_log` is on. Without the log, events of clients and sessions can be lost.
         #[serde(default)]
         event_log: bool,
@@ -263,6 +278,18 @@ object! {
         #[schema(nullable = false)]
         former_secret_expires_at: Option<OffsetDateTime>,
     }
+}
+
+/// The body of a request to an event webhook. `batch` is a list of events, as `application/cloudevents-batch+json`.
+/// `single` is one event, as `application/json`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum WebhookFormat {
+    /// A list of events.
+    Batch,
+    /// One event.
+    Single,
 }
 
 object! {

@@ -188,7 +188,14 @@ fn unknown_value(at: Pointer<'_>, words: &[Value], value: &Value) -> Violation {
 
 fn wrong_type(at: Pointer<'_>, schema: &Typed, value: &Value) -> Violation {
     let wanted: Vec<_> = schema.types.iter().map(|name| in_words(name)).collect();
-    let detail = format!("must be {}; is {}", wanted.join(" or "), told(value));
+    // A text in place of an object has all that the object should have had, such as keys or the values of headers.
+    let may_be_secret = value.is_string() && schema.types.iter().any(|name| name == "object");
+    let given = if may_be_secret {
+        "a text".to_owned()
+    } else {
+        told(value)
+    };
+    let detail = format!("must be {}; is {given}", wanted.join(" or "));
     // A number below zero has the right type, but no member accepts it.
     let is_negative = value.as_i64().is_some_and(|number| number < 0);
     let code = if is_negative && schema.admits(&Value::from(0)) {

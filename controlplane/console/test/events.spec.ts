@@ -108,6 +108,9 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
   await form.getByLabel("Address").fill(service.url);
   await form.getByLabel("Only some events").check();
   await form.getByLabel("Client connected").check();
+  await form.getByLabel("One event").check();
+  await form.getByLabel("Add headers").check();
+  await form.getByRole("textbox", { name: "Headers" }).fill("Authorization: Bearer a:b");
   await form.getByRole("button", { name: "Create webhook" }).click();
   await expect(form.getByText("Another webhook has this name.")).toBeVisible();
   await expectAccessible(page);
@@ -144,6 +147,15 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
   service.accepted = [];
   await connect(login, "sensor-2");
   await expect.poll(() => subjects(rotated)).toContain("sensor-2");
+  // Saving has kept the headers and the format.
+  expect(service.accepted.at(-1)?.headers).toMatchObject({
+    authorization: "Bearer a:b",
+    "content-type": "application/json",
+  });
+  await expect(panel.getByText("Requests have Authorization.")).toBeVisible();
+  await panel.getByLabel("Replace the headers").check();
+  await panel.getByRole("button", { name: "Save" }).click();
+  await expect(panel.getByLabel("Add headers")).not.toBeChecked();
 
   await panel.getByRole("button", { name: "Delete webhook" }).click();
   const question = page.getByRole("dialog", { name: "Delete this webhook?" });

@@ -56,7 +56,7 @@ mod tests {
         PasswordHash, Policy, PolicyError, QueueOverflow, Revision, ScramKeys, SecretDigest,
         SecretKind, SharedSubscriptionStrategy, Statement, Statements, TenantId, TenantObject,
         TenantRecord, TenantSettings, TenantStatus, divide_into_frames,
-        object::{EventWebhook, WebhookSecret},
+        object::{EventWebhook, WebhookFormat, WebhookHeaders, WebhookSecret},
     };
 
     fn change(body: &ChangeBody) -> Change<EncodedBody> {
@@ -129,6 +129,8 @@ mod tests {
                     url: "u".repeat(TenantObject::JSON_BYTES_MAX),
                     secret: WebhookSecret::new(String::new()),
                     events: Vec::new(),
+                    headers: WebhookHeaders::default(),
+                    format: WebhookFormat::Batch,
                 }),
             }),
         ]

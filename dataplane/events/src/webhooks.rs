@@ -29,6 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::collector::{EventCollector, Occurrence};
 use crate::envelope::Envelope;
+use crate::logged::LogReaders as _;
 use crate::message::encode;
 
 use self::history::Histories;
@@ -107,8 +108,13 @@ impl Webhooks {
             subject: None,
         };
         let event = envelope.encode(&serde_json::Map::new());
-        let request = Request::new(self.0.next_id(), &[event]);
-        Some(self.0.attempt((tenant, id), &webhook, &request).await)
+        let request =
+            Request::new(self.0.next_id(), webhook.format, &[event]).within(bounds::TEST_TIME_MAX);
+        let attempt = self.0.attempt((tenant, id), &webhook, &request).await;
+        if attempt.error.is_none() {
+            self.end_pause(tenant, id);
+        }
+        Some(attempt)
     }
 
     /// Events that did not reach a webhook, since the start.

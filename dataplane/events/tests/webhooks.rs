@@ -4,14 +4,15 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use serde_json::Value;
 use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_egress::SigningKey;
 use tessera_egress::testing::{MadeUpNames, TestReaction, TestRequest, TestServer, client_for};
-use tessera_events::bounds::RETRY_PAUSE;
+use tessera_events::bounds::{PAUSE_CHECK, RETRY_PAUSE};
 use tessera_events::{Event, Events, LogEvent, LogReaders as _, Webhooks};
-use tessera_tenancy::object::{EventWebhook, WebhookSecret};
+use tessera_tenancy::object::{EventWebhook, WebhookFormat, WebhookHeaders, WebhookSecret};
 use tessera_tenancy::{
     Change, ChangeBody, EventCursor, Frame, FrameKey, LimitValues, ObjectId, PushEnvelope,
     Revision, SettingValues, TenantId, TenantObject, TenantRecord, TenantStatus, TimelineId,
@@ -27,17 +28,27 @@ fn config(hosts: &[&str]) -> Config {
 }
 
 fn config_with(hosts: &[&str], secret: &WebhookSecret, types: &[&str]) -> Config {
+    config_changed(hosts, |webhook| {
+        webhook.secret = secret.clone();
+        webhook.events = types.iter().map(|name| (*name).to_owned()).collect();
+    })
+}
+
+fn config_changed(hosts: &[&str], change: impl Fn(&mut EventWebhook)) -> Config {
     let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
     let key = FrameKey::from_bytes([2; 32]);
     let mut stream = PushStream::new(&config, key.clone(), NONCE);
     let revision = Revision(1);
     let changes = (1..).zip(hosts).flat_map(|(number, host)| {
-        let webhook = EventWebhook {
+        let mut webhook = EventWebhook {
             name: "main".parse().unwrap(),
             url: format!("https://{host}/hook"),
-            secret: secret.clone(),
-            events: types.iter().map(|name| (*name).to_owned()).collect(),
+            secret: WebhookSecret::new(SECRET.into()),
+            events: Vec::new(),
+            headers: WebhookHeaders::default(),
+            format: WebhookFormat::Batch,
         };
+        change(&mut webhook);
         let object = ChangeBody::Object {
             id: ObjectId::from_bytes([number; 16]),
             object: TenantObject::EventWebhook(webhook),
@@ -274,7 +285,7 @@ async fn events_that_were_given_up_are_counted_in_the_next_request() {
     for count in [7, 8] {
         events.report(tenant(1), 0, dropped(count));
         // Simulated time: all attempts fail, and then the sender is idle.
-        tokio::time::sleep(std::time::Duration::from_hours(1)).await;
+        tokio::time::sleep(Duration::from_hours(1)).await;
     }
     tokio::time::resume();
     assert_eq!(webhooks.dropped(), 2);
@@ -301,4 +312,156 @@ async fn a_long_body_does_not_undo_a_success() {
     let batch = vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))];
     let delivered = webhooks.deliver(tenant(1), ObjectId::from_bytes([1; 16]), batch);
     assert_eq!(delivered.await, Ok(()));
+}
+
+const WEBHOOK: ObjectId = ObjectId::from_bytes([1; 16]);
+
+/// A receiver that answers its first requests so and accepts all others, and the sender for its webhook.
+async fn receiver(
+    first: Vec<TestReaction>,
+    change: impl Fn(&mut EventWebhook),
+) -> (TestServer, Webhooks) {
+    let requests = AtomicUsize::new(0);
+    let answer = move |_: &TestRequest| {
+        let planned = first.get(requests.fetch_add(1, Ordering::Relaxed));
+        planned.cloned().unwrap_or(status(204))
+    };
+    let server = TestServer::start("one.example.com", answer).await;
+    let config = config_changed(&["one.example.com"], change);
+    let webhooks = Webhooks::new(
+        config,
+        server.client(),
+        "p".into(),
+        CancellationToken::new(),
+    );
+    (server, webhooks)
+}
+
+const fn status(status: u16) -> TestReaction {
+    TestReaction::Response(status, Vec::new())
+}
+
+fn single_with_token(webhook: &mut EventWebhook) {
+    webhook.format = WebhookFormat::Single;
+    webhook.headers = WebhookHeaders::new([("Authorization".into(), "Bearer x".into())].into());
+    webhook.events = vec![dropped(0).type_name().into()];
+}
+
+/// The next requests have one event each, with these numbers. Only a repeated event repeats an id.
+async fn expect_singles(server: &mut TestServer, counts: &[u64]) {
+    let mut earlier = Vec::new();
+    for &count in counts {
+        let request = server.next_request().await;
+        assert_eq!(request.headers["content-type"], "application/json");
+        assert_eq!(request.headers["authorization"], "Bearer x");
+        let event: Value = serde_json::from_slice(&request.body).unwrap();
+        assert_eq!(event["data"]["count"], count);
+        let id = request.headers["webhook-id"].clone();
+        for (earlier_count, earlier_id) in &earlier {
+            assert_eq!(*earlier_count == count, *earlier_id == id);
+        }
+        earlier.push((count, id));
+    }
+}
+
+async fn pass_simulated(seconds: u64) {
+    tokio::time::pause();
+    tokio::time::sleep(Duration::from_secs(seconds)).await;
+    tokio::time::resume();
+}
+
+#[tokio::test]
+async fn the_single_format_repeats_only_the_event_from_memory_that_failed() {
+    let (mut server, webhooks) = receiver(vec![status(204), status(500)], single_with_token).await;
+    let events = Events::new(vec![Arc::new(webhooks)]);
+    for count in [1, 2, 3] {
+        events.report(tenant(1), 0, dropped(count));
+    }
+    expect_singles(&mut server, &[1, 2, 2, 3]).await;
+}
+
+#[tokio::test]
+async fn the_single_format_takes_one_wanted_event_from_the_log_at_a_time() {
+    let (mut server, webhooks) = receiver(vec![status(204), status(500)], single_with_token).await;
+    let log = [
+        LogEvent::dropped(tenant(1), EventCursor::after(4), 0, Some(4)),
+        LogEvent::new(tenant(1), 5, 0, &Event::MessagesReceived { count: 5 }),
+        LogEvent::new(tenant(1), 6, 0, &dropped(6)),
+        LogEvent::new(tenant(1), 7, 0, &dropped(7)),
+    ];
+    assert_eq!(webhooks.batch_end(tenant(1), WEBHOOK, &log), Some(2));
+    for expected in [Err(RETRY_PAUSE), Ok(())] {
+        assert_eq!(
+            webhooks
+                .deliver(tenant(1), WEBHOOK, log[..3].to_vec())
+                .await,
+            expected
+        );
+    }
+    expect_singles(&mut server, &[4, 6, 6]).await;
+}
+
+#[tokio::test]
+async fn a_receiver_gets_nothing_during_the_pause_that_it_asks_for_and_loses_nothing() {
+    for (answer, seconds) in [
+        (TestReaction::RetryAfter(429, 600), 600),
+        (TestReaction::RetryAfter(503, u64::MAX), 3_600),
+        (status(410), 3_600),
+    ] {
+        let (mut server, webhooks) = receiver(vec![answer], |_| {}).await;
+        let deliver = || {
+            webhooks.deliver(
+                tenant(1),
+                WEBHOOK,
+                vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))],
+            )
+        };
+        assert!(deliver().await.is_err());
+        server.next_request().await;
+        Events::new(vec![Arc::new(webhooks.clone())]).report(tenant(1), 0, dropped(6));
+        pass_simulated(seconds - 100).await;
+        assert_eq!(deliver().await, Err(PAUSE_CHECK));
+        let attempts = webhooks.attempts(tenant(1), WEBHOOK);
+        assert_eq!((attempts.len(), server.waiting_requests()), (1, 0));
+        assert!(
+            attempts[0]
+                .error
+                .as_ref()
+                .unwrap()
+                .contains(&format!("{seconds} seconds"))
+        );
+
+        // One jump, because a request would time out while simulated time runs.
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(100)).await;
+        tokio::time::resume();
+        assert_eq!(counts(&server.next_request().await), [6]);
+        assert_eq!(deliver().await, Ok(()));
+        assert_eq!(counts(&server.next_request().await), [5]);
+    }
+}
+
+#[tokio::test]
+async fn an_accepted_test_ends_the_pause_after_410() {
+    let (_server, webhooks) = receiver(vec![status(410)], |_| {}).await;
+    let deliver = || {
+        webhooks.deliver(
+            tenant(1),
+            WEBHOOK,
+            vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))],
+        )
+    };
+    assert!(deliver().await.is_err() && deliver().await.is_err());
+    assert_eq!(webhooks.test(tenant(1), WEBHOOK).await.unwrap().error, None);
+    assert_eq!(deliver().await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_receiver_has_fifteen_seconds_to_answer() {
+    let (mut server, webhooks) = receiver(vec![TestReaction::Silence], |_| {}).await;
+    Events::new(vec![Arc::new(webhooks.clone())]).report(tenant(1), 0, dropped(1));
+    server.next_request().await;
+    pass_simulated(16).await;
+    let first = webhooks.attempts(tenant(1), WEBHOOK).pop().unwrap();
+    assert!(first.error.unwrap().ends_with("within 15000 ms"));
 }

@@ -1,6 +1,6 @@
 //! Carries out the control plane's requests about a tenant's event log, its clients' presence and its event webhooks.
 
-use tessera_events::{Event, LogEvent, Webhooks};
+use tessera_events::{Event, LogEvent, LogReaders as _, Webhooks};
 use tessera_frontend::{self as frontend, Frontend, LastSeen, LogError};
 use tessera_tenancy::event_request::{
     EventPage, EventQuery, EventRequest, EventResponse, ListedEvent, ListedPresence, PresencePage,
@@ -62,6 +62,7 @@ impl EventRequests<'_> {
                     ResendStart::FromMs(date_ms) => frontend.log_cursor_at(tenant, date_ms).await?,
                 };
                 frontend.set_log_cursor(tenant, webhook, to).await?;
+                self.webhooks.end_pause(tenant, webhook);
                 EventResponse::Done
             }
             EventRequest::TestWebhook { webhook } => {

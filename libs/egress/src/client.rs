@@ -5,10 +5,11 @@ use std::error::Error;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use bytes::{Bytes, BytesMut};
 use reqwest::dns::Resolve;
+use reqwest::header::RETRY_AFTER;
 use reqwest::{Certificate, Client, ClientBuilder, Method, redirect, retry};
 
 use crate::address::is_public;
@@ -18,6 +19,9 @@ use crate::url::{AddressScope, Destination, UrlRefused};
 
 /// How long a request may take, from looking up the name to the last byte of the response.
 pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// The same for a request that neither a device nor a person waits for. Standard Webhooks recommends 15 to 30 seconds.
+pub const BACKGROUND_REQUEST_TIME_MAX: Duration = Duration::from_secs(15);
 
 /// The longest body of a response.
 pub const RESPONSE_BYTES_MAX: usize = 256 * 1_024;
@@ -36,6 +40,8 @@ const IDLE_TIME_MAX: Duration = Duration::from_secs(30);
 pub struct Response {
     /// The status, such as 200.
     pub status: u16,
+    /// The pause that its header `Retry-After` asks for. The caller must bound it.
+    pub retry_after: Option<Duration>,
     /// At most [`RESPONSE_BYTES_MAX`].
     pub body: Bytes,
 }
@@ -95,6 +101,8 @@ pub enum RequestError {
         host: String,
         /// For a caller that does not need the body.
         status: u16,
+        /// See [`Response::retry_after`].
+        retry_after: Option<Duration>,
     },
     /// What came was not a response in HTTP, or the connection was lost.
     #[error("the answer of {host} cannot be read: {reason}")]
@@ -208,10 +216,10 @@ impl HttpsClient {
         self.networks.check_url(text)
     }
 
-    /// The same client, with another timeout, which is at most [`REQUEST_TIME_MAX`].
+    /// The same client, with another timeout, which is at most [`BACKGROUND_REQUEST_TIME_MAX`].
     #[must_use]
     pub fn with_time(self, time: Duration) -> Self {
-        let time = time.min(REQUEST_TIME_MAX);
+        let time = time.min(BACKGROUND_REQUEST_TIME_MAX);
         Self { time, ..self }
     }
 
@@ -260,15 +268,23 @@ impl HttpsClient {
         let failed = |error| self.explain(to, &error);
         let mut response = request.send().await.map_err(failed)?;
         let (status, mut body) = (response.status().as_u16(), BytesMut::new());
+        let retry_after = response.headers().get(RETRY_AFTER);
+        let retry_after = retry_after
+            .and_then(|value| parse_retry_after(value.to_str().ok()?, SystemTime::now()));
         while let Some(part) = response.chunk().await.map_err(failed)? {
             if body.len() + part.len() > RESPONSE_BYTES_MAX {
                 let host = to.host().into();
-                return Err(RequestError::ResponseTooLong { host, status });
+                return Err(RequestError::ResponseTooLong {
+                    host,
+                    status,
+                    retry_after,
+                });
             }
             body.extend_from_slice(&part);
         }
         Ok(Response {
             status,
+            retry_after,
             body: body.freeze(),
         })
     }
@@ -296,6 +312,17 @@ impl HttpsClient {
         } else {
             RequestError::Response { host, reason }
         }
+    }
+}
+
+/// The header has seconds or a date (RFC 9110, 10.2.3).
+fn parse_retry_after(text: &str, now: SystemTime) -> Option<Duration> {
+    match text.parse() {
+        Ok(seconds) => Some(Duration::from_secs(seconds)),
+        Err(_) => httpdate::parse_http_date(text)
+            .ok()?
+            .duration_since(now)
+            .ok(),
     }
 }
 
@@ -377,5 +404,23 @@ mod tests {
         let text =
             "hooks.example.com leads to 10.0.0.1, which is not an address of the public internet";
         assert_eq!(error, text);
+    }
+
+    #[test]
+    fn retry_after_has_seconds_or_a_date() {
+        let now = SystemTime::UNIX_EPOCH + Duration::from_secs(10);
+        for (text, seconds) in [
+            ("120", Some(120)),
+            ("Thu, 01 Jan 1970 00:01:00 GMT", Some(50)),
+            ("Thu, 01 Jan 1970 00:00:01 GMT", None),
+            ("-1", None),
+            ("soon", None),
+        ] {
+            assert_eq!(
+                parse_retry_after(text, now),
+                seconds.map(Duration::from_secs),
+                "{text}"
+            );
+        }
     }
 }

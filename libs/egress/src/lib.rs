@@ -29,7 +29,8 @@ mod url;
 pub use address::is_public;
 pub use breaker::{CircuitBreaker, FAILURES_MAX, REST_MAX, REST_MIN};
 pub use client::{
-    AuthoritiesError, HttpsClient, REQUEST_TIME_MAX, RESPONSE_BYTES_MAX, RequestError, Response,
+    AuthoritiesError, BACKGROUND_REQUEST_TIME_MAX, HttpsClient, REQUEST_TIME_MAX,
+    RESPONSE_BYTES_MAX, RequestError, Response,
 };
 pub use ipnet::IpNet;
 pub use lookup::{AddressesFuture, Resolver, SystemResolver};

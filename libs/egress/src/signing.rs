@@ -66,8 +66,8 @@ impl SigningKey {
 }
 
 impl HttpsClient {
-    /// Sends a request with a signature of each key. `id` must be the same when the request is sent again; `seconds` is
-    /// the Unix time.
+    /// Sends a request with `headers` and a signature of each key. `id` must be the same when the request is sent again;
+    /// `seconds` is the Unix time.
     ///
     /// # Errors
     /// There was no response, or one that is too long. The other side may have got the request all the same.
@@ -76,19 +76,18 @@ impl HttpsClient {
         to: &Destination,
         keys: &[SigningKey],
         (id, seconds): (&str, u64),
-        content_type: &str,
+        headers: &[(&str, &str)],
         body: Bytes,
     ) -> Result<Response, RequestError> {
         let signatures = keys.iter().map(|key| key.sign(id, seconds, &body));
         let signatures = signatures.collect::<Vec<_>>().join(" ");
         let timestamp = seconds.to_string();
-        let headers = [
-            ("content-type", content_type),
+        let signing = [
             ("webhook-id", id),
             ("webhook-timestamp", &timestamp),
             ("webhook-signature", &signatures),
         ];
-        self.post(to, &headers, body).await
+        self.post(to, &[headers, &signing].concat(), body).await
     }
 }
 

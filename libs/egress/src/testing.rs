@@ -49,6 +49,8 @@ pub enum TestReaction {
     Response(u16, Vec<u8>),
     /// Answers 302, with this address.
     Redirect(String),
+    /// Answers with a status, and with these seconds in `Retry-After`.
+    RetryAfter(u16, u64),
     /// Keeps the connection open and says nothing.
     Silence,
 }
@@ -180,14 +182,17 @@ where
     let request = read_request(&mut stream).await?;
     let answer = (service.answer)(&request);
     service.sender.try_send(request).map_err(io::Error::other)?;
-    let (status, location, body) = match answer {
+    let (status, header, body) = match answer {
         TestReaction::Response(status, body) => (status, String::new(), body),
         TestReaction::Redirect(to) => (302, format!("location: {to}\r\n"), Vec::new()),
+        TestReaction::RetryAfter(status, seconds) => {
+            (status, format!("retry-after: {seconds}\r\n"), Vec::new())
+        }
         TestReaction::Silence => std::future::pending().await,
     };
     let length = body.len();
     let head = format!(
-        "HTTP/1.1 {status} -\r\n{location}content-length: {length}\r\nconnection: close\r\n\r\n"
+        "HTTP/1.1 {status} -\r\n{header}content-length: {length}\r\nconnection: close\r\n\r\n"
     );
     stream.write_all(head.as_bytes()).await?;
     stream.write_all(&body).await?;

@@ -49,6 +49,12 @@ impl Destination {
         self.url.host_str().unwrap_or_default()
     }
 
+    /// Whether another address has the same scheme, host and port.
+    #[must_use]
+    pub fn has_origin_of(&self, other: &str) -> bool {
+        Url::parse(other).is_ok_and(|other| other.origin() == self.url.origin())
+    }
+
     pub(crate) fn url(&self) -> Url {
         self.url.clone()
     }

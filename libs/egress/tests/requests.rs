@@ -68,7 +68,8 @@ async fn a_response_is_bounded_in_length_and_time() {
         get("long", server.client()).await,
         Err(RequestError::ResponseTooLong {
             host: host.clone(),
-            status: 200
+            status: 200,
+            retry_after: None
         })
     );
     let time = Duration::from_millis(200);

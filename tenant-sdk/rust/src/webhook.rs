@@ -48,8 +48,8 @@ pub enum InvalidRequest {
     /// It was not signed with this secret, or was changed since.
     #[error("no signature of the request is right")]
     Signature,
-    /// Its signature is right, but it has no list of events.
-    #[error("the body is no list of events: {0}")]
+    /// Its signature is right, but it has no events.
+    #[error("the body is neither an event nor a list of events: {0}")]
     Body(String),
 }
 
@@ -68,7 +68,13 @@ impl Verifier {
     /// Verifies the request to an event webhook, and returns its events. One that comes again has the same `id`.
     pub fn events(&self, headers: &HeaderMap, body: &[u8]) -> Result<Vec<Event>, InvalidRequest> {
         self.verify(headers, body)?;
-        serde_json::from_slice(body).map_err(|error| InvalidRequest::Body(error.to_string()))
+        // A webhook with the format `single` gets an event without a list around it.
+        let events = if body.trim_ascii_start().starts_with(b"{") {
+            serde_json::from_slice(body).map(|event| vec![event])
+        } else {
+            serde_json::from_slice(body)
+        };
+        events.map_err(|error| InvalidRequest::Body(error.to_string()))
     }
 
     /// Verifies the request to any webhook. `body` must be the bytes as they arrived.

@@ -14,7 +14,9 @@ export type WebhookHeaders = Headers | Readonly<Record<string, string | string[]
  * @throws {InvalidSignatureError} Respond with 401.
  */
 export function verifyEventWebhook(secret: string, headers: WebhookHeaders, body: string | Uint8Array): Event[] {
-  return verify(secret, headers, body) as Event[];
+  const events = verify(secret, headers, body) as Event[] | Event;
+  // A webhook with the format `single` gets an event without a list around it.
+  return Array.isArray(events) ? events : [events];
 }
 
 /**

@@ -1,4 +1,4 @@
-//! What is special about webhooks: rotating their secrets, and the types of events.
+//! What is special about webhooks: rotating their secrets, headers, formats, and the types of events.
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -125,4 +125,111 @@ async fn an_unknown_type_of_events_is_refused_with_the_known_ones() {
     assert!(refused.field("/detail").contains(&EVENT_TYPES.join(", ")));
     body["events"] = json!(EVENT_TYPES);
     rig.put(EVENTS, &body).expect(201).await;
+}
+
+const TOKEN: &str = "Bearer do-not-show";
+
+fn with_headers(headers: Value) -> Value {
+    let mut body = webhook();
+    body["headers"] = headers;
+    body
+}
+
+async fn pushed_json(node: &mut Node) -> Value {
+    let ChangeBody::Object { object, .. } = node.change().await.body else {
+        panic!("an object is pushed")
+    };
+    json!(object)
+}
+
+#[tokio::test]
+async fn headers_reach_only_the_nodes_and_do_not_follow_to_another_server() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    let headers = json!({"Authorization": TOKEN});
+    let same_server = json!({"url": "https://EXAMPLE.com:443/other", "format": "single"});
+    for shown in [
+        rig.put(EVENTS, &with_headers(headers.clone()))
+            .expect(201)
+            .await,
+        rig.put(EVENTS, &same_server).expect(200).await,
+        rotate(&rig, EVENTS, "").await,
+        rig.get(EVENTS).expect(200).await,
+        rig.get("/v1/tenants/acme/event-webhooks").expect(200).await,
+        rig.get("/v1/tenants/acme/audit-log").expect(200).await,
+    ] {
+        assert!(
+            shown.text.contains("Authorization") && !shown.text.contains(TOKEN),
+            "{}",
+            shown.text
+        );
+    }
+    for format in [None, Some("single"), Some("single")] {
+        let pushed = pushed_json(&mut node).await;
+        assert_eq!(
+            (&pushed["headers"], pushed["format"].as_str()),
+            (&headers, format)
+        );
+    }
+    for url in ["https://other.example.com/", "https://example.com:8443/"] {
+        let refused = rig.put(EVENTS, &json!({"url": url})).expect(422).await;
+        assert_eq!(refused.field("/errors/0/code"), "headers_needed");
+    }
+    let moved = json!({"url": "https://other.example.com/", "headers": {}});
+    rig.put(EVENTS, &moved).expect(200).await;
+    assert_eq!(pushed_json(&mut node).await.get("headers"), None);
+}
+
+#[tokio::test]
+async fn a_wrong_header_is_refused_without_repeating_its_value() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let line = format!("Authorization: {TOKEN}");
+    let many = (0..17).map(|number| (format!("x-{number}"), TOKEN));
+    for (headers, code) in [
+        (json!(line), "invalid_type"),
+        (json!([line]), "invalid_type"),
+        (json!({line: "x"}), "invalid_header_name"),
+        (json!({"Host": TOKEN}), "reserved_header"),
+        (json!({"Content-Length": TOKEN}), "reserved_header"),
+        (json!({"Webhook-Id": TOKEN}), "reserved_header"),
+        (json!({"a": TOKEN, "A": TOKEN}), "repeated_header"),
+        (
+            json!({"a": format!("{TOKEN}\r\nb: c")}),
+            "invalid_header_value",
+        ),
+        (json!({"a": ""}), "invalid_header_value"),
+        (json!({"a": "x".repeat(8_192)}), "too_long"),
+        (many.collect(), "too_many_headers"),
+    ] {
+        let refused = rig.put(EVENTS, &with_headers(headers)).expect(422).await;
+        assert_eq!(refused.field("/errors/0/code"), code);
+        assert!(!refused.text.contains(TOKEN), "{}", refused.text);
+    }
+    let longest = with_headers(json!({"a": "x".repeat(8_191)}));
+    rig.put(EVENTS, &longest).expect(201).await;
+}
+
+#[tokio::test]
+async fn a_node_of_level_4_is_pushed_neither_headers_nor_a_format() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    let with_format =
+        |format| json!({"url": "https://example.com/", "headers": {}, "format": format});
+    let new = [with_headers(json!({"a": TOKEN})), with_format("single")];
+    report_level(&rig, 1, 4).await;
+    for body in &new {
+        rig.put(EVENTS, body).refused(409, "upgrade_needed").await;
+    }
+    rig.put(EVENTS, &with_format("batch")).expect(201).await;
+    let pushed = pushed_json(&mut node).await;
+    assert_eq!((pushed.get("headers"), pushed.get("format")), (None, None));
+    report_level(&rig, 2, 5).await;
+    for body in &new {
+        rig.put(EVENTS, body).expect(200).await;
+    }
 }

@@ -32,3 +32,12 @@ pub const HISTORY_KEPT: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A webhook without events for so long needs no task.
 pub const IDLE_MAX: Duration = Duration::from_secs(60);
+
+/// The longest pause that a receiver can ask for with `Retry-After`. It is also the pause after the status 410.
+pub const REQUESTED_PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
+
+/// How often a sender checks whether such a pause has ended early.
+pub const PAUSE_CHECK: Duration = Duration::from_secs(1);
+
+/// How long a test event may take. The control plane waits only ten seconds for the node.
+pub const TEST_TIME_MAX: Duration = Duration::from_secs(8);

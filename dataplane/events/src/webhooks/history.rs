@@ -6,6 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_outage::Outage;
 use tessera_tenancy::event_request::{ATTEMPTS_KEPT, WebhookAttempt};
+use tessera_tenancy::object::EventWebhook;
 use tokio::time::Instant;
 
 use super::WebhookKey;
@@ -24,7 +25,18 @@ pub(super) struct History {
     attempts: VecDeque<WebhookAttempt>,
     /// Batches from the event log that have failed since the webhook last accepted a request.
     log_failures: u32,
+    /// The id of the request from the event log that was accepted last.
+    pub(super) accepted_from_log: Option<String>,
+    pub(super) requested_pause: Option<RequestedPause>,
     used_at: Instant,
+}
+
+/// A pause that the receiver has asked for. It holds for events from the log and from memory alike.
+#[derive(Debug)]
+pub(super) struct RequestedPause {
+    pub(super) until: Instant,
+    /// The webhook as it was then. Any change of it ends the pause.
+    pub(super) webhook: EventWebhook,
 }
 
 impl Histories {
@@ -39,10 +51,22 @@ impl Histories {
             outage: Outage::after(FAILURES_TOLERATED),
             attempts: VecDeque::new(),
             log_failures: 0,
+            accepted_from_log: None,
+            requested_pause: None,
             used_at: now,
         });
         history.used_at = now;
         act(history)
+    }
+
+    /// Whether the receiver has asked not to be called now.
+    pub(super) fn is_paused(&self, key: WebhookKey, webhook: &EventWebhook) -> bool {
+        self.with(key, |history| {
+            history
+                .requested_pause
+                .take_if(|pause| pause.until <= Instant::now() || pause.webhook != *webhook);
+            history.requested_pause.is_some()
+        })
     }
 
     pub(super) fn attempts(&self, key: WebhookKey) -> Vec<WebhookAttempt> {
@@ -107,5 +131,20 @@ mod tests {
         }
         let newest: Vec<_> = (10..30).rev().map(accepted).collect();
         assert_eq!(histories.attempts(KEY), newest);
+    }
+
+    #[test]
+    fn a_change_of_the_webhook_ends_the_pause_that_its_receiver_asked_for() {
+        let at = |url: &str| -> EventWebhook {
+            serde_json::from_value(serde_json::json!({"name": "a", "url": url, "secret": "s"}))
+                .unwrap()
+        };
+        let histories = Histories::default();
+        let (until, webhook) = (Instant::now() + HISTORY_KEPT, at("gone"));
+        histories.with(KEY, |history| {
+            history.requested_pause = Some(RequestedPause { until, webhook });
+        });
+        assert!(histories.is_paused(KEY, &at("gone")));
+        assert!(!histories.is_paused(KEY, &at("corrected")));
     }
 }

@@ -3,12 +3,12 @@
 use std::pin::Pin;
 use std::time::Duration;
 
-use tessera_tenancy::object::DROPPED_EVENT_TYPE;
-use tessera_tenancy::{ObjectId, TenantId};
+use tessera_tenancy::object::{DROPPED_EVENT_TYPE, EventWebhook};
+use tessera_tenancy::{EventCursor, ObjectId, TenantId};
 
-use super::bounds::RETRY_PAUSE;
+use super::bounds::{PAUSE_CHECK, RETRY_PAUSE};
 use super::history::History;
-use super::post::Request;
+use super::post::{Request, events_per_request};
 use super::{WebhookKey, Webhooks, as_webhook, wants_type};
 use crate::logged::{LogEvent, LogReaders};
 
@@ -19,6 +19,24 @@ impl LogReaders for Webhooks {
             .iter()
             .filter(|(_, object)| as_webhook(object).is_some());
         webhooks.map(|(id, _)| id).collect()
+    }
+
+    /// In the single format, each wanted event ends a batch, so a failure repeats none that was accepted. A notice of
+    /// dropped events does not end a batch: while a full log keeps dropping, the webhook would get nothing else.
+    fn batch_end(&self, tenant: TenantId, reader: ObjectId, events: &[LogEvent]) -> Option<usize> {
+        let webhook = self
+            .0
+            .webhook((tenant, reader))
+            .filter(|webhook| !webhook.format.is_batch())?;
+        events.iter().position(|event| {
+            event.type_name != DROPPED_EVENT_TYPE && wants_type(&webhook, event.type_name)
+        })
+    }
+
+    fn end_pause(&self, tenant: TenantId, reader: ObjectId) {
+        self.0
+            .histories
+            .with((tenant, reader), |history| history.requested_pause = None);
     }
 
     fn deliver(
@@ -42,25 +60,45 @@ impl Webhooks {
         events.retain(|event| {
             event.type_name == DROPPED_EVENT_TYPE || wants_type(&webhook, event.type_name)
         });
-        let (Some(first), Some(last)) = (events.first(), events.last()) else {
-            return Ok(());
-        };
-        // Made from the content, so that another node gives the same batch the same id, and no other batch has it.
-        let id = format!(
-            "{}-{}-{}-{}",
-            key.1,
-            first.cursor,
-            last.cursor,
-            events.len()
-        );
-        let events: Vec<_> = events.into_iter().map(|event| event.json).collect();
-        let attempt = self
-            .0
-            .attempt(key, &webhook, &Request::new(id, &events))
-            .await;
-        if attempt.error.is_none() {
-            return Ok(());
+        let mut waiting = events.as_slice();
+        while !waiting.is_empty() {
+            let (next, rest) = waiting.split_at(events_per_request(webhook.format, waiting.len()));
+            let id = request_id(key.1, next);
+            // In the single format, the notice of dropped events is offered again with an event that has failed.
+            let was_accepted =
+                |history: &mut History| history.accepted_from_log.as_ref() == Some(&id);
+            if rest.is_empty() || !self.0.histories.with(key, was_accepted) {
+                self.send_from_log(key, &webhook, id, next).await?;
+            }
+            waiting = rest;
         }
-        Err(self.0.histories.with(key, History::next_log_pause))
+        Ok(())
     }
+
+    async fn send_from_log(
+        &self,
+        key: WebhookKey,
+        webhook: &EventWebhook,
+        id: String,
+        events: &[LogEvent],
+    ) -> Result<(), Duration> {
+        let histories = &self.0.histories;
+        if histories.is_paused(key, webhook) {
+            return Err(PAUSE_CHECK);
+        }
+        let events: Vec<_> = events.iter().map(|event| event.json.as_str()).collect();
+        let request = Request::new(id.clone(), webhook.format, &events);
+        if self.0.attempt(key, webhook, &request).await.error.is_some() {
+            return Err(histories.with(key, History::next_log_pause));
+        }
+        histories.with(key, |history| history.accepted_from_log = Some(id));
+        Ok(())
+    }
+}
+
+/// Made from the content, so that another node gives the same batch the same id, and no other batch has it.
+fn request_id(webhook: ObjectId, events: &[LogEvent]) -> String {
+    let [first, last] = [events.first(), events.last()]
+        .map(|event| event.map_or(EventCursor::START, |event| event.cursor));
+    format!("{webhook}-{first}-{last}-{}", events.len())
 }

@@ -2,40 +2,71 @@
 
 use std::borrow::Borrow;
 use std::sync::atomic::Ordering;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use tessera_egress::{RequestError, SigningKey};
+use tessera_egress::{BACKGROUND_REQUEST_TIME_MAX, RequestError, SigningKey};
 use tessera_tenancy::event_request::WebhookAttempt;
-use tessera_tenancy::object::EventWebhook;
+use tessera_tenancy::object::{EventWebhook, WebhookFormat};
+use tokio::time::Instant;
 
+use super::bounds::REQUESTED_PAUSE_MAX;
+use super::history::RequestedPause;
 use super::{Shared, WebhookKey};
 use crate::event::short_text;
 
-/// Several events in one request (`CloudEvents`, JSON batch format).
-const CONTENT_TYPE: &str = "application/cloudevents-batch+json";
+/// The status with which a receiver says that it wants no more requests.
+const GONE: u16 = 410;
 
 /// What is the same in each attempt, so that the receiver notices what it has already.
 pub(super) struct Request {
     id: String,
     events: u32,
+    content_type: &'static str,
     body: Bytes,
+    time_max: Duration,
 }
 
 /// Why a request was not accepted.
 struct Failure {
     status: Option<u16>,
+    /// For how long the receiver wants no request.
+    pause: Option<Duration>,
     for_operator: String,
     for_tenant: String,
 }
 
+/// How many of the events that wait go into the next request.
+pub(super) fn events_per_request(format: WebhookFormat, waiting: usize) -> usize {
+    match format {
+        WebhookFormat::Batch => waiting,
+        WebhookFormat::Single => waiting.min(1),
+    }
+}
+
 impl Request {
-    pub(super) fn new(id: String, events: &[impl Borrow<str>]) -> Self {
+    /// Takes as many events as [`events_per_request`] says.
+    pub(super) fn new(id: String, format: WebhookFormat, events: &[impl Borrow<str>]) -> Self {
+        debug_assert_eq!(events.len(), events_per_request(format, events.len()));
+        let (content_type, body) = match format {
+            WebhookFormat::Batch => (
+                "application/cloudevents-batch+json",
+                format!("[{}]", events.join(",")),
+            ),
+            WebhookFormat::Single => ("application/json", events.concat()),
+        };
         Self {
             id,
             events: u32::try_from(events.len()).unwrap_or(u32::MAX),
-            body: format!("[{}]", events.join(",")).into(),
+            content_type,
+            body: body.into(),
+            time_max: BACKGROUND_REQUEST_TIME_MAX,
         }
+    }
+
+    /// The same request with a shorter timeout.
+    pub(super) fn within(self, time_max: Duration) -> Self {
+        Self { time_max, ..self }
     }
 }
 
@@ -67,6 +98,12 @@ impl Shared {
                 {
                     tracing::warn!(%tenant, webhook = %name, error = failure.for_operator, "a webhook takes no events");
                 }
+                if let Some(pause) = failure.pause {
+                    let (until, webhook) = (Instant::now() + pause, webhook.clone());
+                    self.histories.with(key, |history| {
+                        history.requested_pause = Some(RequestedPause { until, webhook });
+                    });
+                }
                 (failure.status, Some(failure.for_tenant))
             }
         };
@@ -92,30 +129,54 @@ impl Shared {
         let to = to.map_err(|error| Failure::new(None, error.to_string()))?;
         let keys = SigningKey::parse_all(webhook.secret.signing_keys(seconds));
         let keys = keys.map_err(|error| Failure::new(None, error.to_string()))?;
-        let sending = self.client.post_signed(
+        let mut headers = vec![("content-type", request.content_type)];
+        headers.extend(webhook.headers.expose());
+        let client = self.client.clone().with_time(request.time_max);
+        let sending = client.post_signed(
             &to,
             &keys,
             (&request.id, seconds),
-            CONTENT_TYPE,
+            &headers,
             request.body.clone(),
         );
         // The body does not matter.
-        let status = match sending.await {
-            Ok(response) => response.status,
-            Err(RequestError::ResponseTooLong { status, .. }) => status,
+        let (status, retry_after) = match sending.await {
+            Ok(response) => (response.status, response.retry_after),
+            Err(RequestError::ResponseTooLong {
+                status,
+                retry_after,
+                ..
+            }) => (status, retry_after),
             Err(error) => return Err(error.into()),
         };
         match status {
             200..300 => Ok(status),
-            _ => Err(Failure::new(Some(status), format!("status {status}"))),
+            _ => Err(Failure::of_response(status, retry_after)),
         }
     }
 }
 
 impl Failure {
+    fn of_response(status: u16, retry_after: Option<Duration>) -> Self {
+        let (pause, cause) = match (status, retry_after) {
+            (GONE, _) => (REQUESTED_PAUSE_MAX, "(Gone)"),
+            (_, Some(pause)) => (pause.min(REQUESTED_PAUSE_MAX), "with Retry-After"),
+            (_, None) => return Self::new(Some(status), format!("status {status}")),
+        };
+        let seconds = pause.as_secs();
+        let text = format!(
+            "status {status} {cause}: nothing is sent for {seconds} seconds, unless the webhook is changed"
+        );
+        Self {
+            pause: Some(pause),
+            ..Self::new(Some(status), text)
+        }
+    }
+
     fn new(status: Option<u16>, text: String) -> Self {
         Self {
             status,
+            pause: None,
             for_operator: text.clone(),
             for_tenant: text,
         }
@@ -139,6 +200,7 @@ impl From<RequestError> for Failure {
         };
         Self {
             status: None,
+            pause: None,
             for_operator: error.to_string(),
             for_tenant,
         }

@@ -25,6 +25,9 @@ use crate::state::FrontendState;
 
 /// Events that a reader takes at once.
 const BATCH_EVENTS_MAX: u32 = 100;
+/// For how long a reader takes parts of a batch before its cursor moves. Each move costs a commit, and the next leader
+/// repeats what was taken since the last one.
+const CURSOR_LAG_MAX: Duration = Duration::from_secs(2);
 /// Tenants whose turns run at the same time. A turn can wait for seconds, if a store or another node does not answer.
 const TURNS_AT_ONCE: usize = 64;
 /// Tenants that are looked at before other tasks run.
@@ -204,21 +207,38 @@ async fn forward(
         .await?)
 }
 
-/// Offers a reader its next batch until it takes it, and moves its cursor.
+/// Offers a reader its next batch until it takes all or a part of it, and moves its cursor.
 async fn feed(state: &FrontendState, tenant: TenantId, reader: ObjectId) -> Result<(), LogError> {
     let work = current_work(state, tenant).await?;
     let cursor = work.and_then(|work| cursor_in(&work, reader));
     let (Some(cursor), Some(readers)) = (cursor, state.events.log_readers()) else {
         return Ok(());
     };
-    let (events, next) = next_batch(state, tenant, cursor.position)?;
-    while !events.is_empty()
-        && let Err(pause) = readers.deliver(tenant, reader, events.clone()).await
-    {
-        if !pause_reader(state, tenant, (reader, cursor), pause).await {
-            return Ok(());
+    let (events, end) = next_batch(state, tenant, cursor.position)?;
+    let (mut taken, move_at) = (0, Instant::now() + CURSOR_LAG_MAX);
+    while taken < events.len() && (taken == 0 || Instant::now() < move_at) {
+        let rest = &events[taken..];
+        // Asked before each attempt, because the reader may have been changed.
+        let count = readers
+            .batch_end(tenant, reader, rest)
+            .map_or(rest.len(), |last| last + 1);
+        match readers
+            .deliver(tenant, reader, rest[..count].to_vec())
+            .await
+        {
+            Ok(()) => taken += count,
+            // The cursor moves up to the event that fails, and the next job repeats that.
+            Err(_) if taken > 0 => break,
+            Err(pause) => {
+                if !pause_reader(state, tenant, (reader, cursor), pause).await {
+                    readers.end_pause(tenant, reader);
+                    return Ok(());
+                }
+            }
         }
     }
+    let last_of_part = events[..taken].last().filter(|_| taken < events.len());
+    let next = last_of_part.map_or(end, |last| last.cursor);
     move_cursor(state, tenant, reader, (cursor.position, next)).await
 }
 

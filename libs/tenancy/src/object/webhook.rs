@@ -1,5 +1,6 @@
-//! What both planes know of webhooks: their secrets, and the types of events.
+//! What both planes know of webhooks: their secrets, headers and formats, and the types of events.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,59 @@ pub const LOG_EVENT_TYPES: [&str; 6] = [
 
 /// The type of the event that says that others are gone.
 pub const DROPPED_EVENT_TYPE: &str = "tessera.events.dropped.v1";
+
+/// How many events a request to an event webhook has.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WebhookFormat {
+    /// A list of events.
+    #[default]
+    Batch,
+    /// One event.
+    Single,
+}
+
+impl WebhookFormat {
+    /// Whether it is the default, which is not stored.
+    pub const fn is_batch(&self) -> bool {
+        matches!(self, Self::Batch)
+    }
+}
+
+/// The headers that a tenant adds to the requests to its webhook. Their values are secrets, which `Debug` does not show.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct WebhookHeaders(BTreeMap<String, String>);
+
+impl WebhookHeaders {
+    /// Takes values by name.
+    pub const fn new(values: BTreeMap<String, String>) -> Self {
+        Self(values)
+    }
+
+    /// Whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Their names, which may be shown.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    /// Their names and values, only for a request to the webhook.
+    pub fn expose(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+}
+
+impl fmt::Debug for WebhookHeaders {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.names()).finish()
+    }
+}
 
 /// The key that requests to a webhook are signed with: `whsec_` and Base64 (standardwebhooks.com). After a rotation it
 /// also holds the former key, so that the receiver has time to change. Nodes need both in plain text. `Debug` shows

@@ -1,10 +1,12 @@
 //! `tessera login-webhook` and `tessera event-webhook`: web services that decide who may connect, or that get events.
 
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use tessera_api_types::{
-    EventWebhook, EventWebhookPut, LoginWebhook, LoginWebhookPut, ObjectInfo, Secret,
+    EventWebhook, EventWebhookPut, LoginWebhook, LoginWebhookPut, ObjectInfo, Secret, WebhookFormat,
 };
 use time::OffsetDateTime;
 
@@ -13,6 +15,8 @@ use super::client::time_text;
 use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
+use crate::exit::WrongArgument;
+use crate::input::read_text;
 use crate::output::{Table, note};
 
 #[derive(Debug, clap::Args)]
@@ -56,7 +60,8 @@ pub(crate) struct EventWebhookArgs {
 enum EventAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates an event webhook and shows its secret, or replaces one whole. Its secret stays.
+    /// Creates an event webhook and shows its secret, or replaces one whole. Its secret stays, and so do its headers unless
+    /// others are given.
     Set {
         #[command(flatten)]
         set: SetArgs,
@@ -66,9 +71,30 @@ enum EventAction {
         /// A type of event that it gets. May be given several times. Default: all.
         #[arg(long = "event", value_name = "TYPE")]
         events: Vec<String>,
+        /// Whether a request has a list of events, or one event as `application/json`. Default: batch.
+        #[arg(long, value_parser = ["batch", "single"])]
+        format: Option<String>,
+        #[command(flatten)]
+        headers: HeaderArgs,
     },
     /// Creates a new secret and shows it. For a while, requests are signed with both the new and the former one.
     Rotate(RotateArgs),
+}
+
+#[derive(Debug, clap::Args)]
+struct HeaderArgs {
+    /// A header for each request, as `NAME: VALUE`. `@FILE` reads one from each line of a file. May be given several
+    /// times. Values cannot be shown again.
+    #[arg(
+        long = "header",
+        value_name = "HEADER",
+        env = "TESSERA_WEBHOOK_HEADER",
+        hide_env_values = true
+    )]
+    lines: Vec<String>,
+    /// Removes all headers.
+    #[arg(long, conflicts_with = "lines")]
+    no_headers: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -129,10 +155,19 @@ impl EventWebhookArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             EventAction::Object(action) => action.run::<EventWebhook>(&client, format).await,
-            EventAction::Set { set, url, events } => {
+            EventAction::Set {
+                set,
+                url,
+                events,
+                format: body_format,
+                headers,
+            } => {
                 let mut put = EventWebhookPut::default();
                 put.url = url;
                 put.events = events;
+                put.format =
+                    (body_format.as_deref() == Some("single")).then_some(WebhookFormat::Single);
+                put.headers = headers.read()?;
                 set.put::<EventWebhook>(&client, format, &put).await
             }
             EventAction::Rotate(RotateArgs {
@@ -155,6 +190,30 @@ impl EventWebhookArgs {
                 show_written(format, rotated)
             }
         }
+    }
+}
+
+impl HeaderArgs {
+    /// `None`: the webhook keeps its headers. No error repeats a line, which has a secret.
+    fn read(&self) -> anyhow::Result<Option<BTreeMap<String, Secret>>> {
+        let wrong = |why: &str| WrongArgument(format!("--header {why}"));
+        let mut headers = BTreeMap::new();
+        for given in &self.lines {
+            let text = match given.strip_prefix('@') {
+                Some(file) => read_text(Path::new(file))?,
+                None => given.clone(),
+            };
+            ensure!(!text.trim().is_empty(), wrong("is empty"));
+            for line in text.lines().filter(|line| !line.trim().is_empty()) {
+                let (name, value) = line
+                    .split_once(':')
+                    .ok_or_else(|| wrong("must have the form `NAME: VALUE`"))?;
+                let former =
+                    headers.insert(name.trim().to_owned(), Secret::new(value.trim().to_owned()));
+                ensure!(former.is_none(), wrong("has the same name twice"));
+            }
+        }
+        Ok((self.no_headers || !headers.is_empty()).then_some(headers))
     }
 }
 
@@ -206,13 +265,20 @@ impl Printed for EventWebhook {
     }
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "url", "events"]);
+        let mut table = Table::new(&["name", "url", "events", "format", "headers"]);
         for webhook in objects {
             let events = match webhook.events.as_slice() {
                 [] => "all".to_owned(),
                 events => events.join(", "),
             };
-            table.row([webhook.info.name.to_string(), webhook.url.clone(), events]);
+            let is_single = webhook.format == Some(WebhookFormat::Single);
+            table.row([
+                webhook.info.name.to_string(),
+                webhook.url.clone(),
+                events,
+                if is_single { "single" } else { "batch" }.to_owned(),
+                webhook.header_names.join(", "),
+            ]);
         }
         table
     }
@@ -223,5 +289,36 @@ impl Printed for EventWebhook {
 
     fn new_secret(&self) -> Option<&str> {
         self.secret.as_ref().map(Secret::expose)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn headers_are_given_kept_or_removed() {
+        let read = |lines: &[&str], no_headers| {
+            let lines = lines.iter().map(|line| (*line).to_owned()).collect();
+            HeaderArgs { lines, no_headers }
+                .read()
+                .map(|headers| json!(headers))
+        };
+        assert_eq!(read(&[], false).unwrap(), json!(null));
+        assert_eq!(read(&[], true).unwrap(), json!({}));
+        assert_eq!(
+            read(&["A: b:c d", "E:f\r\n"], false).unwrap(),
+            json!({"A": "b:c d", "E": "f"})
+        );
+        for wrong in ["", "A=secret", "A: secret\nA: secret"] {
+            assert!(
+                !read(&[wrong], false)
+                    .unwrap_err()
+                    .to_string()
+                    .contains("secret")
+            );
+        }
     }
 }

@@ -27,8 +27,9 @@ def verify_event_webhook(secret: str, headers: Headers, body: str | bytes) -> li
     Raises:
         InvalidSignatureError: Respond with 401.
     """
-    events: list[Event] = _verify(secret, headers, body)
-    return events
+    events: list[Event] | Event = _verify(secret, headers, body)
+    # A webhook with the format `single` gets an event without a list around it.
+    return events if isinstance(events, list) else [events]
 
 
 def verify_login_webhook(secret: str, headers: Headers, body: str | bytes) -> dict[str, Any]:

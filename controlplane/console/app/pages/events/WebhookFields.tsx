@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { ALL_TYPES, EVENT_TYPES } from "../../parts/events/types";
 import type { Bind } from "../../ui/draft";
 import { FieldGroup } from "../../ui/Field";
-import { Checkbox, RadioField, TextField } from "../../ui/fields";
+import { Checkbox, RadioField, TextArea, TextField } from "../../ui/fields";
 import type { WebhookDraft } from "./webhookDraft";
 
 const SELECTIONS = [
@@ -10,14 +10,25 @@ const SELECTIONS = [
   { value: "some", label: "Only some events" },
 ] as const;
 
-export function WebhookFields({ bind }: { bind: Bind<WebhookDraft> }): ReactNode {
+const FORMATS = [
+  { value: "batch", label: "A list of events", hint: "As application/cloudevents-batch+json. This is faster." },
+  { value: "single", label: "One event", hint: "As application/json, which most services read." },
+] as const;
+
+interface Props {
+  bind: Bind<WebhookDraft>;
+  /** Those of the stored headers. */
+  headerNames?: readonly string[] | undefined;
+}
+
+export function WebhookFields({ bind, headerNames }: Props): ReactNode {
   const selection = bind("selection");
   const { value: chosen, onChange, pointer } = bind("events");
   return (
     <>
       <TextField
         label="Address"
-        hint="It must answer a POST with a status of 200 to 299 within 5 seconds."
+        hint="It must answer a POST with a status of 200 to 299 within 15 seconds."
         placeholder="https://example.com/events"
         inputMode="url"
         isMono
@@ -38,6 +49,34 @@ export function WebhookFields({ bind }: { bind: Bind<WebhookDraft> }): ReactNode
             ))}
           </div>
         </FieldGroup>
+      )}
+      <RadioField label="Each request has" choices={FORMATS} {...bind("format")} />
+      <HeaderFields {...{ bind, headerNames }} />
+    </>
+  );
+}
+
+function HeaderFields({ bind, headerNames = [] }: Props): ReactNode {
+  const { value: replaces, onChange } = bind("replacesHeaders");
+  const hasHeaders = headerNames.length > 0;
+  return (
+    <>
+      <Checkbox
+        label={hasHeaders ? "Replace the headers" : "Add headers"}
+        hint={hasHeaders ? `Requests have ${headerNames.join(", ")}.` : "For a service that needs a token or a key."}
+        pointer={replaces ? undefined : "/headers"}
+        value={replaces}
+        onChange={onChange}
+      />
+      {replaces && (
+        <TextArea
+          label="Headers"
+          hint="One in each line, or none. Their values cannot be shown again."
+          placeholder="Authorization: Bearer …"
+          isOptional
+          isMono
+          {...bind("headers")}
+        />
       )}
     </>
   );

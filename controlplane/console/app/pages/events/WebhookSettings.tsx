@@ -42,9 +42,13 @@ export function WebhookSettings({ webhook, onDeleted }: Props): ReactNode {
         needs="tenants:write"
         send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), { ...APPLIED, ifMatch: etag })}
         done="The webhook is saved."
-        onDone={(saved) => setEtag(saved.etag)}
+        onDone={(saved) => {
+          setEtag(saved.etag);
+          bind("replacesHeaders").onChange(false);
+          bind("headers").onChange("");
+        }}
       >
-        <WebhookFields bind={bind} />
+        <WebhookFields bind={bind} headerNames={webhook.data.header_names} />
       </Form>
       <hr />
       <Section

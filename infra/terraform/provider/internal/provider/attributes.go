@@ -83,17 +83,21 @@ func textWithDefault(description, value string) schema.StringAttribute {
 	}
 }
 
-func setWithDefault(description string, values ...string) schema.SetAttribute {
+func textSet(values []string) types.Set {
 	elements := make([]attr.Value, len(values))
 	for i, value := range values {
 		elements[i] = types.StringValue(value)
 	}
+	return types.SetValueMust(types.StringType, elements)
+}
+
+func setWithDefault(description string, values ...string) schema.SetAttribute {
 	return schema.SetAttribute{
 		Description: description,
 		ElementType: types.StringType,
 		Optional:    true,
 		Computed:    true,
-		Default:     setdefault.StaticValue(types.SetValueMust(types.StringType, elements)),
+		Default:     setdefault.StaticValue(textSet(values)),
 	}
 }
 

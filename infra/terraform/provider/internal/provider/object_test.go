@@ -137,6 +137,30 @@ func TestAccCertificateAuthority(t *testing.T) {
 	})
 }
 
+func TestAccWebhookHeaders(t *testing.T) {
+	i := connect(t, "webhook-headers")
+	const it = "tessera_event_webhook.it"
+	// No device connects, so nothing is sent to these addresses.
+	config := func(host, more string) string {
+		return i.tenant(`plan = "pro"`) + webhookAt("tessera_event_webhook", "https://"+host+".invalid/", more)
+	}
+	const options = "format = \"single\"\nheaders_wo = { Authorization = \"Bearer x\" }\nheaders_wo_version = 1"
+	hasOptions := all(
+		i.has(i.path(eventWebhooks, "main"), `"header_names":["Authorization"]`),
+		i.has(i.path(eventWebhooks, "main"), `"format":"single"`),
+		resource.TestCheckNoResourceAttr(it, "headers_wo.Authorization"),
+	)
+	i.run([]resource.TestStep{
+		{Config: config("one", options), Check: hasOptions},
+		importsInTenant(it, i.slug+"/main", "secret", "headers_wo_version"),
+		{Config: config("two", options), Check: hasOptions},
+		{
+			Config: config("two", ""),
+			Check:  all(i.has(i.path(eventWebhooks, "main"), `"format":"batch"`), resource.TestCheckResourceAttr(it, "header_names.#", "0")),
+		},
+	})
+}
+
 func TestAccWebhooks(t *testing.T) {
 	i := connect(t, "webhooks")
 	// No device connects, so nothing is sent to these addresses.

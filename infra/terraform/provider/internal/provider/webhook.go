@@ -1,12 +1,16 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 
+	"github.com/hashicorp/terraform-plugin-framework-validators/int64validator"
+	"github.com/hashicorp/terraform-plugin-framework-validators/mapvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/int64default"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"tessera.internal/tessera"
@@ -67,13 +71,38 @@ func (w *webhook) keepSecret(secret tessera.Secret) (needsRotation bool) {
 
 type eventWebhook struct {
 	webhook
-	Events []string `tfsdk:"events"`
+	Events         []string              `tfsdk:"events"`
+	Format         tessera.WebhookFormat `tfsdk:"format"`
+	Headers        map[string]string     `tfsdk:"headers_wo"`
+	HeadersVersion types.Int64           `tfsdk:"headers_wo_version"`
+	HeaderNames    types.Set             `tfsdk:"header_names"`
 }
 
 func (*eventWebhook) schema() schema.Schema {
 	return objectSchema("A web service that gets the tenant's events.", webhookAttributes(), attributes{
 		"events": setWithDefault("The types of events that it gets. Default: all."),
+		"format": textWithDefault("With batch, a request has a list of events. With single, it has one event.", "batch"),
+		"headers_wo": schema.MapAttribute{
+			Description: "Headers for each request, such as Authorization. They are not stored in the state.",
+			ElementType: types.StringType,
+			Optional:    true,
+			Sensitive:   true,
+			WriteOnly:   true,
+			Validators:  []validator.Map{mapvalidator.AlsoRequires(path.MatchRoot("headers_wo_version"))},
+		},
+		"headers_wo_version": schema.Int64Attribute{
+			Description: "Change it to send headers_wo again.",
+			Optional:    true,
+			Validators:  []validator.Int64{int64validator.AlsoRequires(path.MatchRoot("headers_wo"))},
+		},
+		"header_names": schema.SetAttribute{Description: "The names of its headers.", ElementType: types.StringType, Computed: true},
 	})
+}
+
+func (w *eventWebhook) identify(ctx context.Context, op operation, id string) error {
+	// The state takes no set without a type of elements.
+	w.HeaderNames = textSet(nil)
+	return w.object.identify(ctx, op, id)
 }
 
 func (w *eventWebhook) read(ctx context.Context, op operation) (string, error) {
@@ -82,18 +111,42 @@ func (w *eventWebhook) read(ctx context.Context, op operation) (string, error) {
 		return "", err
 	}
 	w.URL, w.Events = found.URL, asSet(found.Events)
+	w.Format = cmp.Or(found.Format, tessera.WebhookFormatBatch)
+	names := textSet(found.HeaderNames)
+	// Somebody else has changed the headers. Without a version in the state, the next apply sets them again.
+	if !w.HeaderNames.IsUnknown() && !w.HeaderNames.Equal(names) {
+		w.HeadersVersion = types.Int64Null()
+	}
+	w.HeaderNames = names
 	return found.ETag, nil
+}
+
+// body leaves the headers alone if the configuration has never had any, since it could not restore them.
+func (w *eventWebhook) body(ctx context.Context, op operation, before eventWebhook) tessera.EventWebhookPut {
+	body := tessera.EventWebhookPut{URL: w.URL, Events: w.Events}
+	// Older control planes refuse the member.
+	if w.Format != tessera.WebhookFormatBatch {
+		body.Format = w.Format
+	}
+	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("headers_wo"), &body.Headers)...)
+	if body.Headers == nil && !before.HeadersVersion.IsNull() {
+		body.Headers = map[string]tessera.Secret{}
+	}
+	return body
 }
 
 func (w *eventWebhook) create(ctx context.Context, op operation) error {
 	return createIfAbsent(ctx, op, w.Name, w)
 }
 
-func (w *eventWebhook) update(ctx context.Context, op operation, _ eventWebhook, etag string) error {
-	body := tessera.EventWebhookPut{URL: w.URL, Events: w.Events}
-	stored, err := op.client.PutEventWebhook(ctx, w.TenantID, w.Name, body, op.write(etag)...)
-	if err != nil || !w.keepSecret(stored.Secret) {
+func (w *eventWebhook) update(ctx context.Context, op operation, before eventWebhook, etag string) error {
+	stored, err := op.client.PutEventWebhook(ctx, w.TenantID, w.Name, w.body(ctx, op, before), op.write(etag)...)
+	if err != nil {
 		return err
+	}
+	w.HeaderNames = textSet(stored.HeaderNames)
+	if !w.keepSecret(stored.Secret) {
+		return nil
 	}
 	options := append(op.write(""), tessera.RotateEventWebhookParams{OverlapSeconds: w.Overlap})
 	if stored, err = op.client.RotateEventWebhook(ctx, w.TenantID, w.Name, options...); err == nil {
