@@ -112,6 +112,8 @@ async fn until_answered(publisher: &mut v5::Client, payload: &str, expected: Pub
 async fn a_node_on_a_full_disk_refuses_only_messages_that_must_be_stored() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
+    let chosen = sandbox.tessera("tenant set demo over_rate=refuse").await;
+    assert!(chosen.status.success(), "{}", text(&chosen.stderr));
     let login = Login::of(&dev.ready, 0);
     let arguments = arguments_of(dev.pids()[0]);
     dev.stop().await;

@@ -6,6 +6,13 @@ use crate::dev::{Sandbox, text};
 async fn a_refusal_names_the_quota_and_a_higher_limit_applies_at_once() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
+    let slowed = sandbox
+        .tessera("pub --tenant tiny --repeat 400 backlog hello")
+        .await;
+    assert!(slowed.status.success(), "{}", text(&slowed.stderr));
+
+    let chosen = sandbox.tessera("tenant set tiny over_rate=refuse").await;
+    assert!(chosen.status.success(), "{}", text(&chosen.stderr));
     let storm = "pub --tenant tiny --repeat 1000 -o json storm hello";
     let refused = sandbox.tessera(storm).await;
     assert_eq!(refused.status.code(), Some(7), "{}", text(&refused.stderr));

@@ -47,6 +47,14 @@ test("an administrator's override reaches a device, and the customer sees it", a
   expect(await connections()).toMatchObject({ source: "plan" });
 });
 
+test("dropped messages are shown with their cause", async ({ page, customer, connect }) => {
+  const device = await connect(await customer.addCredential("pump"), "pump");
+  await device.publishAsync("$delayed/5/valve", "open");
+  await page.goto(customer.path("limits"));
+  await expect(page.getByRole("table", { name: "Dropped messages" })).toContainText(/not accepted.*1 message/);
+  await expectAccessible(page);
+});
+
 test("an owner changes a setting and the labels, and deletes the tenant once its protection is lifted", async ({
   page,
   customer,

@@ -3,5 +3,6 @@
 //! `turns` bounds how many busy connections run at once. `throttle` limits the work of busy tenants while quiet ones
 //! have to wait.
 
+pub(crate) mod line;
 pub(crate) mod throttle;
 pub(crate) mod turns;

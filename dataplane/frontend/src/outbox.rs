@@ -68,7 +68,7 @@ use crate::outbox::keep_alive::{KeepAlive, Watched};
 
 pub(crate) use burst::DeferredWakeups;
 pub(crate) use end_reason::EndReason;
-pub(crate) use held::{HeldCopies, HeldMessage, HeldOutcome, STALL_MAX, join_held};
+pub(crate) use held::{HeldCopies, HeldCopy, HeldMessage, HeldOutcome, STALL_MAX, join_held};
 pub(crate) use ids::{ConnectionId, ConnectionKey, ListedClient};
 pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;
@@ -307,11 +307,11 @@ impl Outbox {
         inspect(&state.outbound, state.buffer.len())
     }
 
-    /// Whether the client can be sent a message of QoS 1 or 2 at once.
+    /// Whether the client can be sent a message of QoS 1 or 2 at once, and is not busy.
     pub(crate) fn has_credit(&self) -> bool {
         let state = self.state.lock();
         let has_room = state.buffer.len() < state.outbound.bounds().buffer_bytes_max;
-        !state.ended && state.outbound.window_room() > 0 && has_room
+        !state.ended && state.outbound.room_until_busy() > 0 && has_room
     }
 
     /// Asks the connection to become a stored member of its shared subscriptions, because others are.

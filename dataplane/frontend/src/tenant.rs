@@ -7,14 +7,18 @@
 //! - `retained_in_flight` tracks retained messages until they are stored, so that new subscribers miss none.
 //! - `deduplication` keeps a repeated QoS 2 message or will from reaching a connection twice.
 //! - `publisher_rights` checks whether the publisher of a stored message may still publish it.
+//! - `eviction` drops messages of abandoned sessions when the tenant's storage is full.
+//! - `response_locks` lets one HTTP request at a time take any message of a response topic.
 //! - `rng` picks a random member of a shared subscription.
 
 pub(crate) mod connection_limits;
 pub(crate) mod deduplication;
+pub(crate) mod eviction;
 mod future_slot;
 pub(crate) mod local;
 pub(crate) mod node_routes;
 pub(crate) mod publisher_rights;
+pub(crate) mod response_locks;
 pub(crate) mod retained_in_flight;
 pub(crate) mod rng;
 pub(crate) mod store_batch;
@@ -32,16 +36,21 @@ use tessera_inbox::{ClientLocator, Inbox, InsertRequest};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{StepBudget, Walks};
-use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions};
+use tessera_tenancy::{
+    NodeId, PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions,
+};
 
 use crate::counts::{AllCounts, TenantCounts};
+use crate::fairness::line::Line;
 use crate::metrics::Gauge;
 use crate::outbox::DeferredWakeups;
-use crate::peers::{PeerStream, ReceivedStreams};
+use crate::peers::{NodeFigures, PeerStream, ReceivedStreams};
 use crate::tenant::connection_limits::ConnectionLimits;
 use crate::tenant::deduplication::DeliveredPublishes;
+use crate::tenant::eviction::Eviction;
 use crate::tenant::local::LocalMembers;
 use crate::tenant::node_routes::NodeRoutes;
+use crate::tenant::response_locks::ResponseLocks;
 use crate::tenant::retained_in_flight::{RetainedInFlight, RetainedPut};
 use crate::tenant::rng::Rng;
 use crate::tenant::store_batch::StoreBatch;
@@ -74,6 +83,9 @@ pub(crate) struct Tenant {
     pub(crate) puts: StoreBatch<RetainedPut, Result<(), DeliveryError>>,
     /// Receivers that have messages of a burst, and are woken at its end.
     pub(crate) deferred_wakeups: Arc<DeferredWakeups>,
+    pub(crate) eviction: Eviction,
+    /// The connections whose next PUBLISH waits for a rate of the tenant.
+    pub(crate) publish_line: Line,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
@@ -84,6 +96,9 @@ pub(crate) struct Tenant {
     pub(crate) rng: Rng,
     /// Stored sessions whose client is connected to this node.
     pub(crate) stored_online: Gauge,
+    /// What the other nodes have counted when they last answered. It is empty until somebody subscribes to `$SYS/broker/`.
+    pub(crate) figures_of_others: Mutex<BTreeMap<NodeId, NodeFigures>>,
+    pub(crate) response_locks: ResponseLocks,
 }
 
 impl Tenant {
@@ -220,12 +235,16 @@ impl Tenants {
             inserts: StoreBatch::default(),
             puts: StoreBatch::default(),
             deferred_wakeups: Arc::default(),
+            eviction: Eviction::default(),
+            publish_line: Line::default(),
             received: ReceivedStreams::default(),
             peer_streams: Mutex::default(),
             dist: dist.clone(),
             share_turn: AtomicUsize::new(0),
             rng: Rng::new(RandomState::new().hash_one(id)),
             stored_online: Gauge::default(),
+            figures_of_others: Mutex::default(),
+            response_locks: ResponseLocks::default(),
         });
         known.insert(id, Arc::downgrade(&tenant));
         Ok(tenant)
@@ -234,6 +253,14 @@ impl Tenants {
     /// The memory of a tenant, if it has connections here.
     pub(crate) fn known(&self, id: TenantId) -> Option<Arc<Tenant>> {
         self.known.lock().get(&id).and_then(Weak::upgrade)
+    }
+
+    /// Reads the memory of a tenant, if it has connections here.
+    pub(crate) fn read<T>(&self, id: TenantId, read: impl FnOnce(&Tenant) -> T) -> Option<T> {
+        let tenant = self.known(id)?;
+        let value = read(&tenant);
+        self.release(tenant);
+        Some(value)
     }
 
     /// Whether a tenant has connections here.

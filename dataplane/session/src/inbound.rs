@@ -38,7 +38,7 @@ pub use event::{
     Accepted, ClientDisconnect, ConnectRequest, Event, InboundPublish, RefusedRepeat, RequestToken,
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
 };
-pub use publish::is_reserved;
+pub use publish::why_reserved;
 
 /// The state of a connection.
 ///
@@ -176,7 +176,7 @@ impl Inbound {
     }
 
     /// The configuration of [`Outbound`](crate::Outbound) for this client.
-    pub const fn outbound_config(
+    pub fn outbound_config(
         &self,
         numbering: Numbering,
         bounds: &'static OutboundBounds,
@@ -184,7 +184,7 @@ impl Inbound {
         OutboundConfig {
             version: self.client.version,
             numbering,
-            receive_maximum: self.client.receive_maximum,
+            receive_maximum: self.client.receive_maximum.min(self.limits.inflight_max),
             packet_bytes_max: self.client.packet_bytes_max,
             topic_alias_maximum: self.client.topic_alias_maximum,
             bounds,

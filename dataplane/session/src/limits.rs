@@ -24,6 +24,8 @@ pub struct ServerLimits {
     /// as many, the server does not read from the client
     /// ([`Inbound::wants_packets`](crate::Inbound::wants_packets)).
     pub receive_maximum: u16,
+    /// How many messages to the client may be unacknowledged, also if it allows more. A version 3 client cannot set a limit.
+    pub inflight_max: u16,
     /// Size of the largest packet in bytes. The decoder enforces it. Here it is only announced.
     pub packet_bytes_max: u32,
     /// How many topic aliases a client may use; 0: none.
@@ -72,6 +74,7 @@ impl Default for ServerLimits {
     fn default() -> Self {
         Self {
             receive_maximum: 100,
+            inflight_max: u16::MAX,
             packet_bytes_max: 1024 * 1024,
             topic_alias_maximum: 16,
             maximum_qos: Qos::ExactlyOnce,

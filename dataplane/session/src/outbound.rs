@@ -71,7 +71,7 @@ impl Outbound {
             version: config.version,
             numbering: config.numbering,
             packet_bytes_max: config.packet_bytes_max,
-            window: Window::new(config.receive_maximum.max(1), bounds.window_max.max(1)),
+            window: Window::new(config.receive_maximum.max(1)),
             aliases: Aliases::new(config.topic_alias_maximum),
             queue: Queue::new(bounds),
             loans: Loans::default(),
@@ -111,13 +111,13 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
-        self.deliver_within(0, (message, grant), now, out)
+        self.deliver_within(self.bounds().window_kib_max, (message, grant), now, out)
     }
 
-    /// `wide`: see [`Window::admit`].
+    /// `kib_max`: see [`Window::admit`].
     fn deliver_within(
         &mut self,
-        wide: usize,
+        kib_max: u16,
         (message, grant): (&Message, &Grant<'_>),
         now: Duration,
         out: &mut BytesMut,
@@ -129,7 +129,7 @@ impl Outbound {
             Qos::AtMostOnce if self.is_full(out) => self.deliver_behind_large(message, grant, now),
             Qos::AtMostOnce => self.write_publish(message, grant, None, now, out),
             Qos::AtLeastOnce | Qos::ExactlyOnce => {
-                self.deliver_numbered(wide, (message, grant), now, out)
+                self.deliver_numbered(kib_max, (message, grant), now, out)
             }
         }
     }
@@ -146,8 +146,8 @@ impl Outbound {
         out: &mut BytesMut,
     ) -> Delivery {
         let sequence = self.window.next();
-        let wide = self.wide_window(message, grant.qos);
-        let delivery = self.deliver_within(wide, (message, grant), now, out);
+        let kib_max = self.window_for_loan(grant.qos);
+        let delivery = self.deliver_within(kib_max, (message, grant), now, out);
         match delivery {
             Delivery::Written => self.note_lent(sequence, grant, terms, message, now),
             Delivery::Queued => self.queue.lend_last(terms),
@@ -217,11 +217,11 @@ impl Outbound {
                 break;
             };
             let sequence = self.sequence(front.sequence);
-            let wide = match front.loan {
-                Some(_) => self.wide_window(&front.message, front.qos),
-                None => 0,
+            let kib_max = match front.loan {
+                Some(_) => self.window_for_loan(front.qos),
+                None => self.bounds().window_kib_max,
             };
-            let admission = self.window.admit(sequence, wide);
+            let admission = self.window.admit(sequence, kib_max);
             if admission == Admission::Closed {
                 break;
             }
@@ -236,12 +236,22 @@ impl Outbound {
         written
     }
 
-    /// How many QoS 1 and 2 messages could be written now without waiting.
+    /// How many small QoS 1 and 2 messages could be written now without waiting.
     pub fn window_room(&self) -> usize {
         match self.queue.large() {
-            None if !self.has_lent_enough() => self.window.room().saturating_sub(self.queue.len()),
+            None if !self.has_lent_enough() => self
+                .window
+                .room(self.bounds().window_kib_max)
+                .saturating_sub(self.queue.len()),
             None | Some(_) => 0,
         }
+    }
+
+    /// How many of those could be written before the client is [busy](OutboundBounds::busy_at).
+    pub fn room_until_busy(&self) -> usize {
+        let unacknowledged = usize::from(self.window.open()) + self.queue.len();
+        let room = usize::from(self.bounds().busy_at).saturating_sub(unacknowledged);
+        room.min(self.window_room())
     }
 
     /// What is still to be sent of the next large packet: of its head, and of its payload. It follows the PUBLISH packets
@@ -282,7 +292,7 @@ impl Outbound {
         self.queue.bounds()
     }
 
-    /// Changes the limits of the queue and the buffer; the window stays. No message is dropped. Held
+    /// Changes the limits. No message is dropped. Held
     /// messages that have room now are accepted.
     pub fn set_bounds(&mut self, bounds: &'static OutboundBounds) {
         self.queue.set_bounds(bounds);
@@ -384,13 +394,13 @@ impl Outbound {
 
     fn deliver_numbered(
         &mut self,
-        wide: usize,
+        kib_max: u16,
         (message, grant): (&Message, &Grant<'_>),
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
         let sequence = self.sequence(grant.sequence);
-        let admission = self.window.admit(sequence, wide);
+        let admission = self.window.admit(sequence, kib_max);
         if admission == Admission::Known || self.is_queued(grant.sequence) {
             return Delivery::Known;
         }
@@ -427,14 +437,12 @@ impl Outbound {
         is_written
     }
 
-    /// How many messages may be unacknowledged if this one, of a shared subscription, is written.
-    fn wide_window(&self, message: &Message, qos: Qos) -> usize {
-        match qos {
-            Qos::AtLeastOnce => {
-                self.bounds().wide_window_bytes / (message.body_bytes() + QUEUED_MESSAGE_BYTES)
-            }
-            // Once it is written, no other member may get it.
-            Qos::ExactlyOnce | Qos::AtMostOnce => 0,
+    /// The window for a message of a shared subscription. A busy client gets none of QoS 2, because no other member may get
+    /// such a message once it is written.
+    fn window_for_loan(&self, qos: Qos) -> u16 {
+        match qos == Qos::ExactlyOnce && self.window.open() >= self.bounds().busy_at {
+            true => 0,
+            false => self.bounds().window_kib_max,
         }
     }
 

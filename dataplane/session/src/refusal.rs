@@ -97,7 +97,7 @@ pub struct Refusal {
     /// The Server Reference for 0x9C and 0x9D.
     pub server_reference: Option<String>,
     /// What the decoder allows as answer, if it has refused the client's bytes before a CONNECT was
-    /// read.
+    /// read. For a CONNECT that was read, [`LastPacket::Close`] leaves out the CONNACK.
     pub answer: Option<LastPacket>,
 }
 

@@ -11,6 +11,7 @@
 //! - [`World`], [`Wire`]: what a run gives its clients. [`start`]: all clients of a tenant.
 //! - `device`: a client with random actions. `reader`: a client that reads retained messages. `dashboard`: subscribes
 //!   while a sensor retains values. `keeper`: publishes the messages that the run itself needs ([`set_sentinel`]).
+//! - `full_queue`: an MQTT 3 sensor that publishes more than the queue of an offline consumer holds.
 //! - `presence`: a client that collects events, and clients that never come back.
 //! - `session`: creates and handles packets, without a connection. `client_connection`: sends and receives them.
 //!   `names`: topics and filters.
@@ -26,6 +27,7 @@ mod answers;
 mod client_connection;
 mod dashboard;
 mod device;
+mod full_queue;
 mod idle;
 mod keeper;
 mod names;
@@ -52,6 +54,7 @@ pub use phases::{Phase, Phases};
 pub use recorder::Recorder;
 
 pub(crate) use answers::{Condition, DEGRADED_ANSWER_WITHIN};
+pub(crate) use full_queue::{QUEUE_MESSAGES, overfill_queue};
 pub(crate) use idle::take_turns;
 pub(crate) use keeper::publish_many;
 

@@ -1,20 +1,24 @@
 //! Tests that make one race between nodes happen, by slowing some of their calls. The time is simulated, so each run is
 //! the same. Each test is repeated with the nodes in all orders, because it does not choose which of them lead.
 
+mod abandoned_sessions;
 mod broadcasts;
 mod connections;
+mod consumers;
 mod exactly_once;
 mod full_queues;
 mod qos2_bursts;
 mod retained;
 mod spread;
+mod waiting;
 mod wills;
 
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use tessera_mqtt::{Message, Packet, ProtocolVersion, Publish, Qos, TopicName};
+use tessera_mqtt::{Ack, Message, Packet, PacketId, ProtocolVersion, Publish, Qos, TopicName};
 use tessera_shard::Lane;
+use tessera_tenancy::{LimitCode, SettingRow, SettingValues};
 use tokio::time::sleep;
 
 use crate::journal::Journal;
@@ -54,10 +58,14 @@ fn in_all_orders(scenario: impl AsyncFn(Tenant<'_>, [usize; 3]) -> Outcome) {
 }
 
 fn on_nodes(count: u64, scenario: impl for<'a> AsyncFnOnce(&'a Nodes<'a>) -> Outcome) {
+    on_plan(Plan::plain(1, count), scenario);
+}
+
+fn on_plan(plan: Plan, scenario: impl for<'a> AsyncFnOnce(&'a Nodes<'a>) -> Outcome) {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_time().start_paused(true).build().unwrap();
     runtime.block_on(async {
-        let world = World::new(Plan::plain(1, count), Journal::new(false));
+        let world = World::new(plan, Journal::new(false));
         world.start();
         let nodes = Nodes::serving(&world).await.unwrap();
         Box::pin(scenario(&nodes)).await.unwrap();
@@ -106,4 +114,62 @@ async fn payloads(device: &mut Device, after: Duration) -> Result<Vec<String>, F
     let messages = arrived(device, after).await?;
     let text = |publish: &Publish| String::from_utf8_lossy(&publish.payload).into_owned();
     Ok(messages.iter().map(text).collect())
+}
+
+/// Gives a tenant only these limits, and the settings of a new tenant with these changes.
+fn configure(
+    tenant: Tenant<'_>,
+    limits: &[(LimitCode, u64)],
+    settings: &[(&str, &str)],
+) -> Outcome {
+    tenant.set(|record| {
+        for (code, value) in limits {
+            record.limits = record.limits.clone().with(*code, Some(*value));
+        }
+        record.settings = SettingValues::for_new_tenant();
+        for (name, word) in settings {
+            record
+                .settings
+                .set(SettingRow::named(name).unwrap(), Some(word))?;
+        }
+        Ok(())
+    })
+}
+
+/// A PUBLISH whose payload and packet identifier are this number, which begins at 1.
+fn numbered(topic: &str, number: u16, qos: Qos) -> Publish {
+    let message = Message {
+        payload: number.to_string().into(),
+        ..message(topic, "", qos)
+    };
+    Publish::new(
+        message,
+        PacketId::new(number).filter(|_| qos != Qos::AtMostOnce),
+    )
+}
+
+fn numbers(messages: &[Publish]) -> Vec<u16> {
+    let number = |publish: &Publish| String::from_utf8_lossy(&publish.payload).trim().parse();
+    messages
+        .iter()
+        .map(|publish| number(publish).unwrap())
+        .collect()
+}
+
+/// Reads messages until none comes for a second. None is acknowledged.
+async fn until_quiet(device: &mut Device) -> Result<Vec<Publish>, Failure> {
+    let mut messages = Vec::new();
+    while let Ok(packet) = tokio::time::timeout(Duration::from_secs(1), device.next()).await {
+        if let Packet::Publish(publish) = packet? {
+            messages.push(publish);
+        }
+    }
+    Ok(messages)
+}
+
+async fn acknowledge(device: &mut Device, messages: &[Publish]) -> Outcome {
+    let ids = messages.iter().filter_map(|publish| publish.packet_id);
+    device
+        .send(ids.map(|id| Packet::PubAck(Ack::new(id))))
+        .await
 }

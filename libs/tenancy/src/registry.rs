@@ -39,6 +39,8 @@ pub struct SettingRow {
     pub values: &'static [&'static str],
     /// The value if none was ever set.
     pub if_unset: &'static str,
+    /// The value with which a tenant is created. It can change between releases without changing stored tenants.
+    pub for_new_tenant: &'static str,
 }
 
 settings! {
@@ -113,11 +115,11 @@ settings! {
         /// They may not.
         No = "no",
     }
-    /// What happens to a message that has waited a second for a limit of publishes per second.
-    over_rate: OverRate, if_unset: Refuse, values: {
-        /// QoS 1 and 2 of MQTT 5 are refused, QoS 0 is dropped.
+    /// Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full.
+    over_rate: OverRate, if_unset: Refuse, for_new_tenant: Wait, values: {
+        /// A CONNECT is refused. After a second, QoS 1 and 2 of MQTT 5 are refused, and QoS 0 is dropped.
         Refuse = "refuse",
-        /// It goes on waiting. For devices that do not look at reason codes.
+        /// Messages and CONNECTs wait, because most clients never repeat what was refused.
         Wait = "wait",
     }
     /// Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02).
@@ -143,6 +145,24 @@ settings! {
         Off = "off",
         /// Events of later connections are stored, and also published below `$SYS/events/`.
         On = "on",
+    }
+    /// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
+    /// and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+    max_inflight: MaxInflight, if_unset: Auto, values: {
+        /// Up to 8,192 small messages, or 8 MiB.
+        Auto = "auto",
+        /// One message.
+        One = "1",
+        /// Five messages.
+        Five = "5",
+        /// Ten messages.
+        Ten = "10",
+        /// Twenty messages.
+        Twenty = "20",
+        /// A hundred messages.
+        Hundred = "100",
+        /// A thousand messages.
+        Thousand = "1000",
     }
 }
 

@@ -24,18 +24,23 @@ pub struct UnknownValue {
 }
 
 impl SettingValues {
+    /// The settings with which a tenant is created.
+    pub fn for_new_tenant() -> Self {
+        TenantSettings::from_words(|name| Some(SettingRow::named(name)?.for_new_tenant)).into()
+    }
+
     /// Whether nothing was set.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Sets one setting to a value in words; `None` gives its default back.
+    /// Sets one setting to a value in words; `None` gives it the value of a new tenant.
     pub fn set(
         &mut self,
         setting: &'static SettingRow,
         word: Option<&str>,
     ) -> Result<(), UnknownValue> {
-        let word = word.unwrap_or(setting.if_unset);
+        let word = word.unwrap_or(setting.for_new_tenant);
         if !setting.values.contains(&word) {
             return Err(UnknownValue { setting });
         }
@@ -120,9 +125,18 @@ mod tests {
                 assert_eq!(whole[row.name], *word, "REST names every setting");
                 assert_eq!(whole.as_object().unwrap().len(), SETTINGS.len());
                 values.set(row, None).unwrap();
-                assert!(values.is_empty());
+                assert_eq!(values.effective().words()[at], row.for_new_tenant);
             }
         }
+    }
+
+    #[test]
+    fn a_new_tenant_waits_above_a_rate_and_a_stored_one_keeps_its_refusals() {
+        assert_eq!(
+            SettingValues::for_new_tenant(),
+            read(r#"{"over_rate":"wait"}"#)
+        );
+        assert_eq!(read("{}").effective().over_rate.as_str(), "refuse");
     }
 
     #[test]

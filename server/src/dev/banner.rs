@@ -216,7 +216,7 @@ impl Banner<'_> {
         let quota = LimitCode::PublishesPerSecond;
         writeln!(
             out,
-            "  Try a limit: the plan {plan} limits {quota} of tenant {slug}. These commands exceed the \
+            "  Try a limit: the plan {plan} limits {quota} of tenant {slug}. These commands are slowed by the \
              limit, raise it (this takes effect at once), and reset it:"
         )?;
         writeln!(

@@ -15,6 +15,7 @@ pub(super) async fn check(product: &Product, version: ProtocolVersion) {
     tenant.limit(Some(1)).await;
     let many = vec![publish(message("t", 1)); MANY];
     if version.is_v5() {
+        tenant.set("over_rate", Some("refuse")).await;
         refused(&tenant, many.clone()).await;
         tenant.set("over_rate", Some("wait")).await;
         waits(&tenant, Packet::PingReq, many).await;

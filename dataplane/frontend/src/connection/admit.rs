@@ -2,24 +2,17 @@
 //! knows a tenant's name cannot use them up.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use tessera_limits::{ConnectionPermit, SHARE_EVERY, TenantLimits, TenantRate};
+use tessera_limits::{ConnectionPermit, TenantLimits};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
 use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId, is_http_client};
-use tokio::time::sleep;
 
 use super::Connection;
 use super::completions::detail_of;
-use super::rate::debt_pause;
-use crate::clock::Clock;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{is_allowed, without_large_messages};
-
-/// How long a CONNECT may wait for this node to get a larger share of its tenant's rate.
-const SHARE_WAIT_MAX: Duration = SHARE_EVERY.saturating_mul(4);
 
 /// Counts a connection for the limit of its credential until the connection index has it.
 #[derive(Debug)]
@@ -87,7 +80,11 @@ impl Connection {
             .state
             .connections
             .permit_of(limits.tenant(), client, is_own);
-        let permit = previous.map_or_else(|| limits.try_connect(), |permit| permit.take_over());
+        let permit = match previous {
+            Some(permit) => permit.take_over(),
+            None if is_http_client(client.as_bytes()) => limits.try_connect_for_http(),
+            None => limits.try_connect(),
+        };
         permit.map_err(|refusal| at_limit(&refusal))
     }
 
@@ -126,35 +123,6 @@ impl Drop for Connecting<'_> {
         if let Some(count @ 2..) = connecting.remove(&self.principal) {
             connecting.insert(self.principal, count - 1);
         }
-    }
-}
-
-/// Charges a CONNECT to the rates of its tenant and its client. In a cluster, this node's share may be used up while the tenant
-/// is far below its limit. Then the CONNECT waits for a larger share, instead of being refused.
-pub(super) async fn charge_connect(
-    limits: &TenantLimits,
-    clock: Clock,
-    principal: PrincipalId,
-    client_id: Option<&ClientId>,
-) -> Result<(), Refusal> {
-    // With the principal, so that no other credential can use up the connections of a client.
-    let client = client_id.map(|id| (principal, id.as_bytes()));
-    let give_up_at = clock.instant_at(clock.now()) + SHARE_WAIT_MAX;
-    loop {
-        let now = clock.instant_at(clock.now());
-        let Err(refusal) = limits.admit_connect(client, now) else {
-            return Ok(());
-        };
-        let may_wait = refusal.limit == LimitCode::ConnectsPerSecond
-            && now < give_up_at
-            && limits.should_wait_for_share(TenantRate::Connects, now);
-        let Some(wait) = refusal.retry_after.filter(|_| may_wait) else {
-            return Err(Refusal {
-                reason: ReasonCode::ConnectionRateExceeded,
-                ..at_limit(&refusal)
-            });
-        };
-        sleep(debt_pause(wait)).await;
     }
 }
 

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use tessera_inbox::{Attached, SessionKind};
 use tessera_limits::TenantLimits;
-use tessera_login::{Attempt, DisclosedCause, Identity, LoggedIn, REFUSAL_STEP, Refused};
+use tessera_login::{
+    Attempt, DisclosedCause, Identity, LoggedIn, REFUSAL_STEP, Refused, RefusedCause,
+};
 use tessera_mqtt::{ClientId, Packet, ReasonCode, TopicName};
 use tessera_session::{
     Accepted, ConnectRequest, Event, Numbering, Outbound, Refusal, Sequence, assign_client_id,
@@ -19,9 +21,10 @@ use tokio::time::Instant;
 use tracing::Span;
 use tracing::field::{Empty, display};
 
-use super::admit::charge_connect;
 use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
+use super::connect_rate::TEMPORARY;
+use super::events::SentNames;
 use super::forward::Served;
 use super::inbox_session::InboxSession;
 use super::rate::{PendingCharges, RateLimit};
@@ -86,6 +89,7 @@ impl Connection {
                 if is_first {
                     received.truncate(received.len().saturating_sub(self.unread.len()));
                 }
+                let names = SentNames::of(&packet);
                 if let Packet::Connect(connect) = &packet
                     && connect.authentication_method.is_some()
                 {
@@ -100,6 +104,8 @@ impl Connection {
                 {
                     // Nor does the time say what was wrong.
                     tokio::time::sleep_until(answer_at).await;
+                } else if let (Err(violation), Some(names)) = (&event, &names) {
+                    self.report_invalid_connect(names, violation);
                 }
                 match event? {
                     Event::Connect(request) => {
@@ -207,9 +213,14 @@ impl Connection {
                 opened
             }
         };
-        opened
-            .inspect_err(|refusal| self.report_refused(&identity, client_id.as_ref(), refusal))?;
-        Ok(Served::Here)
+        let Err(refusal) = opened else {
+            return Ok(Served::Here);
+        };
+        self.report_refused(&identity, client_id.as_ref(), &refusal);
+        Err(match TEMPORARY.contains(&refusal.reason) {
+            true => self.for_retry(identity.tenant, refusal),
+            false => refusal,
+        })
     }
 
     /// The tenant of a device that has logged in, if it takes a new connection now.
@@ -232,7 +243,10 @@ impl Connection {
         // Bans come first, so that a banned client does not use up the tenant's rate of connections.
         let allowed = self.state.check_bans(identity, client, address);
         let admitted = match allowed.and_then(|()| self.admit(&limits, request)) {
-            Ok(()) => charge_connect(&limits, self.state.clock, identity.principal, client).await,
+            Ok(()) => {
+                self.charge_connect(&limits, identity.principal, client)
+                    .await
+            }
             refused @ Err(_) => refused,
         };
         if let Err(refusal) = admitted {
@@ -329,6 +343,7 @@ impl Connection {
             skipping: None,
             pending_qos0: 0,
             needs_flush,
+            awaits_room: false,
             waiting_bytes: 0,
             permit,
             outbox,
@@ -391,13 +406,21 @@ impl Connection {
             biased;
             outcome = state.login.log_in(&attempt) => outcome,
             () = self.closed_by_client() => {
+                state.report_abandoned_login(&attempt);
                 let text = "the client closed the connection before it was logged in";
                 return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
             }
         };
         outcome.map_err(|refused| {
             state.report_refused_login(&attempt, &refused);
-            refusal(&refused)
+            let is_temporary = matches!(
+                refused.cause,
+                RefusedCause::Busy | RefusedCause::NoKeys | RefusedCause::WebhookFailed(_)
+            );
+            match refused.tenant.filter(|_| is_temporary) {
+                Some(tenant) => self.for_retry(tenant, refusal(&refused)),
+                None => refusal(&refused),
+            }
         })
     }
 
@@ -422,7 +445,7 @@ impl Connection {
         session.outbox.open();
         self.state.wheel.watch(&session.outbox);
         self.register(&session);
-        let is_stored = session.inbox.has_queue();
+        let is_stored = session.inbox.has_queue() && !session.is_inner();
         session.tenant.stored_online.add(i64::from(is_stored));
         session.tenant.counts.note_connected();
         self.state

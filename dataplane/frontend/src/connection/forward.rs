@@ -52,7 +52,7 @@ impl Connection {
             .map_err(|error| {
                 tracing::debug!(%tenant, %error, "no other node takes a connection");
                 let text = "no node that serves this tenant can be reached";
-                Refusal::new(ReasonCode::ServerUnavailable, text)
+                self.for_retry(tenant, Refusal::new(ReasonCode::ServerUnavailable, text))
             })?;
         received.extend_from_slice(&std::mem::take(&mut self.unread));
         let (metrics, shutdown) = (&self.state.metrics, &self.state.shutdown);

@@ -1,11 +1,10 @@
 //! Takes the publishes right behind the present one from the bytes that were read, so that they can share its commands.
 
-use std::time::Duration;
-
 use tessera_mqtt::Packet;
 use tessera_session::{Event, InboundPublish};
 
 use super::publish::Admission;
+use super::rate::Pause;
 use super::steps::{ReceivedPublish, Step};
 use super::{Connection, End};
 use crate::clock::expiry_of;
@@ -23,7 +22,7 @@ pub(super) enum NextPacket {
     None,
     Decoded(Packet),
     Checked(Event),
-    Paused(ReceivedPublish, Duration),
+    Paused(ReceivedPublish, Pause),
     Invalid(End),
 }
 
@@ -57,8 +56,8 @@ impl Connection {
             NextPacket::None => return Ok(None),
             NextPacket::Decoded(packet) => self.handle_packet(packet, &self.traces())?,
             NextPacket::Checked(event) => event,
-            NextPacket::Paused(publish, wait) => {
-                return Ok(Some(Box::new(Step::Pause { publish, wait })));
+            NextPacket::Paused(publish, pause) => {
+                return Ok(Some(Box::new(Step::Pause { publish, pause })));
             }
             NextPacket::Invalid(end) => return Err(end),
         };
@@ -92,7 +91,7 @@ impl Connection {
             match self.admit_publish(&received.publish)? {
                 Admission::Accepted => publishes.push(received),
                 Admission::Refused => break,
-                Admission::Paused(wait) => return Ok(NextPacket::Paused(received, wait)),
+                Admission::Paused(pause) => return Ok(NextPacket::Paused(received, pause)),
             }
         }
         Ok(NextPacket::None)

@@ -6,15 +6,17 @@ use std::time::Duration;
 
 use tessera_mqtt::{Message, Qos, ReasonCode};
 use tessera_session::{InboundPublish, Ticket};
+use tessera_tenancy::is_http_client;
 use tokio::io::Interest;
 
 use super::completions::{PendingPublish, PublishOutcome};
-use super::rate::RateDecision;
+use super::rate::{Pause, RateDecision};
 use super::session::Session;
 use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
 use super::storing::OnRefusal;
 use super::{Connection, End};
 use crate::diagnostics::{Affected, Loss};
+use crate::outbox::bounds::can_ever_queue;
 use crate::publish::interleaving::can_interleave;
 use crate::publish::route::{BURST_RECEIVERS_MIN, FanOut, Publication, Routed, Transient};
 use crate::publish::targets::{Origin, TargetCache, Targets};
@@ -32,8 +34,8 @@ pub(super) enum Admission {
     Accepted,
     /// It needs nothing more: its answer is prepared.
     Refused,
-    /// It is tried again after this time.
-    Paused(Duration),
+    /// It is tried again after this pause.
+    Paused(Pause),
 }
 
 impl Connection {
@@ -43,10 +45,18 @@ impl Connection {
         publish: ReceivedPublish,
     ) -> Result<Option<Box<Step>>, End> {
         match self.admit_publish(&publish.publish)? {
-            Admission::Accepted => {}
-            Admission::Refused => return Ok(None),
-            Admission::Paused(wait) => return Ok(Some(Box::new(Step::Pause { publish, wait }))),
+            Admission::Accepted => self.route_publish(publish),
+            Admission::Refused => Ok(None),
+            Admission::Paused(pause) => Ok(Some(Box::new(Step::Pause { publish, pause }))),
         }
+    }
+
+    /// The same for a message that is [admitted](Self::admit_publish).
+    #[inline]
+    pub(super) fn route_publish(
+        &mut self,
+        publish: ReceivedPublish,
+    ) -> Result<Option<Box<Step>>, End> {
         let is_persistent = |session: &Session| session.inbox.is_persistent();
         if publish.publish.message.qos == Qos::ExactlyOnce
             && self.session.as_deref().is_some_and(is_persistent)
@@ -64,20 +74,25 @@ impl Connection {
         let Some(session) = &mut self.session else {
             return Ok(Admission::Refused);
         };
+        if session.awaits_room
+            && let Some(ticket) = publish.ticket
+        {
+            self.ignore_publish(ticket, publish.message.body_bytes());
+            return Ok(Admission::Refused);
+        }
         // Some receivers may have such a message. A refusal would end what keeps them from getting it twice.
         let repeated = session.inbox.repeated_qos2(&self.state, publish);
         let can_refuse = can_refuse && repeated.is_none();
         let (limits, now) = (&session.tenant.limits, (self.state.clock, self.now));
         let bytes = publish.message.body_bytes();
+        let is_http =
+            || publish.ticket.is_some() && is_http_client(session.outbox.client().as_bytes());
         match session
             .rate_limit
-            .check(limits, now, (bytes, &session.charges), can_refuse)
+            .check(limits, now, (bytes, &session.charges), can_refuse, is_http)
         {
             RateDecision::Accept => {}
-            RateDecision::PauseLong(_) if self.is_closed_by_client() => return Err(End::Lost),
-            RateDecision::Pause(wait) | RateDecision::PauseLong(wait) => {
-                return Ok(Admission::Paused(wait));
-            }
+            RateDecision::Pause(pause) => return self.pause_unless_gone(publish, pause),
             RateDecision::Refuse(refusal) => {
                 self.turn.note_refusal();
                 self.turn.note_refused_bytes(bytes);
@@ -137,8 +152,7 @@ impl Connection {
             publish,
             expires_at,
         } = received;
-        // MQTT 3 is acknowledged for such a repeat in any case. A refusal would keep it from the queues that have room.
-        let refusable = self.is_v5() || !qos2.as_ref().is_some_and(|qos2| qos2.dup);
+        let is_v3_repeat = publish.dup && !self.is_v5();
         let Some(session) = &mut self.session else {
             return Ok(None);
         };
@@ -162,6 +176,8 @@ impl Connection {
             principal: device.identity.principal,
         };
         let targets = known_targets(target_cache, tenant, &publish.message, publisher);
+        // MQTT 3 would for ever repeat a message that is larger than a queue, so that one is dropped and counted.
+        let refusable = !is_v3_repeat || can_ever_queue(&tenant.limits, &publish.message);
         let publication = Publication {
             message: publish.message,
             expires_at,
@@ -300,6 +316,7 @@ impl Connection {
         receivers: usize,
     ) -> Result<(), End> {
         let is_v5 = self.is_v5();
+        let is_told_of_full_disk = qos2.is_some() && self.is_told_of_full_disk();
         let Some(session) = &mut self.session else {
             return Ok(());
         };
@@ -328,10 +345,10 @@ impl Connection {
         };
         match (ticket, qos2) {
             (Some(ticket), Some(qos2)) => {
-                let on_refusal = match (is_v5, qos2.dup) {
-                    (true, _) => OnRefusal::Tell,
-                    (false, true) => OnRefusal::Drop,
-                    (false, false) => OnRefusal::Disconnect,
+                let on_refusal = match (is_v5, is_told_of_full_disk) {
+                    (true, true) => OnRefusal::Tell,
+                    (true, false) => OnRefusal::TellUnlessDiskFull,
+                    (false, _) => OnRefusal::Disconnect,
                 };
                 let (pending, publish) = (pending(ticket), (&qos2, &publication.message));
                 session.store_qos2(&self.state, pending, publish, store_futures, on_refusal);

@@ -145,7 +145,6 @@ impl Connection {
                 let qos2 = received.publish.packet_id.map(|id| Qos2Publish {
                     id,
                     origin,
-                    dup: received.publish.dup,
                     is_repeated,
                     recorder: recorder.clone(),
                 });
@@ -157,7 +156,9 @@ impl Connection {
             // After a refusal the client might send it again behind later messages. So the connection ends, and the
             // client sends all of them again in order. MQTT 3 cannot be told of a refusal, and a repeated message would keep
             // its number, which the next message with this packet identifier would get.
-            (Err(error), _) if is_repeated || !(error.is_refusal() && self.is_v5()) => {
+            (Err(error), _)
+                if is_repeated || !(error.is_refusal() && self.is_told_of_full_disk()) =>
+            {
                 Err(End::unknown_outcome(&error))
             }
             (Err(error), Some(ticket)) => {

@@ -1,10 +1,9 @@
-//! What happens to a publish above the tenant's rate: first the client is read more slowly, then its publishes are
-//! refused.
+//! What happens to a publish above the tenant's rate: it waits, or is refused after a second if the tenant has chosen that.
 
 use std::time::Duration;
 
 use tessera_limits::{ClientRates, Delay, Refusal, TenantLimits, TenantRate};
-use tessera_tenancy::OverRate;
+use tessera_tenancy::{LimitCode, OverRate};
 
 use crate::clock::Clock;
 use crate::outbox::bounds::STORED_BYTES_MIN;
@@ -12,10 +11,13 @@ use crate::outbox::bounds::STORED_BYTES_MIN;
 /// How long reading may pause for the tenant's rate before publishes are refused (PROTOCOLS.md, Fairness).
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
+/// The longest debt for which an HTTP request waits. After a longer one it might time out, with its outcome unknown.
+const HTTP_DEBT_MAX: Duration = Duration::from_secs(5);
+
 /// The shortest pause for a debt. Many connections may wait for the same one, and each costs time when it looks again.
 const DEBT_PAUSE_MIN: Duration = Duration::from_millis(20);
 /// The longest pause before a waiting packet is tried again: a higher limit has to help within a second.
-const TRY_AGAIN_MAX: Duration = Duration::from_millis(500);
+pub(super) const TRY_AGAIN_MAX: Duration = Duration::from_millis(500);
 
 /// The rate-limiting state of one connection. It allocates nothing while the tenant is within its rates and the
 /// connection has no rates of its own.
@@ -27,6 +29,8 @@ struct State {
     /// `None`: it was within the rates for [`PAUSE_MAX`].
     over: Option<Over>,
     own: ClientRates,
+    /// When a waiting publish first found that the client had closed the connection.
+    closed_at: Option<Duration>,
 }
 
 /// What the publishes of one turn have cost. The tenant is charged once for all of them, because all its connections
@@ -50,22 +54,41 @@ struct Over {
 /// What to do with a publish.
 pub(super) enum RateDecision {
     Accept,
-    /// Try again after this time.
-    Pause(Duration),
-    /// The same, and the publish may have to wait again without end.
-    PauseLong(Duration),
+    Pause(Pause),
     Refuse(Refusal),
+}
+
+/// How a publish waits before it is tried again.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Pause {
+    pub(super) time: Duration,
+    /// The publish may have to wait again without end.
+    pub(super) is_long: bool,
+    /// The tenant's other connections wait for the same rate, so they take turns.
+    pub(super) is_in_line: bool,
+}
+
+impl Pause {
+    fn for_debt(debt: Duration, may_join_line: bool) -> Self {
+        Self {
+            time: debt_pause(debt),
+            is_long: debt > PAUSE_MAX,
+            is_in_line: may_join_line && debt <= PAUSE_MAX,
+        }
+    }
 }
 
 impl RateLimit {
     /// `can_refuse`: the client can be told that its publish is refused. One that cannot be told would only connect
-    /// again and send the same message, so it waits as long as necessary.
+    /// again and send the same message, so it waits as long as necessary. `is_http`: an HTTP request waits for the
+    /// acknowledgement. Its time is bounded, so it is refused whatever the tenant has chosen.
     pub(super) fn check(
         &mut self,
         limits: &TenantLimits,
         (clock, now): (Clock, Duration),
         (bytes, charges): (usize, &PendingCharges),
         can_refuse: bool,
+        is_http: impl Fn() -> bool,
     ) -> RateDecision {
         let mut new = State::default();
         let state = self.0.as_deref_mut().unwrap_or(&mut new);
@@ -82,19 +105,31 @@ impl RateLimit {
                     .take_if(|over| now.saturating_sub(over.last) >= PAUSE_MAX);
                 RateDecision::Accept
             }
-            Err(Delay::Debt(wait)) if wait > PAUSE_MAX => RateDecision::PauseLong(TRY_AGAIN_MAX),
-            Err(Delay::Debt(wait)) => RateDecision::Pause(debt_pause(wait)),
+            Err(Delay::Debt(debt)) if debt > HTTP_DEBT_MAX && can_refuse && is_http() => {
+                let pause = RateDecision::Pause(Pause::for_debt(debt, true));
+                limits
+                    .refuse_for_debt(clock.instant_at(now))
+                    .map_or(pause, RateDecision::Refuse)
+            }
+            // A line can be longer than an HTTP request may wait.
+            Err(Delay::Debt(debt)) => RateDecision::Pause(Pause::for_debt(debt, !is_http())),
+            Err(Delay::ClientDebt(debt)) => RateDecision::Pause(Pause::for_debt(debt, false)),
             Err(Delay::Refused(refusal)) => {
-                let may_refuse = limits.settings().over_rate == OverRate::Refuse;
+                let may_refuse = limits.settings().over_rate == OverRate::Refuse || is_http();
                 state.decide(refusal, now, can_refuse && may_refuse)
             }
         };
-        if state.over.is_none() && state.own.is_empty() {
+        if state.over.is_none() && state.own.is_empty() && state.closed_at.is_none() {
             self.0 = None;
         } else if self.0.is_none() {
             self.0 = Some(Box::new(new));
         }
         decision
+    }
+
+    /// The client has closed the connection. Returns the time since the first call.
+    pub(super) fn closed_for(&mut self, now: Duration) -> Duration {
+        now.saturating_sub(*self.0.get_or_insert_default().closed_at.get_or_insert(now))
     }
 }
 
@@ -106,13 +141,19 @@ impl State {
         });
         over.last = now;
         let over_for = now.saturating_sub(over.since);
-        match refusal.retry_after {
-            Some(wait) if over_for + wait <= PAUSE_MAX => {
-                RateDecision::Pause(wait.min(TRY_AGAIN_MAX))
-            }
-            Some(_) | None if can_refuse => RateDecision::Refuse(refusal),
-            wait => RateDecision::PauseLong(wait.unwrap_or(TRY_AGAIN_MAX).min(TRY_AGAIN_MAX)),
+        let wait = refusal.retry_after;
+        let is_long = wait.is_none_or(|wait| over_for + wait > PAUSE_MAX);
+        if is_long && can_refuse {
+            return RateDecision::Refuse(refusal);
         }
+        RateDecision::Pause(Pause {
+            time: wait.unwrap_or(TRY_AGAIN_MAX).min(TRY_AGAIN_MAX),
+            is_long,
+            // A line that never moves would keep its connections from noticing that their clients have gone.
+            is_in_line: !can_refuse
+                && wait.is_some()
+                && refusal.limit == LimitCode::PublishesPerSecond,
+        })
     }
 }
 

@@ -51,6 +51,8 @@ pub(crate) struct Session {
     /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits
     /// for it any more.
     pub(crate) needs_flush: bool,
+    /// No further message is acknowledged, and the connection ends when a [full queue](super::full_queue) may have room.
+    pub(super) awaits_room: bool,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
     pub(crate) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
@@ -67,6 +69,11 @@ pub(crate) struct CachedDecision {
 }
 
 impl Session {
+    /// Whether it belongs to an inner connection, which carries HTTP requests.
+    pub(super) fn is_inner(&self) -> bool {
+        tessera_tenancy::is_http_client(self.outbox.client().as_bytes())
+    }
+
     /// Says whether the client is read from. While it is not, its keep alive time does not run.
     pub(crate) fn run_keep_alive(&self, state: &FrontendState, runs: bool) {
         let (keep_alive, now) = (self.outbox.keep_alive(), state.wheel.tick());

@@ -9,6 +9,7 @@ use tessera_mqtt::PacketId;
 use tessera_session::{InboundPublish, SubscribeRequest, Ticket, UnsubscribeRequest};
 
 use super::delivery_recorder::DeliveryRecorder;
+use super::rate::Pause;
 use super::{Connection, End};
 use crate::publish::route::{FanOut, Publication};
 use crate::publish::targets::Targets;
@@ -19,7 +20,7 @@ pub(crate) enum Step {
     /// The tenant is over its rate: after a pause the publish is tried again.
     Pause {
         publish: ReceivedPublish,
-        wait: Duration,
+        pause: Pause,
     },
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
     PublishQos2(ReceivedPublish),
@@ -55,8 +56,6 @@ pub(crate) struct ReceivedPublish {
 pub(super) struct Qos2Publish {
     pub(super) id: PacketId,
     pub(super) origin: PublishOrigin,
-    /// The client has sent it before.
-    pub(super) dup: bool,
     /// An earlier connection has read it, and may have handed it to some receivers.
     pub(super) is_repeated: bool,
     pub(super) recorder: DeliveryRecorder,
@@ -102,11 +101,8 @@ impl Connection {
     /// Returns the step that follows, if there is one.
     async fn run_one(&mut self, step: Step) -> Result<Option<Box<Step>>, End> {
         match step {
-            Step::Pause { publish, wait } => {
-                self.write_during(tokio::time::sleep(wait)).await;
-                self.complete_ready()?;
-                self.now = self.state.clock.now();
-                return self.handle_publish(publish);
+            Step::Pause { publish, pause } => {
+                return Box::pin(self.wait_for_rate(publish, pause)).await;
             }
             Step::PublishQos2(publish) => return Box::pin(self.publish_qos2(publish)).await,
             Step::FanOut(first) if first.may_interleave => {

@@ -22,10 +22,10 @@ use crate::tenant::store_future::{
 pub(super) enum OnRefusal {
     /// The client is told the reason.
     Tell,
+    /// The same, but at a full disk the message waits.
+    TellUnlessDiskFull,
     /// The client cannot be told: the connection ends, and the client sends the message again.
     Disconnect,
-    /// The client has sent it again already: it is acknowledged and dropped.
-    Drop,
 }
 
 impl Connection {
@@ -38,7 +38,7 @@ impl Connection {
         let can_refuse = self.is_v5();
         let outcome = match for_publisher(stored, can_refuse) {
             Ok(()) => Ok(PublishOutcome::plain(ReasonCode::Success)),
-            Err(DeliveryError::Refused(Refused::DiskFull)) if !can_refuse => {
+            Err(DeliveryError::Refused(Refused::DiskFull)) if !self.is_told_of_full_disk() => {
                 let session = self.session.as_mut().ok_or(End::Lost)?;
                 let disk = self.state.inbox.disk_state();
                 session.completions.push(async move {
@@ -46,10 +46,17 @@ impl Connection {
                 });
                 return Ok(());
             }
+            Err(error) if self.await_room(publish, &error) => return Ok(()),
             Err(DeliveryError::Refused(refused)) => Ok(refusal_of(&refused)),
             Err(error @ DeliveryError::Transient(_)) => Err(error.into()),
         };
         self.complete_pending(publish, outcome)
+    }
+
+    /// Whether a full disk refuses the client's messages. Otherwise they wait for room.
+    pub(super) fn is_told_of_full_disk(&self) -> bool {
+        let session = self.session.as_deref();
+        self.is_v5() && session.is_some_and(|session| !self.prefers_waiting(&session.tenant.limits))
     }
 }
 
@@ -116,14 +123,8 @@ impl Session {
         store_futures: StoreFutures,
         on_refusal: OnRefusal,
     ) {
-        let delivery = StoreFuture::boxed(async move {
-            match all_stored(store_futures, on_refusal == OnRefusal::Tell).await {
-                // There will be room on the disk again, so the message is not dropped.
-                Err(full @ DeliveryError::Refused(Refused::DiskFull)) => Err(full),
-                Err(error) if !(error.is_refusal() && on_refusal == OnRefusal::Drop) => Err(error),
-                Ok(()) | Err(_) => Ok(()),
-            }
-        });
+        let can_tell = on_refusal != OnRefusal::Disconnect;
+        let delivery = StoreFuture::boxed(all_stored(store_futures, can_tell));
         let stored = qos2.recorder.record_after(qos2.id, delivery);
         let recorded = self.inbox.qos2_refused(state, qos2.id, message);
         // A repeated message may be in its queues already, so it waits for room on the disk.
@@ -136,7 +137,7 @@ impl Session {
                     Err(until_disk_has_room(disk).await)
                 }
                 // After a refusal the client uses the packet identifier for another message.
-                (Err(DeliveryError::Refused(refused)), _) if on_refusal == OnRefusal::Tell => {
+                (Err(DeliveryError::Refused(refused)), _) if can_tell => {
                     let recorded = recorded.await.map_err(PublishError::from);
                     recorded.map(|()| refusal_of(&refused))
                 }
@@ -149,18 +150,17 @@ impl Session {
     }
 }
 
-/// MQTT 3 has no answer for a refusal: the connection ends, and the client sends the message again. While the disk is full
+/// A client that is not told of a refusal sends the message again when its connection ends. While the disk is full
 /// that would not help, so the client stays connected and waits. Returns the error that ends the connection afterwards.
 async fn until_disk_has_room(mut disk: watch::Receiver<DiskState>) -> PublishError {
     // An error means that the node is shutting down.
     drop(disk.wait_for(|disk| *disk != DiskState::Full).await);
-    // Not as a refusal: a refused message that comes again is dropped.
     DeliveryError::store(&Refused::DiskFull).into()
 }
 
 fn refusal_of(refused: &Refused) -> PublishOutcome {
     let code = match refused {
-        Refused::QueueFull(full) | Refused::RetainedFull(full) => {
+        Refused::QueueFull(full, _) | Refused::RetainedFull(full) => {
             return PublishOutcome::full(refused.to_string(), full.of.name(), full.max);
         }
         Refused::DiskFull => ReasonCode::QuotaExceeded,

@@ -32,7 +32,7 @@ impl Owner for Outbox {
         if state.ended {
             return 0;
         }
-        state.outbound.window_room()
+        state.outbound.room_until_busy()
     }
 
     fn notify_shared(&self) -> bool {
@@ -41,11 +41,12 @@ impl Owner for Outbox {
             return false;
         }
         state.signals.shared_available = true;
-        let has_room = state.outbound.window_room() > 0;
-        if has_room {
+        // A busy member takes waiting messages too, but the next member is notified as well.
+        let is_idle = state.outbound.room_until_busy() > 0;
+        if state.outbound.window_room() > 0 {
             self.wake_once(state);
         }
-        has_room
+        is_idle
     }
 
     fn deliver_live(&self, message: &Message, grant: &LiveGrant<'_>) -> bool {

@@ -146,7 +146,7 @@ mod tests {
     use tokio::sync::oneshot::error::TryRecvError;
 
     use super::*;
-    use crate::outbox::join_held;
+    use crate::outbox::{HeldCopy, join_held};
 
     const REFUSED: HeldOutcome = HeldOutcome::Refused(Full::CONNECTED_BYTES);
 
@@ -166,12 +166,13 @@ mod tests {
             [oneshot::Sender<HeldOutcome>; N],
             oneshot::Receiver<HeldOutcome>,
         ) {
-            let (receivers, copies): (Vec<_>, _) = (0..N).map(|_| oneshot::channel()).unzip();
+            let (receivers, copies): (Vec<_>, Vec<_>) =
+                (0..N).map(|_| HeldCopy::without_client()).unzip();
             let item = ItemId {
                 batch: self.batch + 1,
                 position: 1,
             };
-            self.items.add(item, join_held(copies).unwrap());
+            self.items.add(item, join_held(&copies).unwrap());
             let Ok([Arrival::Delivered, Arrival::Held(outcome)]) = <[_; 2]>::try_from(self.send(2))
             else {
                 panic!("only the second message is held")

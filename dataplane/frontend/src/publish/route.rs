@@ -35,7 +35,7 @@ use tokio::sync::oneshot;
 
 use self::nodes::RemoteOwners;
 use crate::diagnostics::{Affected, Loss};
-use crate::outbox::{HeldOutcome, Outbox};
+use crate::outbox::{HeldCopy, Outbox};
 use crate::peers::{Publisher, WireMessage};
 use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
@@ -175,8 +175,8 @@ pub(crate) struct FanOut {
     is_blocked: bool,
     /// The persistent sessions on other nodes whose copies of QoS 0 are not sent yet.
     owners: Option<Box<RemoteOwners>>,
-    /// The outcome of each copy that waits behind a full queue, if the publisher can be refused.
-    held: Vec<oneshot::Receiver<HeldOutcome>>,
+    /// Each copy that waits behind a full queue, if the publisher can be refused.
+    held: Vec<HeldCopy>,
 }
 
 impl FanOut {

@@ -59,6 +59,7 @@ fn server_limits(values: &LimitValues, settings: &TenantSettings) -> ServerLimit
     let size = |code| usize::try_from(values.at_most(code)).unwrap_or(usize::MAX);
     ServerLimits {
         receive_maximum: short(values.at_most(LimitCode::ReceiveMaximum)),
+        inflight_max: settings.max_inflight.as_str().parse().unwrap_or(u16::MAX),
         packet_bytes_max: long(values.at_most(LimitCode::PacketBytesMax)),
         topic_alias_maximum: short(values.at_most(LimitCode::TopicAliasesMax)),
         maximum_qos: match settings.maximum_qos {

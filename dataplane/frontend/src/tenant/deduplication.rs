@@ -12,7 +12,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, FilterSpec};
 
-use crate::outbox::HeldCopies;
+use crate::outbox::{HeldCopies, HeldCopy, join_held};
 
 /// Publishers of a tenant that are remembered. When half as many have published, those that were silent since the
 /// last time are forgotten. If one of them repeats a message, its receivers may get it twice.
@@ -47,7 +47,7 @@ struct Numbers {
     /// Other publishes, each with the receivers that have it.
     delivered: BTreeSet<(u64, Receivers)>,
     /// Those of them that have found a full queue.
-    held: BTreeMap<u64, HeldCopies>,
+    held: BTreeMap<u64, Vec<HeldCopy>>,
 }
 
 /// The receivers of a publish among the connections of this node.
@@ -87,17 +87,22 @@ impl DeliveredPublishes {
         *number >= numbers.floor && numbers.delivered.insert((*number, to))
     }
 
-    /// Notes that receivers with full queues may still refuse the publish, although it counts as delivered to them.
-    pub(crate) fn note_held(&self, origin: &PublishOrigin, copies: &HeldCopies) {
+    /// Notes the copies that receivers with full queues may still refuse, although the publish counts as delivered to them.
+    /// Those of an earlier attempt are given to [`retry`](HeldCopy::retry). Returns what the publisher has to wait for.
+    pub(crate) fn track_held(
+        &self,
+        origin: &PublishOrigin,
+        new: Vec<HeldCopy>,
+        retry: impl FnMut(&mut HeldCopy) -> bool,
+    ) -> Option<HeldCopies> {
         let mut publishers = self.publishers.lock();
         let held = &mut publishers.numbers(origin).held;
-        held.entry(origin.number).or_insert_with(|| copies.clone());
-    }
-
-    /// What an earlier attempt has [noted](Self::note_held). It decides about a repeated publish too.
-    pub(crate) fn held(&self, origin: &PublishOrigin) -> Option<HeldCopies> {
-        let mut publishers = self.publishers.lock();
-        publishers.numbers(origin).held.get(&origin.number).cloned()
+        let mut copies = held.remove(&origin.number).unwrap_or_default();
+        copies.retain_mut(retry);
+        copies.extend(new);
+        let all = join_held(&copies)?;
+        held.insert(origin.number, copies);
+        Some(all)
     }
 }
 

@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 
 use smallvec::SmallVec;
 use tessera_inbox::InsertError;
+use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_retain::PutError;
 use tessera_shard::ProposeError;
 use tessera_store_base::try_each_finished;
@@ -34,15 +35,22 @@ pub(crate) enum Refused {
     /// The tenant has as many retained messages as it may have.
     #[error("the tenant's retained messages are full: {0}")]
     RetainedFull(Full),
-    /// The queue of a receiver is full, and the tenant's setting says that the publisher is refused.
+    /// The queue of a receiver is full, and the tenant's setting says that the publisher is refused. A queue in memory is not named.
     #[error("a receiver's queue is full: {0}")]
-    QueueFull(Full),
+    QueueFull(Full, Option<Box<StoredQueue>>),
     /// The node's disk is full.
     #[error("the server has no room to store the message")]
     DiskFull,
     /// No shard can ever take this message for these receivers.
     #[error("not stored: {0}")]
     Unstorable(String),
+}
+
+/// The queue of a persistent session, or of one of its shared subscriptions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct StoredQueue {
+    pub(crate) client: ClientId,
+    pub(crate) share: Option<FilterSpec>,
 }
 
 /// A state that passes by itself. The message may be stored or not.
@@ -69,11 +77,6 @@ impl DeliveryError {
     /// A transient failure of a store.
     pub(crate) fn store(cause: &impl fmt::Display) -> Self {
         Transient::Store(cause.to_string()).into()
-    }
-
-    /// Whether the message was refused. Then that receiver does not have it.
-    pub(crate) const fn is_refusal(&self) -> bool {
-        matches!(self, Self::Refused(_))
     }
 }
 

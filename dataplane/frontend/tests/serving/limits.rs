@@ -1,11 +1,12 @@
 //! The limits of a tenant. They change while devices are connected, and devices are told the reason of a refusal.
 
 use tessera_events::Event;
+use tessera_frontend::DropReason;
 use tessera_mqtt::{ConnAck, Message, Packet, ProtocolVersion, Qos, ReasonCode};
 use tessera_tenancy::LimitCode;
 
 use crate::client::{Device, Hello, message};
-use crate::harness::{ACME, BETA, Harness, free, free_but, set_tenant};
+use crate::harness::{ACME, BETA, Harness, free, free_but, set_tenant, tenant_id};
 
 async fn try_connect(harness: &Harness, hello: &Hello) -> (Device, ConnAck) {
     let mut device = harness.device().await;
@@ -81,6 +82,11 @@ async fn publishes_beyond_the_rate_are_refused_with_its_name_and_value() {
     }
     assert!(passed >= 5, "within the rate some pass: {passed}");
     assert!(refused >= SENT / 2, "beyond it they are refused: {refused}");
+    let live = harness.frontend.tenant_live(tenant_id(ACME)).unwrap();
+    assert!(
+        live.dropped
+            .contains(&(DropReason::RateLimited, refused.into()))
+    );
     let (mut other, _) = try_connect(&harness, &Hello::new(BETA, "calm")).await;
     let ack = other.publish_acknowledged("t", "x").await;
     assert_eq!(

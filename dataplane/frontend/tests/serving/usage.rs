@@ -150,10 +150,14 @@ async fn at_the_limit_of_all_queues_an_offline_client_gives_way_before_a_connect
             .publish_acknowledged(topic, &letter.repeat(900))
             .await;
     }
-    let live = || harness.frontend.tenant_live(tenant_id(ACME)).unwrap();
-    while live().dropped.iter().all(|(_, count)| *count == 0) {
-        assert!(writer.is_served().await);
-    }
+    let reached = harness.told.next("tessera.limit.reached.v1").await;
+    assert!(matches!(
+        reached,
+        Event::LimitReached {
+            limit: "session_bytes",
+            ..
+        }
+    ));
     drop(connected);
     for (name, kept) in [("a", "2"), ("b", "34")] {
         let mut device = harness.connected(&Hello::persistent(ACME, name)).await;

@@ -32,6 +32,8 @@ const OF_MESSAGES: [TenantRate; 4] = [
 pub enum Delay {
     /// Earlier messages were large, or had many receivers. Ask again after this time.
     Debt(Duration),
+    /// The same for the connection's own limit.
+    ClientDebt(Duration),
     /// There are too many publishes.
     Refused(Refusal),
 }
@@ -110,6 +112,15 @@ impl TenantLimits {
         }
         self.take_one(&terms, TenantRate::Publishes, now)
             .map_err(Delay::Refused)
+    }
+
+    /// The refusal for a publisher that cannot wait for a [`Delay::Debt`]. `None`: the debt is paid.
+    pub fn refuse_for_debt(&self, now: Instant) -> Option<Refusal> {
+        let terms = self.terms.load();
+        OF_MESSAGES.iter().find_map(|rate| {
+            let wait = self.debt(&terms, *rate, now)?;
+            Some(terms.reached(rate.code(), Some(wait)))
+        })
     }
 
     /// Charges a new connection. `client` tells it from other clients; `None`: it has no identifier of its own.
@@ -254,7 +265,7 @@ impl TenantLimits {
         }
         if let Some(wait) = bytes_max.and_then(|max| client.bytes.wait(max, now)) {
             self.count_exceeded(BYTES);
-            return Err(Delay::Debt(wait));
+            return Err(Delay::ClientDebt(wait));
         }
         if let Some(wait) = publishes_max.and_then(|max| client.publishes.wait(max, now)) {
             let retry_after = (publishes_max != Some(Rate::per_second(0))).then_some(wait);

@@ -18,6 +18,7 @@ impl Inbound {
     pub fn close(&mut self, refusal: &Refusal, out: &mut BytesMut) {
         match self.state {
             State::Opening => answer_undecoded(refusal, out),
+            State::Deciding if refusal.answer == Some(LastPacket::Close) => self.will = None,
             State::Proving | State::Deciding => {
                 self.will = None;
                 self.write_refusal(refusal, out);

@@ -15,9 +15,6 @@ use crate::limits::{UNANSWERED_MAX, UNRELEASED_IDENTIFIERS_MAX};
 use crate::refusal::{Detail, Violation};
 use crate::wire;
 
-/// Topics with these first levels belong to the server. Clients cannot publish there.
-const RESERVED_FIRST_LEVELS: [&[u8]; 2] = [b"$SYS", b"$queue"];
-
 /// With these reasons a message can never be accepted, also if it is sent again.
 const NEVER_TAKEN: [ReasonCode; 5] = [
     ReasonCode::NotAuthorized,
@@ -53,8 +50,8 @@ impl Inbound {
     ///
     /// Version 3 has no code for a refusal, and its clients send an unacknowledged message again
     /// before anything else. So a message that can never be accepted is acknowledged (MQTT 3.1.1,
-    /// 3.3.5-2 allows it). If a limit was reached, the connection ends; if the client sends the
-    /// message again and it is refused again, it is acknowledged.
+    /// 3.3.5-2 allows it). After any other refusal the connection ends, however often the client
+    /// has sent the message.
     ///
     /// # Errors
     /// Neither this message nor any later one will be acknowledged: the version 3 connection must
@@ -68,7 +65,7 @@ impl Inbound {
     ) -> Result<(), Violation> {
         let said = wire::puback_reason(reason);
         if said.is_failure() && !self.client.version.is_v5() {
-            if is_dropped_in_v3(reason, self.ack_queue.is_dup(ticket)) {
+            if NEVER_TAKEN.contains(&reason) {
                 self.ack_queue.complete(ticket, ReasonCode::Success, None);
                 return Ok(());
             }
@@ -88,6 +85,11 @@ impl Inbound {
     /// must end.
     pub fn abandon_publish(&mut self, ticket: Ticket) {
         self.ack_queue.cut(ticket);
+    }
+
+    /// Whether the client has marked the message with this ticket as sent again (DUP).
+    pub fn is_dup(&self, ticket: Ticket) -> bool {
+        self.ack_queue.is_dup(ticket)
     }
 
     /// Whether a PUBACK, PUBREC or PUBCOMP is still missing for an accepted message.
@@ -340,11 +342,10 @@ impl Inbound {
     pub(super) fn check_message(&self, message: &Message) -> Option<Violation> {
         let topic = &message.topic;
         let invalid = ReasonCode::TopicNameInvalid;
-        if topic.is_dollar() && is_reserved(topic) {
-            return Some(Violation::fixed(
-                invalid,
-                "the topic is reserved for the server",
-            ));
+        if topic.is_dollar()
+            && let Some(reason) = why_reserved(topic)
+        {
+            return Some(Violation::fixed(invalid, reason));
         }
         let bytes_max = self.limits.topic_bytes_max;
         if topic.as_bytes().len() > bytes_max {
@@ -392,12 +393,6 @@ impl Inbound {
     }
 }
 
-/// Whether a refused message of version 3 is acknowledged: it can never be accepted, or a limit was
-/// reached again.
-fn is_dropped_in_v3(reason: ReasonCode, is_repeat: bool) -> bool {
-    NEVER_TAKEN.contains(&reason) || (is_repeat && reason == ReasonCode::QuotaExceeded)
-}
-
 fn level_count(topic: &TopicName) -> usize {
     1 + topic
         .as_bytes()
@@ -406,8 +401,15 @@ fn level_count(topic: &TopicName) -> usize {
         .count()
 }
 
-/// Whether a topic belongs to the server, so that no client may publish to it.
-pub fn is_reserved(topic: &TopicName) -> bool {
-    let first = topic.levels().next();
-    first.is_some_and(|first| RESERVED_FIRST_LEVELS.contains(&first))
+/// Why no client may publish to a topic: it belongs to the server, or it asks for a feature of another broker. There, an
+/// acknowledgement would promise something that does not happen here.
+pub fn why_reserved(topic: &TopicName) -> Option<&'static str> {
+    match topic.levels().next()? {
+        b"$SYS" | b"$queue" => Some("the topic is reserved for the server"),
+        b"$delayed" => Some("delayed publishing ($delayed) is not supported"),
+        b"$exclusive" => Some("exclusive subscriptions ($exclusive) are not supported"),
+        b"$file" | b"$file-async" => Some("file transfer ($file) is not supported"),
+        b"$CONTROL" => Some("control topics ($CONTROL) are not supported; use the REST API"),
+        _ => None,
+    }
 }

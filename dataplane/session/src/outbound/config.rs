@@ -15,12 +15,11 @@ pub enum Numbering {
 /// The server's limits for each client's outbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OutboundBounds {
-    /// How many messages of QoS 1 and 2 may be unacknowledged, also if the client allows more.
-    /// Version 3 clients cannot set a limit.
-    pub window_max: u16,
-    /// A QoS 1 message of a shared subscription is written beyond `window_max`, while messages of its size would not have
-    /// more bytes than this. It belongs to this member already, and would only wait in its queue.
-    pub wide_window_bytes: usize,
+    /// While unacknowledged messages of QoS 1 and 2 have so many KiB, further ones wait, also if the client allows more.
+    /// Each message counts in whole KiB, so this bounds their number too.
+    pub window_kib_max: u16,
+    /// A client with so many unacknowledged messages is busy. It gets a message only if that cannot wait or go to another client.
+    pub busy_at: u16,
     /// While unacknowledged messages of shared subscriptions have so many bytes, further messages wait.
     pub lent_bytes_max: usize,
     /// How many messages may wait for the window.
@@ -39,8 +38,8 @@ pub struct OutboundBounds {
 impl OutboundBounds {
     /// The defaults.
     pub const DEFAULT: Self = Self {
-        window_max: 100,
-        wide_window_bytes: 0,
+        window_kib_max: 8 * 1024,
+        busy_at: 256,
         lent_bytes_max: usize::MAX,
         queue_messages_max: 1_000,
         queue_bytes_max: 1024 * 1024,
@@ -58,7 +57,7 @@ pub struct OutboundConfig {
     pub version: ProtocolVersion,
     /// Who numbers the deliveries.
     pub numbering: Numbering,
-    /// The client's Receive Maximum, 1 to 65,535.
+    /// The client's Receive Maximum, or the server's [`inflight_max`](crate::ServerLimits::inflight_max) if that is smaller.
     pub receive_maximum: u16,
     /// The client's Maximum Packet Size in bytes.
     pub packet_bytes_max: u32,

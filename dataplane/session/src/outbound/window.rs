@@ -12,6 +12,9 @@ const IDENTIFIERS: u64 = 65_535;
 /// packet identifiers are different.
 pub const SPAN_MAX: u64 = IDENTIFIERS - 1;
 
+/// An empty window keeps memory for so many deliveries.
+const KEPT_SLOTS_MAX: usize = 256;
+
 /// The number of a QoS 1 or 2 delivery in its session. It starts at 0 and has no gaps, as long as
 /// the session exists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -78,6 +81,20 @@ impl DeliveryState {
     }
 }
 
+/// One delivery in the window.
+#[derive(Debug, Clone, Copy)]
+struct Slot {
+    state: DeliveryState,
+    /// What it adds to [`Window::open_kib`].
+    kib: u16,
+}
+
+impl Slot {
+    const fn empty(state: DeliveryState) -> Self {
+        Self { state, kib: 0 }
+    }
+}
+
 /// Whether a delivery may be written now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Admission {
@@ -91,30 +108,30 @@ pub(super) enum Admission {
 
 /// All deliveries from the first unacknowledged one on.
 ///
-/// Invariants: `states[0]` is neither done nor missing, unless it is unsent. `next` is the first
+/// Invariants: `slots[0]` is neither done nor missing, unless it is unsent. `next` is the first
 /// delivery that was not written on this connection. `open` is the number of open deliveries.
 #[derive(Debug)]
 pub(super) struct Window {
     base: u64,
     next: u64,
-    states: VecDeque<DeliveryState>,
+    slots: VecDeque<Slot>,
     /// An earlier connection may have sent this many deliveries from `base` on.
     sent_earlier: u16,
     open: u16,
-    /// The smaller of the client's limit and the server's.
-    open_max: u16,
+    /// The size of the open deliveries that this connection has written.
+    open_kib: u16,
     receive_maximum: u16,
 }
 
 impl Window {
-    pub(super) fn new(receive_maximum: u16, window_max: u16) -> Self {
+    pub(super) fn new(receive_maximum: u16) -> Self {
         Self {
             base: 0,
             next: 0,
-            states: VecDeque::new(),
+            slots: VecDeque::new(),
             sent_earlier: 0,
             open: 0,
-            open_max: receive_maximum.min(window_max),
+            open_kib: 0,
             receive_maximum,
         }
     }
@@ -125,8 +142,8 @@ impl Window {
         self.base = sent.start.0;
         self.next = sent.start.0;
         self.sent_earlier = self.distance_to(sent.end.0);
-        self.states.clear();
-        self.open = 0;
+        self.slots.clear();
+        (self.open, self.open_kib) = (0, 0);
         for sequence in released {
             self.extend_to(*sequence);
             self.set(*sequence, DeliveryState::PubCompDue);
@@ -143,16 +160,22 @@ impl Window {
         Sequence(self.next)
     }
 
-    /// How many more deliveries may be written.
-    pub(super) fn room(&self) -> usize {
-        let span = SPAN_MAX.saturating_sub(self.next - self.base);
-        let span = usize::try_from(span).unwrap_or(usize::MAX);
-        let open = usize::from(self.open_max.saturating_sub(self.open));
-        open.min(span)
+    /// How many deliveries are not acknowledged.
+    pub(super) const fn open(&self) -> u16 {
+        self.open
     }
 
-    /// If `wide` is more than the server's limit, it holds instead. The client's limit always holds.
-    pub(super) fn admit(&self, sequence: Sequence, wide: usize) -> Admission {
+    /// How many more deliveries may be written, if they are small.
+    pub(super) fn room(&self, kib_max: u16) -> usize {
+        let span = SPAN_MAX.saturating_sub(self.next - self.base);
+        let span = usize::try_from(span).unwrap_or(usize::MAX);
+        let by_count = self.receive_maximum.saturating_sub(self.open);
+        let by_size = kib_max.saturating_sub(self.open_kib);
+        span.min(by_count.min(by_size).into())
+    }
+
+    /// The last delivery may exceed `kib_max`, so that a message of any size can be written.
+    pub(super) fn admit(&self, sequence: Sequence, kib_max: u16) -> Admission {
         // If a delivery from `next` on is not unsent, it was skipped, or released on an earlier
         // connection.
         let ahead = self.state(sequence);
@@ -161,34 +184,39 @@ impl Window {
         }
         // If nothing is open, the window moves to this delivery, however far it is.
         let spans = self.open > 0 && !self.is_within_span(sequence);
-        let open_max = wide
-            .min(self.receive_maximum.into())
-            .max(self.open_max.into());
-        if usize::from(self.open) >= open_max || spans {
+        if self.open >= self.receive_maximum || self.open_kib >= kib_max || spans {
             return Admission::Closed;
         }
         Admission::Open
     }
 
-    /// The delivery was written. Lower numbers that were not written count as done.
-    pub(super) fn written(&mut self, sequence: Sequence, qos: Qos) {
-        let is_next = sequence.0 == self.next && self.next == self.base + self.states.len() as u64;
-        if is_next && qos != Qos::AtMostOnce {
+    /// The delivery was written, with so many bytes. Lower numbers that were not written count as done.
+    pub(super) fn written(&mut self, sequence: Sequence, qos: Qos, bytes: usize) {
+        let state = DeliveryState::written(qos);
+        let kib = u16::try_from(bytes.div_ceil(1024)).unwrap_or(u16::MAX);
+        let kib = kib.min(u16::MAX - self.open_kib);
+        let is_next = sequence.0 == self.next && self.next == self.base + self.slots.len() as u64;
+        if is_next && state.is_open() {
             // The usual case, with the same result as below.
-            self.states.push_back(DeliveryState::written(qos));
+            self.slots.push_back(Slot { state, kib });
             (self.open, self.next) = (self.open + 1, self.next + 1);
+            self.open_kib += kib;
             return;
         }
         self.pass_to(sequence);
         self.extend_to(sequence);
-        self.set(sequence, DeliveryState::written(qos));
+        self.set(sequence, state);
+        if let Some(slot) = self.slot_mut(sequence).filter(|_| state.is_open()) {
+            slot.kib = kib;
+            self.open_kib += kib;
+        }
         self.next = sequence.0 + 1;
         self.advance();
     }
 
     /// Neither the delivery nor lower unsent ones will be written.
     pub(super) fn pass_over(&mut self, sequence: Sequence) {
-        self.written(sequence, Qos::AtMostOnce);
+        self.written(sequence, Qos::AtMostOnce, 0);
     }
 
     /// This delivery will not be written. Returns `false` if its number is too far ahead.
@@ -210,7 +238,7 @@ impl Window {
 
     pub(super) fn state(&self, sequence: Sequence) -> Option<DeliveryState> {
         let index = usize::try_from(sequence.0.checked_sub(self.base)?).ok()?;
-        self.states.get(index).copied()
+        self.slots.get(index).map(|slot| slot.state)
     }
 
     /// The delivery that has this packet identifier now, if there is one.
@@ -250,17 +278,17 @@ impl Window {
     fn pass_to(&mut self, sequence: Sequence) {
         let passed = usize::try_from(self.next.saturating_sub(self.base)).unwrap_or(usize::MAX);
         let until = usize::try_from(sequence.0.saturating_sub(self.base)).unwrap_or(usize::MAX);
-        for state in self.states.iter_mut().take(until).skip(passed) {
+        for Slot { state, .. } in self.slots.iter_mut().take(until).skip(passed) {
             if *state == DeliveryState::Unsent {
                 *state = DeliveryState::Done;
             }
         }
         self.advance();
-        if self.states.is_empty() {
+        if self.slots.is_empty() {
             self.move_base_to(self.base.max(sequence.0));
         } else {
-            while self.base + self.states.len() as u64 <= sequence.0.saturating_sub(1) {
-                self.states.push_back(DeliveryState::Done);
+            while self.base + self.slots.len() as u64 <= sequence.0.saturating_sub(1) {
+                self.slots.push_back(Slot::empty(DeliveryState::Done));
             }
         }
     }
@@ -270,20 +298,27 @@ impl Window {
     }
 
     fn extend_to(&mut self, sequence: Sequence) {
-        while self.base + self.states.len() as u64 <= sequence.0 {
-            self.states.push_back(DeliveryState::Unsent);
+        while self.base + self.slots.len() as u64 <= sequence.0 {
+            self.slots.push_back(Slot::empty(DeliveryState::Unsent));
         }
     }
 
+    fn slot_mut(&mut self, sequence: Sequence) -> Option<&mut Slot> {
+        let index = usize::try_from(sequence.0.checked_sub(self.base)?).ok()?;
+        self.slots.get_mut(index)
+    }
+
     fn set(&mut self, sequence: Sequence, to: DeliveryState) {
-        let index = sequence.0.checked_sub(self.base);
-        let index = index.and_then(|index| usize::try_from(index).ok());
-        let Some(state) = index.and_then(|index| self.states.get_mut(index)) else {
+        let Some(slot) = self.slot_mut(sequence) else {
             return;
         };
-        self.open -= u16::from(state.is_open());
+        let from = std::mem::replace(&mut slot.state, to);
+        if !to.is_open() {
+            let freed = std::mem::take(&mut slot.kib);
+            self.open_kib -= freed;
+        }
+        self.open -= u16::from(from.is_open());
         self.open += u16::from(to.is_open());
-        *state = to;
     }
 
     /// At most the number of packet identifiers.
@@ -297,11 +332,18 @@ impl Window {
     }
 
     fn advance(&mut self) {
-        while self.states.front() == Some(&DeliveryState::Done) {
-            self.states.pop_front();
+        while self
+            .slots
+            .front()
+            .is_some_and(|slot| slot.state == DeliveryState::Done)
+        {
+            self.slots.pop_front();
             self.move_base_to(self.base + 1);
         }
         self.next = self.next.max(self.base);
+        if self.slots.capacity() > KEPT_SLOTS_MAX && self.slots.is_empty() {
+            self.slots = VecDeque::new();
+        }
     }
 }
 

@@ -53,7 +53,8 @@ impl Outbound {
             self.aliases.define(alias, &message.topic);
         }
         if let Some(sequence) = sequence {
-            self.window.written(sequence, grant.qos);
+            self.window
+                .written(sequence, grant.qos, message.body_bytes());
         }
         Delivery::Written
     }

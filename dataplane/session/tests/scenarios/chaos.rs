@@ -206,7 +206,7 @@ proptest! {
     ) {
         let limits = ServerLimits { receive_maximum: RECEIVE_MAXIMUM, ..ServerLimits::default() };
         let mut pair = Pair::with_limits(version, limits);
-        pair.bounds.window_max = RECEIVE_MAXIMUM;
+        pair.bounds.window_kib_max = RECEIVE_MAXIMUM;
         pair.connect(connect(version));
         pair.accept(tessera_session::Accepted::default());
         let mut chaos = Chaos { pair, tickets: Vec::new(), over: false };

@@ -166,7 +166,7 @@ fn v5_mqtt_4_6_0_5_what_waited_leaves_before_what_came_later() {
 fn the_window_bound_of_the_server_holds_where_the_client_allows_more() {
     for version in ALL {
         let mut pair = Pair::new(version);
-        pair.bounds.window_max = 3;
+        pair.bounds.window_kib_max = 3;
         pair.connect(connect(version));
         pair.accept(Accepted::default());
         for expected in [2, 1, 0, 0] {
@@ -179,10 +179,29 @@ fn the_window_bound_of_the_server_holds_where_the_client_allows_more() {
 }
 
 #[test]
+fn the_window_takes_thousands_of_small_messages_and_few_large_ones() {
+    for (bytes, fitting) in [(256, 8_192), (10_000, 820), (200_000, 42)] {
+        let mut pair = Pair::new(V5);
+        pair.connect(connect(V5));
+        pair.accept(Accepted::default());
+        let message = message("t", &"x".repeat(bytes));
+        for _ in 0..fitting {
+            assert_eq!(pair.deliver(&message, &grant(QOS1)), Delivery::Written);
+            pair.receive();
+        }
+        for _ in 0..2 {
+            assert_eq!(pair.deliver(&message, &grant(QOS1)), Delivery::Queued);
+        }
+        pair.acknowledge(puback(7));
+        assert_eq!(pair.receive().len(), 1, "{bytes} bytes");
+    }
+}
+
+#[test]
 fn the_queue_is_bounded_in_messages_and_then_holds_the_publisher_back() {
     let mut pair = Pair::new(V5);
     pair.bounds = OutboundBounds {
-        window_max: 1,
+        window_kib_max: 1,
         queue_messages_max: 2,
         ..OutboundBounds::DEFAULT
     };
@@ -210,7 +229,7 @@ fn the_queue_is_bounded_in_messages_and_then_holds_the_publisher_back() {
 fn full_queue() -> Pair {
     let mut pair = Pair::new(V5);
     pair.bounds = OutboundBounds {
-        window_max: 1,
+        window_kib_max: 1,
         queue_messages_max: 2,
         held_messages_max: 2,
         ..OutboundBounds::DEFAULT
@@ -270,7 +289,7 @@ fn either_the_oldest_that_wait_give_way_or_those_that_are_held() {
 #[test]
 fn the_queue_is_bounded_in_bytes_but_takes_one_message_of_any_size() {
     let mut pair = Pair::new(V5);
-    pair.bounds.window_max = 1;
+    pair.bounds.window_kib_max = 1;
     pair.bounds.queue_bytes_max = 1_000;
     pair.connect(connect(V5));
     pair.accept(Accepted::default());

@@ -74,7 +74,7 @@ fn v5_mqtt_4_8_2_5_qos_2_is_not_returned_once_it_was_sent() {
 }
 
 #[test]
-fn small_messages_go_beyond_the_window_of_the_server_but_not_beyond_that_of_the_client() {
+fn a_busy_member_gets_qos_1_messages_until_its_window_is_full_and_none_of_qos_2() {
     let (small, large) = ("x".repeat(10_000), "x".repeat(60_000));
     for (receive_maximum, payload, qos, expected) in [
         (100, &small, QOS1, 10),
@@ -84,8 +84,8 @@ fn small_messages_go_beyond_the_window_of_the_server_but_not_beyond_that_of_the_
     ] {
         let mut pair = Pair::new(V5);
         pair.bounds = OutboundBounds {
-            window_max: 2,
-            wide_window_bytes: 105_000,
+            busy_at: 2,
+            window_kib_max: 100,
             ..OutboundBounds::DEFAULT
         };
         let mut connect = connect(V5);

@@ -91,7 +91,7 @@ impl Link {
         };
         let mut pair = Pair::with_limits(version, limits);
         pair.numbering = Numbering::Inbox;
-        pair.bounds.window_max = RECEIVE_MAXIMUM;
+        pair.bounds.window_kib_max = RECEIVE_MAXIMUM;
         let mut connect = connect(version);
         connect.clean_start = false;
         connect.receive_maximum = NonZeroU16::new(RECEIVE_MAXIMUM).unwrap();

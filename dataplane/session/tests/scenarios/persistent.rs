@@ -178,7 +178,7 @@ fn a_gap_of_any_width_is_passed_over_when_nothing_is_open() {
 fn the_window_stalls_before_an_identifier_would_mean_two_messages() {
     let mut pair = Pair::new(V5);
     pair.numbering = Numbering::Inbox;
-    pair.bounds.window_max = u16::MAX;
+    pair.bounds.window_kib_max = u16::MAX;
     pair.bounds.buffer_bytes_max = usize::MAX;
     pair.connect(connect(V5));
     pair.accept(Accepted::default());

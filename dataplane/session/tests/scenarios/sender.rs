@@ -94,7 +94,7 @@ fn v5_mqtt_2_2_1_4_and_4_3_2_1_and_4_3_3_1_and_v3_mqtt_2_3_1_4_no_identifier_is_
  {
     for version in ALL {
         let mut pair = Pair::online(version);
-        pair.bounds.window_max = 10;
+        pair.bounds.window_kib_max = 10;
         let mut open = Vec::new();
         for round in 0..70_000_u32 {
             let qos = if round % 2 == 0 { QOS1 } else { QOS2 };

@@ -89,7 +89,7 @@ async fn publish_on<W: Wire>(
     Ok(true)
 }
 
-fn publish(world: &impl World, topic: Arc<str>, qos: Qos) -> contract::Publish {
+pub(super) fn publish(world: &impl World, topic: Arc<str>, qos: Qos) -> contract::Publish {
     contract::Publish {
         message: world.recorder().message(),
         topic,

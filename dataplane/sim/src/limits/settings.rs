@@ -6,8 +6,8 @@ use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, SubscriptionId};
 use tessera_tenancy::{Action, Effect, LimitCode, Policy, Statement};
 
 use super::device::{
-    ARRIVAL, Device, Failure, Outcome, Stop, holds, message, passes_if, prepared, retained,
-    subscribe, unacknowledged,
+    ARRIVAL, Device, Failure, Outcome, Stop, holds, message, passes_if, prepared, publish,
+    retained, subscribe, unacknowledged,
 };
 use super::nodes::Tenant;
 
@@ -23,6 +23,7 @@ pub(super) enum Feature {
     MembersTakeTurns,
     FullQueueDrops,
     OverRateDrops,
+    ManyInFlight,
     Handover,
     WideIsRefused,
     NoEventTopics,
@@ -40,6 +41,7 @@ impl Feature {
             | Self::Wildcard
             | Self::Share
             | Self::SubscriptionId
+            | Self::ManyInFlight
             | Self::Handover
             | Self::WideIsRefused
             | Self::NoEventTopics
@@ -95,6 +97,7 @@ impl Feature {
                 prepared(device.publish(message(name, 1)?).await)?;
                 device.publish(message(name, 1)?).await
             }
+            Self::ManyInFlight => receive_two_unacknowledged(&mut device, name).await,
             Self::Handover => {
                 let client = format!("h{name}");
                 prepared(tenant.store_subscription(0, &client, &client).await)?;
@@ -108,10 +111,17 @@ impl Feature {
             Self::NoEventTopics => {
                 let client = format!("e{name}");
                 let topic = format!("$SYS/events/client/connected/{client}");
-                prepared(device.subscribe(&topic, Qos::AtMostOnce).await)?;
+                match device.subscribe(&topic, Qos::AtMostOnce).await {
+                    Err(Failure::Stopped(Stop::Refused(_))) => return Ok(()),
+                    granted => granted?,
+                }
                 let _watched = tenant.connect(node, &client).await?;
                 let arrived = device.messages_after(Duration::from_secs(5)).await?;
-                passes_if(arrived == 0, Stop::Less)
+                holds(
+                    arrived > 0,
+                    "the subscription is granted, and gets no event",
+                )?;
+                Err(Failure::Stopped(Stop::Less))
             }
             Self::OverRateDrops => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;
@@ -121,6 +131,12 @@ impl Feature {
             }
         }
     }
+}
+
+async fn receive_two_unacknowledged(device: &mut Device, topic: &str) -> Outcome {
+    prepared(device.subscribe(topic, Qos::AtLeastOnce).await)?;
+    prepared(device.send(vec![publish(message(topic, 1)?); 2]).await)?;
+    passes_if(device.messages_after(ARRIVAL).await? == 2, Stop::Slow)
 }
 
 fn all_but_reading(topic: &str) -> Result<Policy, Failure> {

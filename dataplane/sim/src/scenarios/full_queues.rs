@@ -106,6 +106,46 @@ fn a_refused_qos_2_message_is_not_acknowledged_when_it_is_sent_again() {
     }
 }
 
+#[test]
+fn a_refused_qos_2_message_of_mqtt_3_reaches_each_receiver_once_when_there_is_room() {
+    for node in [0, 1] {
+        on_nodes(3, async |nodes| {
+            let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+            let (_publisher, mut slow) = filled(tenant).await?;
+            let mut other = tenant.subscriber(1, "other", "slow").await?;
+            let message = Message {
+                qos: ExactlyOnce,
+                ..device::message("slow", BYTES + 1)?
+            };
+            let mut publish = Publish::new(message, Some(PacketId::MIN));
+            let v3 = tenant.speaking(ProtocolVersion::V311);
+            let send = async |publish| {
+                v3.stored(node, "sensor")
+                    .await?
+                    .ask(Packet::Publish(publish))
+                    .await
+            };
+            for _ in 0..2 {
+                let answer = send(publish.clone()).await;
+                assert!(
+                    matches!(answer, Err(Failure::Stopped(Stop::Closed))),
+                    "{answer:?}"
+                );
+                publish.dup = true;
+            }
+            assert_eq!(until_quiet(&mut other).await?.len(), 1);
+            for _ in 0..FITTING {
+                let next = until_quiet(&mut slow).await?;
+                acknowledge(&mut slow, &next).await?;
+            }
+            assert!(matches!(send(publish).await?, Packet::PubRec(_)));
+            assert_eq!(until_quiet(&mut slow).await?[0].payload.len(), BYTES + 1);
+            assert!(until_quiet(&mut other).await?.is_empty());
+            Ok(())
+        });
+    }
+}
+
 /// The last messages wait longer than a store may take.
 #[test]
 fn a_receiver_that_reads_slowly_loses_nothing_and_its_publisher_stays_connected() {

@@ -15,7 +15,12 @@ const BYTES_MAX: u64 = 1_000;
 fn spread_tenant<'a>(nodes: &'a Nodes<'a>, limit: LimitCode) -> Result<Tenant<'a>, Failure> {
     assert_ne!(Partition::of(b"a"), Partition::of(b"b"));
     let tenant = nodes.add_tenant(SPREAD, ProtocolVersion::V5)?;
-    tenant.limit(limit, BYTES_MAX)?;
+    // With `drop_oldest`, an overdraft would hide outdated figures.
+    configure(
+        tenant,
+        &[(limit, BYTES_MAX)],
+        &[("queue_overflow", "drop_newest")],
+    )?;
     Ok(tenant)
 }
 

@@ -12,8 +12,8 @@ use crate::rng::Rng;
 
 use crate::service::topology::{Size, Topology};
 
-/// The highest level that is released.
-const RELEASED_LEVEL: ClusterLevel = ClusterLevel::RESTORE;
+/// The levels at which a cluster of the last release can be.
+const RELEASED_LEVELS: [ClusterLevel; 2] = [ClusterLevel(3), ClusterLevel(4)];
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
 /// In a healthy cluster, a request may take as long as so many commits. It needs several, and waits for those of the
@@ -99,7 +99,7 @@ pub(crate) struct Plan {
     pub(crate) topology: Topology,
     /// Whether the nodes move ranges as their layout wants. Otherwise each has a replica of every shard.
     pub(crate) is_placed: bool,
-    /// If the cluster begins at the released level: how long clients work before it is raised. No fault comes earlier.
+    /// If the cluster begins at a released level: how long clients work before it is raised. No fault comes earlier.
     pub(crate) raises_level_after: Option<Duration>,
     /// Whether the tenants have an event log, so that the promise of presence is checked.
     pub(crate) has_event_log: bool,
@@ -146,7 +146,7 @@ impl Plan {
         if (plan.pair_cut.is_some() || plan.topology.changes()) && rng.chance(500) {
             plan = plan.without_random_faults();
         }
-        // Nodes relay calls only at the latest level.
+        // Nodes relay calls only from level 4 on.
         let needs_relay = plan.is_cut_for(CutSpan::WholeRun);
         if plan.is_cluster() && !needs_relay && !reassigns && rng.chance(200) {
             plan.raises_level_after = Some(rng.millis(0, 500));
@@ -302,9 +302,9 @@ impl Plan {
     }
 
     /// The level at which the cluster begins.
-    pub(crate) const fn first_level(&self) -> ClusterLevel {
+    pub(crate) fn first_level(&self) -> ClusterLevel {
         match self.raises_level_after {
-            Some(_) => RELEASED_LEVEL,
+            Some(_) => Rng::of_part(self.seed, 14).pick(&RELEASED_LEVELS),
             None => ClusterLevel::LATEST,
         }
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join, join3};
+use tessera_tenancy::{ChangeBody, LimitCode, QueueOverflow, TenantSettings};
 use tokio::time::{sleep, timeout};
 
 use crate::contract::{Act, Clause, Event, History, Micros, Rules, check};
@@ -179,8 +180,35 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     }
     settle(world, &idle_states, "after what is counted").await?;
     before.tell_until(world, &Reading::take(world));
+    overfill_queue(world).await?;
+    settle(world, &idle_states, "after the full queue").await?;
     world.phases.set(Phase::Over);
     Ok(())
+}
+
+/// Gives one tenant short queues that refuse publishers, and fills one of them.
+async fn overfill_queue(world: &Arc<World>) -> Result<(), Refused> {
+    let tenant = tenants::all(&world.env.plan)
+        .last()
+        .ok_or("there is no tenant")?;
+    let mut record = tenants::record(tenant)?;
+    record.limits = record
+        .limits
+        .with(LimitCode::QueueMessages, Some(devices::QUEUE_MESSAGES));
+    let settings = TenantSettings {
+        queue_overflow: QueueOverflow::RefusePublisher,
+        ..TenantSettings::default()
+    };
+    record.settings = settings.into();
+    for process in world.nodes.iter().filter_map(|node| node.process()) {
+        tenants::change(&process.config, tenant, ChangeBody::Tenant(record.clone()))?;
+    }
+    // The sensor's acknowledgements wait for the consumer.
+    world.env.recorder.set_condition(Condition::Faulty);
+    Ok(Box::pin(devices::overfill_queue(world, tenant, |task| {
+        spawn_client(world, task)
+    }))
+    .await?)
 }
 
 /// Lets clients make one request at a time. A healthy cluster must also answer them on a fast network and fast disks,

@@ -22,8 +22,8 @@ pub(super) const SESSIONS: AtLimit = AtLimit {
     v3: "CONNACK 0x03; a client that has a session passes",
 };
 pub(super) const CONNECT_RATE: AtLimit = AtLimit {
-    v5: "CONNACK 0x9F",
-    v3: "CONNACK 0x03",
+    v5: "CONNECT waits, or its connection is closed; with over_rate=refuse, CONNACK 0x9F",
+    v3: "CONNECT waits, or its connection is closed; with over_rate=refuse, CONNACK 0x03",
 };
 pub(super) const CLIENT_ID: AtLimit = AtLimit {
     v5: "CONNACK 0x85",
@@ -34,8 +34,8 @@ pub(super) const WILL: AtLimit = AtLimit {
     v3: "the device connects without its will",
 };
 pub(super) const WAIT: AtLimit = AtLimit {
-    v5: "reading pauses for up to a second; then QoS 1 and 2 get 0x97 with a Reason String and QoS 0 is dropped",
-    v3: "reading pauses; QoS 1 and 2 wait as long as it takes, QoS 0 is dropped after a second",
+    v5: "PUBLISH waits; with over_rate=refuse, after a second QoS 1 and 2 get 0x97 with a Reason String and QoS 0 is dropped",
+    v3: "PUBLISH waits; with over_rate=refuse, QoS 0 is dropped after a second",
 };
 pub(super) const SLOWER_PUBLISH: AtLimit = both("the next PUBLISH waits; nothing is refused");
 pub(super) const SLOWER_SUBSCRIBE: AtLimit =

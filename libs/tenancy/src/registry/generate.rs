@@ -30,7 +30,7 @@ macro_rules! limits {
 macro_rules! settings {
     ($(
         $(#[doc = $doc:literal])+
-        $name:ident: $Choice:ident, if_unset: $if_unset:ident, values: {
+        $name:ident: $Choice:ident, if_unset: $if_unset:ident, $(for_new_tenant: $for_new_tenant:ident,)? values: {
             $($(#[doc = $value_doc:literal])+ $Value:ident = $word:literal,)+
         }
     )+) => {
@@ -45,6 +45,7 @@ macro_rules! settings {
                 doc: concat!($($doc),+).trim_ascii(),
                 values: &[$($word),+],
                 if_unset: choices::$Choice::$if_unset.as_str(),
+                for_new_tenant: [$(choices::$Choice::$for_new_tenant,)? choices::$Choice::$if_unset][0].as_str(),
             },)+
         ];
 

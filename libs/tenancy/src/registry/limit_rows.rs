@@ -236,15 +236,15 @@ limits! {
     QueueMessages {
         name: "queue_messages", unit: "messages",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
-        defaults: plans(Some(1_000), Some(10_000), Some(100_000)),
-        value_max: 10_000_000, if_unset: Some(100_000),
+        defaults: plans(Some(100_000), Some(10_000_000), Some(500_000_000)),
+        value_max: 1_000_000_000, if_unset: Some(100_000),
     }
     /// Bytes in the queue of one stored session.
     QueueBytes {
         name: "queue_bytes", unit: "bytes",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
-        defaults: plans(Some(4 * MIB), Some(64 * MIB), Some(GIB)),
-        value_max: 64 * GIB, if_unset: Some(64 * MIB),
+        defaults: plans(Some(40 * MIB), Some(8 * GIB), Some(400 * GIB)),
+        value_max: 1_024 * GIB, if_unset: Some(64 * MIB),
     }
     /// New connections per minute with one client identifier, on one node.
     ClientConnectsPerMinute {
@@ -423,6 +423,31 @@ impl LimitRow {
         match plan {
             Some(plan) => format!("{} {value} reached on plan {plan}", self.name),
             None => format!("{} {value} reached, set by an override", self.name),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_holds_ten_minutes_of_its_plans_rate() {
+        // A payload of 256 bytes, a long topic, and the fields that are stored with them.
+        const MESSAGE_BYTES: u64 = 256 + 200 + 40;
+        for plan in 0..3 {
+            let value = |code: LimitCode| {
+                let PlanDefaults {
+                    free,
+                    pro,
+                    enterprise,
+                } = code.row().defaults;
+                [free, pro, enterprise][plan].unwrap()
+            };
+            let messages = 600 * value(LimitCode::PublishesPerSecond);
+            assert!(value(LimitCode::QueueMessages) >= messages);
+            assert!(value(LimitCode::QueueBytes) >= messages * MESSAGE_BYTES);
+            assert!(value(LimitCode::SessionBytes) >= 2 * value(LimitCode::QueueBytes));
         }
     }
 }

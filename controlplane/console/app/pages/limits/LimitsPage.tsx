@@ -9,6 +9,7 @@ import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Card, Page, Section, Toolbar } from "../../ui/Page";
 import { SearchBox } from "../../ui/SearchBox";
 import { Segments } from "../../ui/Segments";
+import { DroppedMessages } from "./DroppedMessages";
 import { groupLimits, matches } from "./groups";
 import { LimitPanel } from "./LimitPanel";
 import { LimitTable } from "./LimitTable";
@@ -39,8 +40,9 @@ export function LimitsPage(): ReactNode {
         <Segments label="Source" choices={SOURCES} value={source} onChange={setSource} />
       </Toolbar>
       <Loaded read={read} skeleton={<Skeleton className="h-160" />}>
-        {({ data: { data: quotas }, etag }) => (
+        {({ data: { data: quotas, dropped = {} }, etag }) => (
           <>
+            {search === "" && source === "" && <DroppedMessages counts={dropped} />}
             <LimitGroups quotas={quotas.filter(isShown)} isSearched={search !== ""} />
             {openName !== undefined && (
               <LimitPanel

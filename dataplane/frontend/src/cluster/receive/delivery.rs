@@ -11,9 +11,8 @@ use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
 use tessera_mqtt::{ClientId, Message, TopicName};
 use tessera_session::Delivery;
 use tessera_tenancy::ClusterLevel;
-use tokio::sync::oneshot;
 
-use crate::outbox::{HeldCopies, HeldOutcome, join_held};
+use crate::outbox::{HeldCopies, HeldCopy, join_held};
 use crate::peers::{
     Clocks, Copies, Item, WireMessage, WireOrigin, WireOwner, client_id, subscription_ids,
 };
@@ -190,7 +189,7 @@ impl<'a> BatchDelivery<'a> {
             self.take_turn(turn.len()).await?;
             held.extend(received.give(self.state, self.tenant, turn));
         }
-        Ok(join_held(held))
+        Ok(join_held(&held))
     }
 
     /// A second attempt must not find a message half delivered. So one that may come again takes no turns. For many receivers
@@ -324,24 +323,25 @@ impl Received {
     ) -> Attempt {
         let (publishes, origin) = (&tenant.delivered_publishes, self.origin.as_ref());
         let _delivering = publishes.lock_delivery(origin);
-        let refusable = origin.filter(|_| self.is_refusable);
-        if origin.is_some_and(|origin| !publishes.is_first(origin, Receivers::Everybody)) {
-            return Attempt::Repeated(refusable.and_then(|origin| publishes.held(origin)));
+        let track = |new: Vec<HeldCopy>| match origin.filter(|_| self.is_refusable) {
+            None => join_held(&new),
+            Some(origin) => publishes.track_held(origin, new, |copy| {
+                copy.retry(&state.tasks, &tenant.limits, &self.message, self.expires_at)
+            }),
+        };
+        match origin.is_none_or(|origin| publishes.is_first(origin, Receivers::Everybody)) {
+            true => Attempt::First(track(self.give(state, tenant, targets))),
+            false => Attempt::Repeated(track(Vec::new())),
         }
-        let held = join_held(self.give(state, tenant, targets));
-        if let Some((origin, copies)) = refusable.zip(held.as_ref()) {
-            publishes.note_held(origin, copies);
-        }
-        Attempt::First(held)
     }
 
-    /// Returns the outcome of each copy that waits behind a full queue.
+    /// Returns each copy that waits behind a full queue.
     fn give(
         &self,
         state: &FrontendState,
         tenant: &Tenant,
         targets: &[LocalTarget],
-    ) -> Vec<oneshot::Receiver<HeldOutcome>> {
+    ) -> Vec<HeldCopy> {
         let (message, expires_at, now) = (&self.message, self.expires_at, state.clock.now());
         let (mut held, mut wakeups) = (Vec::new(), Vec::new());
         for target in targets {

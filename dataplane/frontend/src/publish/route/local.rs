@@ -7,10 +7,9 @@ use futures_util::FutureExt as _;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::Message;
 use tessera_session::{Delivery, Grant, delivered_qos, delivered_retain};
-use tokio::sync::oneshot;
 
 use super::{Publication, Walk};
-use crate::outbox::{HeldMessage, HeldOutcome, Outbox, join_held};
+use crate::outbox::{HeldCopy, HeldMessage, HeldOutcome, Outbox, join_held};
 use crate::publish::targets::LocalTarget;
 use crate::state::FrontendState;
 use crate::tenant::store_future::{Refused, StoreFuture, StoreOutcome};
@@ -53,29 +52,33 @@ impl Walk<'_> {
             ..
         } = self.publication;
         let limits = &self.tenant.limits;
-        let outcome = target.hold(self.state, limits, message, *expires_at, *refusable);
+        let copy = target.hold(self.state, limits, message, *expires_at, *refusable);
         if *refusable {
-            self.fan_out.held.push(outcome);
+            self.fan_out.held.push(copy);
         }
     }
 
     /// Lets the publisher wait for the copies that are held, also for those of an earlier attempt.
     #[cold]
     pub(super) fn wait_for_held(&mut self) {
-        let (publishes, origin) = (
-            &self.tenant.delivered_publishes,
-            self.publication.origin.as_ref(),
-        );
-        if self.fan_out.is_repeated
-            && self.publication.refusable
-            && let Some(earlier) = origin.and_then(|origin| publishes.held(origin))
-        {
-            self.wait_for(StoreFuture::boxed(earlier.map(answer_for)));
-        }
-        if let Some(copies) = join_held(std::mem::take(&mut self.fan_out.held)) {
-            if let Some(origin) = origin {
-                publishes.note_held(origin, &copies);
-            }
+        let (
+            Publication {
+                message,
+                expires_at,
+                origin,
+                refusable,
+                ..
+            },
+            tenant,
+        ) = (self.publication, self.tenant);
+        let new = std::mem::take(&mut self.fan_out.held);
+        let copies = match origin.as_ref().filter(|_| *refusable) {
+            None => join_held(&new),
+            Some(origin) => tenant.delivered_publishes.track_held(origin, new, |copy| {
+                copy.retry(&self.state.tasks, &tenant.limits, message, *expires_at)
+            }),
+        };
+        if let Some(copies) = copies {
             self.wait_for(StoreFuture::boxed(copies.map(answer_for)));
         }
     }
@@ -85,7 +88,7 @@ impl Walk<'_> {
 pub(super) fn answer_for(outcome: HeldOutcome) -> StoreOutcome {
     match outcome {
         HeldOutcome::Queued => Ok(()),
-        HeldOutcome::Refused(full) => Err(Refused::QueueFull(full).into()),
+        HeldOutcome::Refused(full) => Err(Refused::QueueFull(full, None).into()),
     }
 }
 
@@ -124,7 +127,7 @@ impl LocalTarget {
         message: &Message,
         expires_at: Option<Duration>,
         refusable: bool,
-    ) -> oneshot::Receiver<HeldOutcome> {
+    ) -> HeldCopy {
         let copy = HeldMessage {
             message,
             grant: self.grant(message, expires_at),

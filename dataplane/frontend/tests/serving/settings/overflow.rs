@@ -297,14 +297,15 @@ async fn repeat_interrupted(publisher: &mut Device) -> Ack {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repeat_of_version_3_that_a_full_queue_drops_reaches_the_queues_with_room() {
+async fn a_repeat_of_version_3_reaches_every_queue_once_there_is_room() {
     let harness = Harness::start().await.unhurried();
     away(&harness, ACME, "other", &["a/b/c"]).await;
     let hello = interrupted_at_a_full_queue(&harness).await;
+    drain(&harness, &Hello::persistent(ACME, "reader"), 1).await;
     let mut publisher = harness.connected(&hello).await;
     repeat_interrupted(&mut publisher).await;
     release(&mut publisher, 5).await;
-    for (client, payload) in [("reader", "m"), ("other", "first")] {
+    for (client, payload) in [("reader", "first"), ("other", "first")] {
         let received = drain(&harness, &Hello::persistent(ACME, client), 1).await;
         assert_eq!(received[0].payload, payload);
     }

@@ -100,9 +100,9 @@ impl Model {
         } else {
             Admission::Open
         };
-        assert_eq!(window.admit(sequence, 0), expected);
+        assert_eq!(window.admit(sequence, MAX), expected);
         if expected == Admission::Open {
-            window.written(sequence, qos);
+            window.written(sequence, qos, 1);
             self.open.insert(sequence.0, DeliveryState::written(qos));
             self.next = sequence.0 + 1;
         }
@@ -114,7 +114,7 @@ impl Model {
         let open_room = usize::from(MAX) - self.open.len();
         let span_room = SPAN_MAX.saturating_sub(window.next().0 - self.below());
         assert_eq!(
-            window.room(),
+            window.room(MAX),
             open_room.min(usize::try_from(span_room).unwrap())
         );
         for (sequence, state) in &self.open {
@@ -130,7 +130,7 @@ proptest! {
         start in 0..200_000_u64,
         steps in prop::collection::vec(step(), 0..80),
     ) {
-        let mut window = Window::new(MAX, MAX);
+        let mut window = Window::new(MAX);
         window.resume(Sequence(start)..Sequence(start), &[]);
         let mut model = Model { open: BTreeMap::new(), skipped: BTreeSet::new(), next: start };
         for step in steps {
@@ -156,10 +156,10 @@ proptest! {
     ) {
         let released: Vec<Sequence> =
             released.into_iter().map(|offset| Sequence(cursor + offset)).collect();
-        let mut window = Window::new(MAX, MAX);
+        let mut window = Window::new(MAX);
         window.resume(Sequence(cursor)..Sequence(cursor), &released);
         let before: Vec<Admission> =
-            (cursor..cursor + 30).map(|n| window.admit(Sequence(n), 0)).collect();
+            (cursor..cursor + 30).map(|n| window.admit(Sequence(n), MAX)).collect();
         for (n, admission) in (cursor..).zip(before) {
             let is_released = released.contains(&Sequence(n));
             prop_assert_eq!(admission == Admission::Known, is_released);
@@ -168,9 +168,9 @@ proptest! {
             let found = window.find(sequence.packet_id());
             prop_assert_eq!(found, Some((*sequence, DeliveryState::PubCompDue)));
             window.set_done(*sequence);
-            prop_assert_eq!(window.admit(*sequence, 0), Admission::Known, "complete is not unsent");
+            prop_assert_eq!(window.admit(*sequence, MAX), Admission::Known, "complete is not unsent");
         }
-        prop_assert_eq!(window.room(), usize::from(MAX));
+        prop_assert_eq!(window.room(MAX), usize::from(MAX));
     }
 }
 
@@ -185,7 +185,7 @@ fn within_the_longest_span_no_two_deliveries_have_one_identifier() {
 
 #[test]
 fn what_a_resumed_session_has_released_is_not_skipped() {
-    let mut window = Window::new(10, 10);
+    let mut window = Window::new(10);
     window.resume(Sequence(5)..Sequence(5), &[Sequence(6)]);
     assert!(window.skip(Sequence(6)));
     assert_eq!(window.state(Sequence(6)), Some(DeliveryState::PubCompDue));

@@ -168,7 +168,7 @@ fn v3_mqtt_3_3_1_3_a_message_that_came_with_dup_leaves_without() {
 #[test]
 fn v3_mqtt_4_6_0_5_and_6_what_waited_for_the_window_leaves_in_order() {
     let mut pair = Pair::new(V311);
-    pair.bounds.window_max = 2;
+    pair.bounds.window_kib_max = 2;
     send(&mut pair, &connect_of(CLEAN, &[b"c"]));
     pair.accept(Accepted::default());
     let texts = ["a", "b", "c", "d", "e"];

@@ -128,8 +128,8 @@ fn v3_mqtt_3_3_5_2_a_message_that_is_not_authorized_is_acknowledged_as_any() {
 }
 
 #[test]
-fn a_message_that_finds_something_full_closes_once_and_is_acknowledged_when_it_comes_again() {
-    for (first, answer) in [(0x32, 0x40), (0x34, 0x50)] {
+fn a_message_that_finds_something_full_is_not_acknowledged_also_if_it_comes_again() {
+    for first in [0x32, 0x34, 0x3A, 0x3C] {
         let full = ReasonCode::QuotaExceeded;
         let mut pair = online();
         let publish = message(&mut pair, &publish_of(first, b"t", 1, b"m"));
@@ -137,11 +137,6 @@ fn a_message_that_finds_something_full_closes_once_and_is_acknowledged_when_it_c
         let violation = pair.inbound.complete_publish(ticket, full, None);
         assert_eq!(violation.unwrap_err().reason, full);
         assert!(!pair.inbound.owes_acknowledgements(), "not for this one");
-        let mut pair = online();
-        let publish = message(&mut pair, &publish_of(first | 0x08, b"t", 1, b"m"));
-        pair.settle(publish.ticket.unwrap(), full);
-        assert_eq!(pair.receive_bytes(), [answer, 2, 0, 1]);
-        is_alive(&mut pair);
     }
 }
 

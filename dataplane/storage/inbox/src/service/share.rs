@@ -102,6 +102,24 @@ impl Inbox {
         Ok(row.await?.map_or(0, |row| row.queue_bytes))
     }
 
+    /// The sequence number of the oldest message in a client's queue, or in that of its shared subscription. `None`: the
+    /// queue is empty or gone.
+    pub async fn queue_start(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        share: Option<&FilterSpec>,
+    ) -> Result<Option<u64>, ReadError> {
+        let shared = share.map(|filter| shared_queue_name(filter.to_string().as_bytes()));
+        let client = client.as_bytes();
+        let name = shared.as_deref().unwrap_or(client);
+        let row = self.session_row(tenant.partition_of(client), name, Freshness::Seen);
+        Ok(row
+            .await?
+            .filter(|row| row.queue_messages() > 0)
+            .map(|row| row.cursor))
+    }
+
     /// From now on the member is notified when the shared queue has messages. Then it may
     /// [take](Self::take_shared) some.
     pub fn join_shared(

@@ -89,7 +89,8 @@ async fn no_answer(target: &Target, error: &ConnectError) -> Problem {
         error.to_string(),
         "an MQTT server that answers CONNECT",
         "check that this is the port for MQTT; over WebSocket, check the path; if the server asks for a client \
-         certificate, give --certificate-file and --key-file",
+         certificate, give --certificate-file and --key-file; a server that cannot take the device for a moment closes the \
+         connection too, and `tessera connect-attempts TENANT` says why",
     )
 }
 

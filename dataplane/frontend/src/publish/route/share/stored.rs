@@ -4,7 +4,7 @@ use tessera_inbox::SharedTarget;
 use tessera_shard::ReadError;
 
 use super::{Members, Readiness};
-use crate::outbox::bounds::WINDOW_MAX;
+use crate::outbox::bounds::BUSY_AT;
 use crate::publish::route::Walk;
 use crate::publish::targets::Group;
 
@@ -24,7 +24,7 @@ impl Members for Stored<'_> {
         here.or_else(|| {
             walk.elsewhere(client)?;
             Some(match inbox.queued(tenant, client) {
-                Ok(queued) => queued < u64::from(WINDOW_MAX),
+                Ok(queued) => queued < u64::from(BUSY_AT),
                 // Without a replica, the length is known a moment later. The member keeps its turn until then.
                 Err(error) => error == ReadError::NoReplica,
             })

@@ -1,0 +1,182 @@
+//! Keeps abandoned sessions from taking the storage that live consumers need.
+//!
+//! A command of the inbox cannot search for an abandoned queue: at `session_bytes`, it could only drop messages of the queue
+//! that it adds to. So under `drop_oldest`, commands may overdraw the limit, and an eviction then brings the tenant back within it.
+
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tessera_events::{Event, Sampled};
+use tessera_inbox::{Inbox, TenantBounds};
+use tessera_limits::TenantLimits;
+use tessera_mqtt::ClientId;
+use tessera_shard::KnownLevel;
+use tessera_tenancy::{ClusterLevel, LimitCode, QueueOverflow};
+use tokio::sync::Notify;
+
+use crate::clock::Environment;
+use crate::counts::TenantCounts;
+use crate::diagnostics::Affected;
+use crate::metrics::DropReason;
+use crate::outbox::bounds::inbox_bounds;
+
+/// The limit may be overdrawn by one part in this many. That is 50 seconds or more of what a built-in plan may store.
+const OVERDRAFT_PARTS: u64 = 8;
+/// The same for a small limit: what one publisher may have on its way.
+const OVERDRAFT_BYTES_MIN: u64 = 4 * 1024 * 1024;
+/// A node stores one part in this many of the free bytes before it checks again. Other nodes store too.
+const UNCHECKED_PARTS: u64 = 32;
+/// How long the acknowledgement of a message waits for the eviction that it has caused.
+const WAIT_MAX: Duration = Duration::from_millis(500);
+
+/// The evictions of one tenant on this node. One runs at a time.
+#[derive(Debug, Default)]
+pub(crate) struct Eviction {
+    state: Mutex<State>,
+    ended: Notify,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// The generation of the limits at the last check.
+    generation: u64,
+    /// Bytes that may be stored before the next check.
+    allowance: u64,
+    run: Run,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+enum Run {
+    #[default]
+    Idle,
+    Running,
+    /// More was stored since the running eviction began.
+    Again,
+}
+
+/// What the commands of the inbox enforce.
+pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -> TenantBounds {
+    let mut bounds = inbox_bounds(limits);
+    if bounds.queue_bytes.is_some()
+        && let Some(max) = evicts_above(limits, level)
+    {
+        let overdraft = (max / OVERDRAFT_PARTS).max(OVERDRAFT_BYTES_MIN);
+        bounds.queue_bytes = Some(max.saturating_add(overdraft));
+    }
+    bounds
+}
+
+/// `None`: there is no limit, or no stored message may be dropped.
+fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
+    limits.read(|values, settings| {
+        let may_drop = settings.queue_overflow == QueueOverflow::DropOldest
+            && level.allows(ClusterLevel::DROP_QUEUED);
+        values.get(LimitCode::SessionBytes).filter(|_| may_drop)
+    })
+}
+
+impl Eviction {
+    /// Counts stored bytes. Returns whether the tenant may be above its limit now.
+    pub(crate) fn is_due(
+        &self,
+        bytes: u64,
+        limits: &TenantLimits,
+        inbox: &Inbox,
+        level: &KnownLevel,
+    ) -> bool {
+        let generation = limits.generation();
+        if self.state.lock().spend(bytes, generation) {
+            return false;
+        }
+        let free = evicts_above(limits, level).map_or(Some(u64::MAX), |max| {
+            let tenant = limits.tenant();
+            // A copy of the figures is trusted only while it is far from the limit.
+            let is_copy = tenant.is_spread() || inbox.is_remote(tenant);
+            let safe = if is_copy { max / 2 } else { max };
+            safe.checked_sub(inbox.figures(tenant).ok()?.queue_bytes)
+        });
+        self.state.lock().allow(free.unwrap_or(0), generation);
+        free.is_none()
+    }
+
+    /// Asks for an eviction, and waits a moment for its end. Unless one is running, `start` must have [`run`](Self::run) called.
+    pub(crate) async fn request(&self, start: impl FnOnce()) {
+        let ended = self.ended.notified();
+        let before = std::mem::replace(&mut self.state.lock().run, Run::Again);
+        if before == Run::Idle {
+            start();
+        }
+        tokio::time::timeout(WAIT_MAX, ended)
+            .await
+            .unwrap_or_default();
+    }
+
+    /// Evicts until no request is left.
+    pub(crate) async fn run(
+        &self,
+        counts: &TenantCounts,
+        inbox: &Inbox,
+        level: &KnownLevel,
+        environment: &Environment,
+    ) {
+        let (limits, tenant) = (&counts.limits, counts.limits.tenant());
+        while self.take_request() {
+            let generation = limits.generation();
+            let Some(max) = evicts_above(limits, level) else {
+                continue;
+            };
+            let evicting = inbox.evict(tenant, max, environment.now_ms(), |client, count| {
+                report_evicted(counts, environment, max, (client, count));
+            });
+            match evicting.await {
+                Ok(free) => self.state.lock().allow(free, generation),
+                // The next stored message asks again.
+                Err(error) => tracing::debug!(%tenant, %error, "no queued messages evicted"),
+            }
+        }
+        self.ended.notify_waiters();
+    }
+
+    fn take_request(&self) -> bool {
+        let mut state = self.state.lock();
+        state.run = match state.run {
+            Run::Again => Run::Running,
+            Run::Running | Run::Idle => Run::Idle,
+        };
+        state.run == Run::Running
+    }
+}
+
+/// Tells the tenant that messages have given way at this `value` of its limit.
+fn report_evicted(
+    counts: &TenantCounts,
+    environment: &Environment,
+    value: u64,
+    (client, count): (Option<&ClientId>, u64),
+) {
+    const LIMIT: LimitCode = LimitCode::SessionBytes;
+    counts.limits.count_exceeded_times(LIMIT, count);
+    let (limit, topic) = (LIMIT.name(), None);
+    counts.add_dropped(DropReason::QueueFull, count, Affected { client, topic });
+    let now = (counts.clock.now(), || environment.date_ms());
+    let event = |count| Event::LimitReached {
+        limit,
+        value,
+        count,
+    };
+    counts
+        .events
+        .report_sample(Sampled::LimitReached, now, event);
+}
+
+impl State {
+    /// `false`: a check is due.
+    const fn spend(&mut self, bytes: u64, generation: u64) -> bool {
+        self.allowance = self.allowance.saturating_sub(bytes);
+        self.allowance > 0 && self.generation == generation
+    }
+
+    const fn allow(&mut self, free_bytes: u64, generation: u64) {
+        (self.allowance, self.generation) = (free_bytes / UNCHECKED_PARTS, generation);
+    }
+}
