@@ -78,6 +78,7 @@ mod objects;
 mod options;
 mod provide;
 mod provided;
+mod purged;
 mod refused;
 mod rows;
 mod snapshot;

@@ -2,9 +2,11 @@
 //! not used. All of it runs in bounded steps.
 //!
 //! `remove_ended` removes the routes and rows of ended sessions. `ended` builds the event that reports such an end.
+//! `remove_purged` removes the retained messages of purged credentials.
 
 pub(crate) mod ended;
 mod remove_ended;
+pub(crate) mod remove_purged;
 
 use std::time::Duration;
 

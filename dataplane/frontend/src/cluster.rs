@@ -83,6 +83,15 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
         Request::LastChange { tenant } => {
             Response::LastChange(state.config.last_change(tenant.into()))
         }
+        Request::Figures { tenant } => Response::Figures(state.node_figures(tenant.into())),
+        Request::CheckUnlocked { tenant, lock } => {
+            match state.tenants.read(tenant.into(), |tenant| {
+                tenant.response_locks.is_locked(&lock)
+            }) {
+                Some(true) => Response::Unavailable,
+                Some(false) | None => Response::Done,
+            }
+        }
         Request::Deliver(batch) => receive::deliver_batch(state, batch).await,
         Request::Spent {
             node,

@@ -90,6 +90,7 @@ pub use metrics::{
 pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
 pub use stream::DeviceStream;
 pub use stream::http_login::HttpLogin;
+pub use tenant::response_locks::RESPONSE_LOCK_PREFIX;
 pub use tessera_events::{Events, LogEvent, LogReaders};
 pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails};
 pub use usage::meter_reader::MeterReader;

@@ -40,8 +40,8 @@ pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
 pub(crate) use received::{BatchState, LastBatch, ReceivedStreams, forget_ended_senders};
 use shared_rounds::SharedRounds;
 pub(crate) use wire::{
-    Batch, Clocks, Copies, Item, ItemId, Request, Response, TenantDemand, WireMessage, WireOrigin,
-    WireOwner, client_id, subscription_ids,
+    Batch, Clocks, Copies, Item, ItemId, NodeFigures, Request, Response, TenantDemand, WireMessage,
+    WireOrigin, WireOwner, client_id, subscription_ids,
 };
 
 /// How long a call may take before it is made again.
@@ -83,6 +83,23 @@ impl Peers {
     /// Sends a request, and returns whether the response is [`Response::Done`].
     pub(crate) async fn is_done(&self, to: NodeId, request: &Request) -> bool {
         matches!(self.call(to, request).await, Some(Response::Done))
+    }
+
+    /// Sends a request once to each other front end that may serve the tenant, and returns their responses. `None`: this node
+    /// does not know them now.
+    pub(crate) async fn call_others(
+        &self,
+        dist: &Dist,
+        tenant: TenantId,
+        request: &Request,
+    ) -> Option<Vec<(NodeId, Option<Response>)>> {
+        let nodes = dist
+            .live_sessions(tenant)?
+            .into_iter()
+            .map(|session| session.node);
+        let others = nodes.filter(|node| *node != dist.node());
+        let call = async |node: NodeId| (node, self.call(node, request).await);
+        Some(join_all(others.map(call)).await)
     }
 
     /// Returns once the other front ends among these node sessions have caught up, or their sessions have ended. With a log index,

@@ -2,6 +2,7 @@
 
 mod bans;
 pub(crate) mod config_lag;
+pub(crate) mod due_purges;
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -55,6 +56,7 @@ pub(crate) struct FrontendState {
     pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,
     pub(crate) login: Arc<Login>,
     pub(crate) publisher_rights: PublisherRights,
+    pub(crate) due_purges: due_purges::DuePurges,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
     pub(crate) level: KnownLevel,

@@ -12,7 +12,7 @@
 //! - `routes`: what each request does. `head`, `body` and `json` read it, and `response` writes the answer.
 //! - `message`: checks what a customer has written, and makes MQTT messages of it.
 //! - [`Publisher`]: what all ports of a node share. `exactly_once` publishes with an idempotency key, and `request` waits
-//!   for the response of a device.
+//!   for the response of a device. `subscribed` keeps its subscription, and `response_lock` makes requests with `match: any` take turns.
 //! - `pool`: the inner connections that requests with the same login share.
 //! - `client`: one inner connection. `protocol` is its MQTT without I/O, and `subscriptions` its response topics.
 //! - `refusal`: turns reason codes into errors.
@@ -44,7 +44,9 @@ mod publisher;
 mod refusal;
 mod request;
 mod response;
+mod response_lock;
 mod routes;
+mod subscribed;
 mod subscriptions;
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tessera_mqtt::{
     DecodeLimits, ForwardedProperties, ForwardedProperty, Message, PayloadFormat, Qos, TopicName,
 };
-use tessera_session::is_reserved;
+use tessera_session::why_reserved;
 use tessera_tenancy::message::BATCH_MESSAGES_MAX;
 use tessera_tenancy::{MessageError, NewMessage};
 
@@ -74,12 +74,10 @@ pub(crate) fn check_with(
 /// A topic to which clients may publish.
 pub(crate) fn topic_of(pointer: &str, text: String) -> Result<TopicName, MessageError> {
     let topic = TopicName::try_from(Bytes::from(text));
-    match topic.map_err(|error| MessageError::invalid(pointer, error.to_string()))? {
-        topic if is_reserved(&topic) => {
-            Err(MessageError::invalid(pointer, "is reserved for the server"))
-        }
-        topic => Ok(topic),
-    }
+    let topic = topic.map_err(|error| MessageError::invalid(pointer, error.to_string()))?;
+    why_reserved(&topic).map_or(Ok(topic), |reason| {
+        Err(MessageError::invalid(pointer, reason))
+    })
 }
 
 fn qos_of(given: Option<u8>, has_key: bool) -> Result<Qos, MessageError> {

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 
 use crate::client::{Client, Login};
 use crate::pool::Pool;
+use crate::response_lock::ResponseQueues;
 use crate::{exactly_once, message, refusal};
 
 /// Requests to `/v1/requests` that one tenant may have on a node at once.
@@ -35,9 +36,13 @@ const API_WAIT_MAX: Duration = Duration::from_secs(8);
 pub struct Publisher {
     pub(crate) pool: Arc<Pool>,
     pub(crate) memory: MemoryBudgets,
-    in_progress: Mutex<HashMap<(TenantId, Kind), usize>>,
+    pub(crate) response_queues: ResponseQueues,
+    in_progress: InProgress,
     large_work: Arc<Semaphore>,
 }
+
+/// How many requests each tenant has.
+type InProgress = Arc<Mutex<HashMap<(TenantId, Kind), usize>>>;
 
 /// HTTP requests that are counted together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -48,8 +53,8 @@ pub(crate) enum Kind {
 
 /// Counts an HTTP request for its tenant until it is dropped.
 #[derive(Debug)]
-pub(crate) struct RequestPermit<'a> {
-    publisher: &'a Publisher,
+pub(crate) struct RequestPermit {
+    in_progress: InProgress,
     key: (TenantId, Kind),
 }
 
@@ -59,7 +64,8 @@ impl Publisher {
         Self {
             pool: Arc::new(Pool::new(frontend)),
             memory: MemoryBudgets::new(MEMORY_BYTES_MAX),
-            in_progress: Mutex::default(),
+            response_queues: ResponseQueues::default(),
+            in_progress: Arc::default(),
             large_work: Arc::new(Semaphore::new(LARGE_WORK_MAX)),
         }
     }
@@ -131,7 +137,7 @@ impl Publisher {
         &self,
         tenant: TenantId,
         kind: Kind,
-    ) -> Result<RequestPermit<'_>, MessageError> {
+    ) -> Result<RequestPermit, MessageError> {
         let (max, what) = match kind {
             Kind::Publish => (PUBLISHES_MAX, "publish"),
             Kind::Request => (REQUESTS_MAX, "wait for a response"),
@@ -145,7 +151,7 @@ impl Publisher {
         }
         *count += 1;
         Ok(RequestPermit {
-            publisher: self,
+            in_progress: Arc::clone(&self.in_progress),
             key,
         })
     }
@@ -170,9 +176,9 @@ impl Publisher {
     }
 }
 
-impl Drop for RequestPermit<'_> {
+impl Drop for RequestPermit {
     fn drop(&mut self) {
-        let mut in_progress = self.publisher.in_progress.lock();
+        let mut in_progress = self.in_progress.lock();
         if let Some(count @ 2..) = in_progress.remove(&self.key) {
             in_progress.insert(self.key, count - 1);
         }

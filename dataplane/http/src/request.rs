@@ -1,22 +1,29 @@
 //! Publishes a request to a device, and waits for its response.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Deserialize;
-use tessera_mqtt::{ForwardedProperties, ForwardedProperty, Message, Qos, TopicName};
+use tessera_frontend::RESPONSE_LOCK_PREFIX;
+use tessera_mqtt::{ForwardedProperties, ForwardedProperty, Message, TopicName};
 use tessera_store_base::MemoryPermit;
 use tessera_tenancy::message::UserProperty;
 use tessera_tenancy::{MessageError, MessageErrorCode, NewMessage, PublishOutcome};
 use tokio::sync::oneshot;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::client::{Client, random};
-use crate::subscriptions::{Correlation, Granted, Matching};
+use crate::publisher::RequestPermit;
+use crate::response_lock::{ResponseLock, ResponseQueues};
+use crate::subscribed::Subscribed;
+use crate::subscriptions::{Correlation, Matching};
 use crate::{message, refusal};
 
 /// The longest wait for a response.
 pub(crate) const TIMEOUT_SECONDS_MAX: u32 = 30;
 pub(crate) const TIMEOUT_SECONDS_DEFAULT: u32 = 10;
+/// How long after its timeout a request with `match: any` keeps its response topic, if the response does not come.
+const LATE_RESPONSE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// The body of `POST /v1/requests`.
 #[derive(Debug, Deserialize)]
@@ -45,12 +52,12 @@ pub(crate) struct Request {
     timeout_seconds: u32,
 }
 
-/// Keeps the subscription to a response topic until it is dropped.
-struct Subscribed<'a> {
-    client: &'a Client,
-    topic: &'a TopicName,
-    granted: Granted,
-    correlation: Correlation,
+/// What a request holds while its response may come. The subscription ends before the lock.
+struct Waiting {
+    response: oneshot::Receiver<Result<Message, MessageError>>,
+    _subscribed: Subscribed,
+    lock: Option<ResponseLock>,
+    _permit: RequestPermit,
 }
 
 impl NewRequest {
@@ -75,12 +82,17 @@ impl NewRequest {
                 "must differ from `topic`",
             ));
         }
+        if self.response_topic.starts_with(RESPONSE_LOCK_PREFIX) {
+            return Err(MessageError::invalid(
+                "/response_topic",
+                "is reserved for the server",
+            ));
+        }
         let new = NewMessage {
             topic: self.topic,
             payload: self.payload,
             payload_base64: self.payload_base64,
             qos: self.qos,
-            expiry_seconds: Some(timeout_seconds),
             content_type: self.content_type,
             response_topic: Some(self.response_topic.clone()),
             payload_is_utf8: self.payload_is_utf8,
@@ -108,21 +120,59 @@ impl NewRequest {
 impl Request {
     /// Returns the response. `memory` is the permit for the message, which is not kept during the wait.
     pub(crate) async fn send(
-        self,
-        client: &Client,
+        mut self,
+        (client, queues): (Arc<Client>, &ResponseQueues),
+        permit: RequestPermit,
         memory: Option<MemoryPermit>,
     ) -> Result<Message, MessageError> {
-        let seconds = self.timeout_seconds;
-        let deadline = Instant::now() + Duration::from_secs(seconds.into());
-        let _subscribed =
-            Subscribed::new(client, &self.response_topic, self.correlation, deadline).await?;
-        let (waiter, mut response) = oneshot::channel();
+        let (began, topic) = (Instant::now(), &self.response_topic);
+        let deadline = began + Duration::from_secs(self.timeout_seconds.into());
+        let lock = match self.matching {
+            Matching::Correlation => None,
+            Matching::Any => Some(queues.lock(&client, topic, deadline).await?),
+        };
+        let subscribed = Subscribed::new(&client, topic, self.correlation, deadline).await?;
+        let (waiter, response) = oneshot::channel();
         let wanted = (self.matching, self.correlation);
-        client.with(|protocol| {
-            protocol
-                .subscriptions
-                .expect(&self.response_topic, wanted, waiter);
+        client.with(|protocol| protocol.subscriptions.expect(topic, wanted, waiter));
+        let waited_seconds = u32::try_from(began.elapsed().as_secs()).unwrap_or(u32::MAX);
+        self.message.expiry_seconds =
+            Some(self.timeout_seconds.saturating_sub(waited_seconds).max(1));
+        let mut waiting = Waiting {
+            response,
+            _subscribed: subscribed,
+            lock,
+            _permit: permit,
+        };
+        if waiting.lock.is_none() {
+            return self.exchange(&client, &mut waiting, memory, deadline).await;
+        }
+        // The device responds also if the caller has left, so the lock needs a task of its own.
+        let (reply, outcome) = oneshot::channel();
+        tokio::spawn(async move {
+            let outcome = self.exchange(&client, &mut waiting, memory, deadline).await;
+            let may_come_late = outcome.as_ref().is_err_and(may_be_published);
+            drop(reply.send(outcome));
+            if may_come_late {
+                waiting
+                    .discard_response(deadline + LATE_RESPONSE_WAIT_MAX)
+                    .await;
+            }
         });
+        outcome
+            .await
+            .unwrap_or_else(|_| Err(refusal::outcome_unknown("the node is stopping")))
+    }
+
+    /// Publishes the message, and waits for the response.
+    async fn exchange(
+        self,
+        client: &Client,
+        Waiting { response, .. }: &mut Waiting,
+        memory: Option<MemoryPermit>,
+        deadline: Instant,
+    ) -> Result<Message, MessageError> {
+        let seconds = self.timeout_seconds;
         let result = client.publish(vec![self.message], deadline).await?.pop();
         drop(memory);
         match result {
@@ -149,58 +199,20 @@ impl Request {
     }
 }
 
-impl<'a> Subscribed<'a> {
-    /// Returns when every node knows the subscription.
-    async fn new(
-        client: &'a Client,
-        topic: &'a TopicName,
-        correlation: Correlation,
-        deadline: Instant,
-    ) -> Result<Self, MessageError> {
-        let qos = client
-            .accepted(deadline)
-            .await?
-            .connack
-            .maximum_qos
-            .min(Qos::AtLeastOnce);
-        let too_slow = || refusal::not_sent("subscribing to `response_topic` takes too long");
-        let granted = client.with(|protocol| {
-            if let Some(cause) = protocol.end_cause() {
-                return Err(refusal::not_sent(cause));
-            }
-            if !protocol.may_subscribe() {
-                return Err(too_slow());
-            }
-            let (granted, subscribe) = protocol.subscriptions.join(topic, qos);
-            if let Some(subscribe) = subscribe {
-                protocol.send(subscribe);
-            }
-            Ok(granted)
-        })?;
-        let subscribed = Self {
-            client,
-            topic,
-            granted,
-            correlation,
-        };
-        timeout_at(deadline, subscribed.granted.wait())
-            .await
-            .map_err(|_| too_slow())?
-            .clone()?;
-        Ok(subscribed)
+impl Waiting {
+    /// Keeps the lock until the response has come, so that the next request does not get it.
+    async fn discard_response(mut self, until: Instant) {
+        let has_come = !self.response.is_terminated()
+            && matches!(timeout_at(until, &mut self.response).await, Ok(Ok(Ok(_))));
+        // A connection that has ended cannot see the response.
+        if !has_come {
+            sleep_until(until).await;
+        }
     }
 }
 
-impl Drop for Subscribed<'_> {
-    fn drop(&mut self) {
-        self.client.with(|protocol| {
-            if let Some(unsubscribe) =
-                protocol
-                    .subscriptions
-                    .leave(self.topic, &self.granted, &self.correlation)
-            {
-                protocol.send(unsubscribe);
-            }
-        });
-    }
+/// With `LimitReached`, the full queue may be that of another receiver.
+const fn may_be_published(error: &MessageError) -> bool {
+    use MessageErrorCode::{LimitReached, NoResponse, OutcomeUnknown};
+    matches!(error.code, NoResponse | OutcomeUnknown | LimitReached)
 }

@@ -56,7 +56,7 @@ struct Admitted<'a> {
     /// With `?topic=`: the message whose payload is the body.
     in_query: Option<NewMessage>,
     body: Body,
-    _permit: RequestPermit<'a>,
+    permit: RequestPermit,
 }
 
 /// Only a request with a right login keeps its connection open.
@@ -95,7 +95,7 @@ pub(crate) async fn refuse(error: &MessageError, path: &str) -> Response {
 }
 
 async fn admit<'a>(
-    publisher: &'a Publisher,
+    publisher: &Publisher,
     origin: &'a Origin,
     (route, head): (Route, &'a Parts),
     incoming: Incoming,
@@ -154,7 +154,7 @@ async fn admit<'a>(
         idempotency_key,
         in_query,
         body,
-        _permit: permit,
+        permit,
     })
 }
 
@@ -176,7 +176,8 @@ impl Admitted<'_> {
                     json::read::<NewRequest>(&bytes)?.check(has_key)
                 })
                 .await?;
-            let response = Box::pin(request.send(&self.client, memory)).await?;
+            let via = (self.client, &publisher.response_queues);
+            let response = Box::pin(request.send(via, self.permit, memory)).await?;
             return show_response(publisher, self.tenant, response).await;
         }
         let check = move || match (route, in_query) {

@@ -29,7 +29,7 @@ pub(crate) enum Matching {
     /// The one with the Correlation Data of the request.
     #[default]
     Correlation,
-    /// The first one.
+    /// The same, or the first one without Correlation Data.
     Any,
 }
 
@@ -46,8 +46,9 @@ pub(crate) struct Subscriptions {
 struct Subscription {
     granted: Granted,
     users: usize,
-    correlated: HashMap<Correlation, Waiter>,
-    uncorrelated: HashMap<Correlation, Waiter>,
+    waiters: HashMap<Correlation, Waiter>,
+    /// The request that takes a message without Correlation Data. It has the topic's response lock.
+    takes_any: Option<Correlation>,
 }
 
 impl Subscriptions {
@@ -79,11 +80,10 @@ impl Subscriptions {
         waiter: Waiter,
     ) {
         if let Some(subscription) = self.by_topic.get_mut(topic) {
-            let waiters = match matching {
-                Matching::Correlation => &mut subscription.correlated,
-                Matching::Any => &mut subscription.uncorrelated,
-            };
-            waiters.insert(id, waiter);
+            subscription.waiters.insert(id, waiter);
+            if matching == Matching::Any {
+                subscription.takes_any = Some(id);
+            }
         }
     }
 
@@ -98,8 +98,7 @@ impl Subscriptions {
         if !Arc::ptr_eq(&subscription.granted, granted) {
             return None;
         }
-        subscription.correlated.remove(id);
-        subscription.uncorrelated.remove(id);
+        subscription.waiters.remove(id);
         subscription.users -= 1;
         if subscription.users > 0 {
             return None;
@@ -139,14 +138,14 @@ impl Subscriptions {
         drop(granted.set(outcome));
     }
 
-    /// Gives a message to the requests whose response it is.
+    /// Gives a message to the request whose response it is.
     pub(crate) fn deliver(&mut self, message: &Message) {
         let Some(subscription) = self.by_topic.get_mut(&message.topic) else {
             return;
         };
-        let correlated = correlation_of(message).and_then(|id| subscription.correlated.remove(&id));
-        let uncorrelated = subscription.uncorrelated.drain().map(|(_, waiter)| waiter);
-        for waiter in uncorrelated.chain(correlated) {
+        let id =
+            correlation_of(message).map_or(subscription.takes_any, |data| data.try_into().ok());
+        if let Some(waiter) = id.and_then(|id| subscription.waiters.remove(&id)) {
             drop(waiter.send(Ok(message.clone())));
         }
     }
@@ -159,8 +158,7 @@ impl Subscriptions {
         let detail = format!("the wait for the response has ended early: {cause}");
         let error = MessageError::new(MessageErrorCode::NoResponse, detail);
         for (_, subscription) in self.by_topic.drain() {
-            let waiters = subscription.correlated.into_values();
-            for waiter in waiters.chain(subscription.uncorrelated.into_values()) {
+            for waiter in subscription.waiters.into_values() {
                 drop(waiter.send(Err(error.clone())));
             }
         }
@@ -172,11 +170,11 @@ impl Subscriptions {
     }
 }
 
-fn correlation_of(message: &Message) -> Option<Correlation> {
+fn correlation_of(message: &Message) -> Option<&[u8]> {
     message.properties.iter().find_map(|property| {
         let ForwardedProperty::CorrelationData(data) = property else {
             return None;
         };
-        data.try_into().ok()
+        (!data.is_empty()).then_some(data)
     })
 }

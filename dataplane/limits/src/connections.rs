@@ -6,15 +6,37 @@ use parking_lot::Mutex;
 /// decided on.
 #[derive(Debug, Default)]
 pub(crate) struct Connections {
-    used: Mutex<u64>,
+    used: Mutex<Used>,
+}
+
+/// Whom a connection serves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ConnectionKind {
+    Device,
+    /// HTTP requests. Such a connection needs a free place, but keeps no device out.
+    Http,
+}
+
+#[derive(Debug, Default)]
+struct Used {
+    all: u64,
+    devices: u64,
 }
 
 impl Connections {
-    /// Counts one more if `decide` lets it, given how many there are.
-    pub(crate) fn grant<E>(&self, decide: impl FnOnce(u64) -> Result<(), E>) -> Result<(), E> {
+    /// Counts one more if `decide` lets it, given how many count against one of this kind.
+    pub(crate) fn grant<E>(
+        &self,
+        kind: ConnectionKind,
+        decide: impl FnOnce(u64) -> Result<(), E>,
+    ) -> Result<(), E> {
         let mut used = self.used.lock();
-        decide(*used)?;
-        *used += 1;
+        decide(match kind {
+            ConnectionKind::Device => used.devices,
+            ConnectionKind::Http => used.all,
+        })?;
+        used.all += 1;
+        used.devices += u64::from(kind == ConnectionKind::Device);
         Ok(())
     }
 
@@ -25,12 +47,15 @@ impl Connections {
     }
 
     pub(crate) fn used(&self) -> u64 {
-        *self.used.lock()
+        self.used.lock().all
     }
 
-    pub(crate) fn give_back(&self) {
+    pub(crate) fn give_back(&self, kind: ConnectionKind) {
         let mut used = self.used.lock();
-        debug_assert!(*used > 0, "a permit is given back once");
-        *used = used.saturating_sub(1);
+        debug_assert!(used.all > 0, "a permit is given back once");
+        used.all = used.all.saturating_sub(1);
+        used.devices = used
+            .devices
+            .saturating_sub(u64::from(kind == ConnectionKind::Device));
     }
 }

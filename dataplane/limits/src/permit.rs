@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Weak};
 
+use crate::connections::ConnectionKind;
 use crate::refusal::Refusal;
 use crate::tenant::TenantLimits;
 
@@ -16,15 +17,25 @@ pub struct ConnectionPermit {
 #[derive(Debug)]
 struct CountedConnection {
     tenant: Arc<TenantLimits>,
+    kind: ConnectionKind,
 }
 
 impl TenantLimits {
     /// Counts one more connection, if the limit has room for it.
     pub fn try_connect(self: &Arc<Self>) -> Result<ConnectionPermit, Refusal> {
-        self.count_connection()?;
+        self.permit(ConnectionKind::Device)
+    }
+
+    /// The same for a connection that carries HTTP requests. No device is refused because of it.
+    pub fn try_connect_for_http(self: &Arc<Self>) -> Result<ConnectionPermit, Refusal> {
+        self.permit(ConnectionKind::Http)
+    }
+
+    fn permit(self: &Arc<Self>, kind: ConnectionKind) -> Result<ConnectionPermit, Refusal> {
+        self.count_connection(kind)?;
         let tenant = Arc::clone(self);
         Ok(ConnectionPermit {
-            counted: Arc::new(CountedConnection { tenant }),
+            counted: Arc::new(CountedConnection { tenant, kind }),
         })
     }
 }
@@ -65,6 +76,6 @@ impl ConnectionPermit {
 
 impl Drop for CountedConnection {
     fn drop(&mut self) {
-        self.tenant.counted().give_back();
+        self.tenant.counted().give_back(self.kind);
     }
 }

@@ -1,6 +1,9 @@
 //! Why a login was refused, in words for those who can repair it. The device is told less.
 
+use tessera_login_methods::certificate::CertificateError;
+
 use crate::refused::RefusedCause;
+use crate::tenant_names::NotNamed;
 
 /// A longer name may have been cut for the event, and a command would name somebody else.
 const PLAIN_LEN_MAX: usize = 127;
@@ -38,7 +41,10 @@ impl RefusedCause {
             ("this user name".to_owned(), "NAME")
         };
         match self {
-            Self::NotNamed(_) | Self::UnknownTenant => {
+            Self::NotNamed(NotNamed::Disagreement) => "The device's server name is this tenant's, but its secret, its token \
+                or its `Host` header is not. Correct the server name or the login in the device."
+                .into(),
+            Self::NotNamed(NotNamed::Nothing) | Self::UnknownTenant => {
                 format!("{}. Let the device send the user name `{tenant}.NAME`.", capital(self))
             }
             Self::UnknownUser if username.is_empty() => format!(
@@ -65,6 +71,10 @@ impl RefusedCause {
             Self::NoKeys => "The token could not be checked: the address of its issuer's keys does not answer, or not \
                 with a key set. Correct the address of the token issuer, or its server."
                 .into(),
+            Self::Certificate(error @ CertificateError::Issuer) => format!(
+                "The certificate is not accepted: {error}. Let the device send its intermediate certificates after its own, \
+                 or register the authority that has issued it."
+            ),
             Self::Certificate(error) => format!(
                 "The certificate is not accepted: {error}. Compare it with the tenant's certificate authorities, and have \
                  a new one made."

@@ -111,9 +111,11 @@ impl TenantFinder {
             Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => names.key_id = by_password,
         }
         let (by_certificate, is_complete) = match shown {
+            // Behind a server name, what other tenants have registered does not count.
+            _ if !names.server_names.is_empty() => (None, true),
             Shown::Nothing => self.tenant_of_certificate(attempt, shown, work).await,
             // A certificate must not keep a right password from its tenant.
-            _ if by_password.is_some() || !names.server_names.is_empty() => (None, true),
+            _ if by_password.is_some() => (None, true),
             Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => {
                 let (issuing, is_complete) = self.tenant_of_certificate(attempt, shown, work).await;
                 (
@@ -176,6 +178,17 @@ impl TenantFinder {
                 .find_map(id_of),
             by_username: prefix.and_then(|(slug, _)| id_of(slug)),
         }
+    }
+
+    /// See [`Login::addressed_tenant`](crate::Login::addressed_tenant).
+    pub(crate) fn addressed_tenant(&self, attempt: &Attempt<'_>) -> Option<TenantId> {
+        let named = self.named_tenants(attempt);
+        // Behind a server name, a dot in the user name says nothing of a tenant.
+        let tenant = match self.slugs_in_server_names(attempt).is_empty() {
+            true => named.by_username,
+            false => named.by_server_name,
+        };
+        tenant.filter(|tenant| !self.config.is_being_erased(*tenant))
     }
 
     fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<&'a str> {
@@ -250,9 +263,7 @@ impl TenantFinder {
         let of_own = own.map_or(HintedTenant::None, |hint| self.config.tenant_by_hint(hint));
         let of_issuers = issuers.iter().map(|hint| self.config.tenant_by_hint(*hint));
         let owner = of_issuers.fold(of_own, both);
-        // Behind a server name, the device must not wait for the authorities of other tenants.
-        let is_named = || !self.slugs_in_server_names(attempt).is_empty();
-        if !has_password && (owner != HintedTenant::Several || is_named()) {
+        if !has_password && owner != HintedTenant::Several {
             return (self.only(owner), true);
         }
         let (issued, is_complete) =

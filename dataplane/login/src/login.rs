@@ -96,13 +96,22 @@ impl Login {
     /// Who a device is. It may give up at any time.
     pub async fn log_in(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
         let arrived = Instant::now();
-        let outcome = self.decide(attempt).await;
+        let outcome = self.decide(attempt).await.map_err(|refused| Refused {
+            tenant: refused.tenant.or_else(|| self.addressed_tenant(attempt)),
+            ..refused
+        });
         if let Err(refused) = &outcome
             && refused.cause.answer() == DisclosedCause::NotAuthorized
         {
             tokio::time::sleep_until(arrived + until_answer(arrived.elapsed())).await;
         }
         outcome
+    }
+
+    /// The tenant in a device's server name or, without one, in its user name. Nothing proves it: it only says who is told
+    /// of a refusal.
+    pub fn addressed_tenant(&self, attempt: &Attempt<'_>) -> Option<TenantId> {
+        self.tenant_finder.addressed_tenant(attempt)
     }
 
     /// Begins a login by SCRAM-SHA-256 with the device's first message, and returns the answer. `random` must be new each
@@ -122,7 +131,7 @@ impl Login {
             random,
         );
         begun.map_err(|cause| Refused {
-            tenant: None,
+            tenant: self.addressed_tenant(attempt),
             cause,
         })
     }

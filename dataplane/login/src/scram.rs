@@ -90,7 +90,7 @@ impl ScramLogin {
 
     /// Checks the second message. Each secret is tried, so that it does not matter which one the device has.
     pub(crate) fn finish(&self, config: &Config, message: &[u8]) -> Result<ScramProved, Refused> {
-        let tenant = self.device.as_ref().map(|(tenant, _)| *tenant);
+        let tenant = config.tenant(self.named_tenant).map(|_| self.named_tenant);
         let refused = |cause| Refused { tenant, cause };
         let found = self.device.as_ref().and_then(|(tenant, username)| {
             let (_, record) = config.credential(*tenant, username)?;

@@ -300,6 +300,13 @@ async fn a_generated_secret_logs_in_wherever_the_tenant_is_named() {
             assert_eq!(device.identity.tenant, tenant(ACME), "{sent:?}");
             assert_eq!(device.identity.username.as_str(), "a.b", "{sent:?}");
         }
+        for (server, told) in [
+            ("beta.mqtt.example.com", Some(tenant(BETA))),
+            ("nobody.mqtt.example.com", None),
+        ] {
+            let refused = node.log_in(&behind(server, sent("acme.a.b", secret))).await;
+            assert_eq!(refused.unwrap_err().tenant, told);
+        }
         for sent in [
             sent("beta.a.b", secret),
             behind("beta.mqtt.example.com", sent("a.b", secret)),

@@ -3,6 +3,9 @@
 //! The service is asked with a signed request. What it allows is remembered for as long as the tenant says; what it
 //! refuses is asked again. If it fails, the device is refused.
 
+mod health;
+
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,11 +13,13 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_config::Config;
-use tessera_egress::{CircuitBreaker, HttpsClient, SigningKey};
+use tessera_egress::{HttpsClient, RequestError, SigningKey};
+use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::object::LoginWebhook;
 use tessera_tenancy::{DeviceUsername, ObjectId, ServerKey, TenantId, TenantObject};
 use tokio::sync::Semaphore;
 
+use self::health::{Failure, HashedLogin, Health};
 use crate::failures::Failures;
 use crate::identity::{Identity, LoggedIn};
 use crate::provider::{LoginFuture, LoginProvider, LoginRequest, Shown};
@@ -35,7 +40,7 @@ const ANSWERS_MAX: u64 = 131_072;
 /// The longest time that an answer is remembered, whatever the tenant says.
 const REMEMBERED_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Services that were asked lately. Each takes some 300 bytes.
+/// Services that were asked lately. Each takes some 300 bytes, and up to 3 KB while logins fail.
 const KNOWN_SERVICES_MAX: u64 = 16_384;
 
 /// Names an answer: its tenant, and a digest of all that was asked.
@@ -54,12 +59,13 @@ pub(crate) struct Webhooks {
     /// The passwords that the services have refused. Their times count from `started`.
     failures: Failures,
     started: Instant,
+    hasher: RandomState,
 }
 
 /// What is known of a web service.
 #[derive(Debug)]
 struct Service {
-    breaker: Mutex<CircuitBreaker>,
+    health: Mutex<Health>,
     requests: Semaphore,
     waiting: Semaphore,
 }
@@ -94,6 +100,7 @@ impl Webhooks {
             services: Cache::new(KNOWN_SERVICES_MAX),
             failures: Failures::new(),
             started: Instant::now(),
+            hasher: RandomState::new(),
         }
     }
 
@@ -121,42 +128,47 @@ impl Webhooks {
     async fn ask_all(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
         let objects = self.config.objects(request.tenant);
         let body = request_body(request);
-        let mut cause = RefusedCause::UnknownUser;
+        let (mut cause, mut is_guess) = (RefusedCause::UnknownUser, false);
         let (failures, address) = (&self.failures, request.attempt.peer.address.ip());
         let guesser = failures.in_tenant(address, request.tenant, request.username);
         let is_over = failures.is_over(guesser, self.started.elapsed());
         for (id, webhook) in objects.iter().filter_map(as_webhook).take(SERVICES_MAX) {
             let entry = self.entry(request.tenant, webhook, &body);
             let is_allowed = if self.is_remembered(entry) {
-                Ok(true)
+                Ok(Ok(true))
             } else if is_over {
                 Err(RefusedCause::TooManyFailures)
             } else {
-                self.ask(request.tenant, (id, webhook), &body).await
+                self.ask(request, (id, webhook), &body).await
             };
             match is_allowed {
-                Ok(true) => {
+                Ok(Ok(true)) => {
                     self.remember(entry, webhook);
                     return self.logged_in(request, id, webhook);
                 }
-                Ok(false) => cause = RefusedCause::WebhookRefused,
+                Ok(Ok(false)) => (cause, is_guess) = (RefusedCause::WebhookRefused, true),
+                // A service may answer so to every wrong password.
+                Ok(Err(Failure::Unclear(text))) => {
+                    (cause, is_guess) = (RefusedCause::WebhookFailed(text), true);
+                }
+                Ok(Err(Failure::Unavailable(text))) => cause = RefusedCause::WebhookFailed(text),
                 Err(error) => cause = error,
             }
         }
-        if cause == RefusedCause::WebhookRefused {
+        if is_guess {
             failures.add(guesser, self.started.elapsed());
         }
         Err(cause)
     }
 
-    /// Whether the service allows the login.
+    /// Whether the service allows the login. The outer error: it was not asked.
     async fn ask(
         &self,
-        tenant: TenantId,
+        request: &LoginRequest<'_>,
         (id, webhook): (ObjectId, &LoginWebhook),
         body: &str,
-    ) -> Result<bool, RefusedCause> {
-        let service = self.services.get_with((tenant, id), Arc::default);
+    ) -> Result<Result<bool, Failure>, RefusedCause> {
+        let service = self.services.get_with((request.tenant, id), Arc::default);
         let _waiting = service
             .waiting
             .try_acquire()
@@ -166,29 +178,28 @@ impl Webhooks {
             .acquire()
             .await
             .map_err(|_closed| RefusedCause::Busy)?;
-        let failed = |error: String| RefusedCause::WebhookFailed(error);
-        let asked = service.breaker.lock().ask(Instant::now());
+        let login = HashedLogin {
+            username: self.hasher.hash_one(request.username),
+            password: self.hasher.hash_one(request.attempt.password),
+        };
+        let asked = service.health.lock().ask(login, Instant::now());
         asked.map_err(|rest| {
-            failed(format!(
+            RefusedCause::WebhookFailed(format!(
                 "it failed several times, and is asked again in {} s",
                 rest.as_secs() + 1
             ))
         })?;
-        let response = self.send(webhook, body).await;
-        let mut breaker = service.breaker.lock();
-        match response {
-            Ok(response) => {
-                breaker.succeeded();
-                Ok(response.allow)
-            }
-            Err(error) => {
-                breaker.failed(Instant::now());
-                Err(failed(error))
-            }
-        }
+        let answer = self.send(webhook, body).await.map_err(Failure::Unavailable);
+        let decision = answer.and_then(|(status, body)| decision_in(status, &body));
+        service
+            .health
+            .lock()
+            .note(login, decision.as_ref().err(), Instant::now());
+        Ok(decision)
     }
 
-    async fn send(&self, webhook: &LoginWebhook, body: &str) -> Result<WebhookResponse, String> {
+    /// Returns the status and the body of the answer.
+    async fn send(&self, webhook: &LoginWebhook, body: &str) -> Result<(u16, Vec<u8>), String> {
         let to = self
             .client
             .check_url(&webhook.url)
@@ -205,14 +216,20 @@ impl Webhooks {
         let body = body.to_owned().into();
         let response = self
             .client
-            .post_signed(&to, &keys, named, "application/json", body)
+            .post_signed(
+                &to,
+                &keys,
+                named,
+                &[("content-type", "application/json")],
+                body,
+            )
             .await;
-        let response = response.map_err(|error| error.to_string())?;
-        if !response.is_success() {
-            return Err(format!("it answered with status {}", response.status));
+        match response {
+            Ok(response) => Ok((response.status, response.body.into())),
+            // A refusal may come with a long error page.
+            Err(RequestError::ResponseTooLong { status, .. }) => Ok((status, Vec::new())),
+            Err(error) => Err(error.to_string()),
         }
-        serde_json::from_slice(&response.body)
-            .map_err(|_other| r#"its answer is not {"allow": true} or {"allow": false}"#.into())
     }
 
     fn logged_in(
@@ -266,10 +283,24 @@ impl LoginProvider for Webhooks {
 impl Default for Service {
     fn default() -> Self {
         Self {
-            breaker: Mutex::default(),
+            health: Mutex::default(),
             requests: Semaphore::new(REQUESTS_MAX),
             waiting: Semaphore::new(WAITING_MAX),
         }
+    }
+}
+
+/// Whether an answer of the service allows the login.
+fn decision_in(status: u16, body: &[u8]) -> Result<bool, Failure> {
+    let with_status = || format!("it answered with status {status}");
+    match (status, serde_json::from_slice(&to_utf8(body))) {
+        (200..=299, Ok(WebhookResponse { allow })) => Ok(allow),
+        (200..=299, Err(_)) => Err(Failure::Unclear(
+            r#"its answer is not {"allow": true} or {"allow": false}"#.into(),
+        )),
+        (429 | 502..=504, _) => Err(Failure::Unavailable(with_status())),
+        (401 | 403, _) | (400..=499, Ok(WebhookResponse { allow: false })) => Ok(false),
+        _ => Err(Failure::Unclear(with_status())),
     }
 }
 
@@ -301,5 +332,18 @@ const fn as_webhook((id, object): (ObjectId, &TenantObject)) -> Option<(ObjectId
         | TenantObject::CertificateAuthority(_)
         | TenantObject::EventWebhook(_)
         | TenantObject::Ban(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_may_have_a_byte_order_mark() {
+        assert!(matches!(
+            decision_in(200, b"\xef\xbb\xbf{\"allow\": true}"),
+            Ok(true)
+        ));
     }
 }

@@ -78,7 +78,7 @@ pub use client_ack::{AckKind, ClientAck};
 pub use inbound::{
     Accepted, ClientDisconnect, ConnectRequest, Event, Inbound, InboundPublish, RefusedRepeat,
     RequestToken, SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
-    assign_client_id, is_dot_segment, is_reserved,
+    assign_client_id, is_dot_segment, why_reserved,
 };
 pub use limits::ServerLimits;
 pub use outbound::{

@@ -380,8 +380,8 @@ impl FromRequestParts<Arc<App>> for Deletion {
 /// Deletes a credential: devices that use it are disconnected.
 ///
 /// Messages that they published stay: retained ones, and those in the queues of others.
-/// With `purge=messages` they are no longer delivered. That frees no storage at once: a retained
-/// message is listed until it is replaced, deleted or expires.
+/// With `purge=messages` they are no longer delivered. Nor are they listed. Retained ones are removed
+/// in the background, and queued ones when their receivers reach them.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/credentials/{credential}", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("credential" = String, Path, description = "Its id or user name"), DeleteParams,

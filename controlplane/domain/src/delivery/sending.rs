@@ -1,7 +1,7 @@
 //! The checks that decide whether a message is accepted at all.
 
 use tessera_tenancy::object::BanSubject;
-use tessera_tenancy::{Action, LimitCode, MaximumQos, RetainAvailable};
+use tessera_tenancy::{Action, EventLog, LimitCode, MaximumQos, RetainAvailable};
 
 use super::evidence::{Case, Publisher, Standing};
 use super::words::{action_name, counted, denial, quoted};
@@ -48,6 +48,11 @@ pub(super) fn message(case: &Case<'_>) -> Finding {
             .advising("Use another topic.");
     }
     let (question, settings) = (case.question, &case.evidence.tenant.settings);
+    if question.topic.starts_with("$SYS/events/") && settings.event_log == EventLog::Off {
+        return Weight::Blocks
+            .because("The tenant's setting `event_log` is off, so no events are published, and subscriptions to them are refused.")
+            .advising(format!("Switch it on with `tessera tenant set {} event_log=on`.", case.slug()));
+    }
     let qos_max = match settings.maximum_qos {
         MaximumQos::AtMostOnce => 0,
         MaximumQos::AtLeastOnce => 1,
@@ -79,6 +84,14 @@ fn topic_fault(case: &Case<'_>) -> Option<String> {
     let first_level = topic.split('/').next().unwrap_or_default();
     if first_level == "$queue" {
         return Some("only shared subscriptions begin with `$queue`".to_owned());
+    }
+    if matches!(
+        first_level,
+        "$delayed" | "$exclusive" | "$file" | "$file-async" | "$CONTROL"
+    ) {
+        return Some(format!(
+            "`{first_level}` asks for a feature of another broker, which is not supported"
+        ));
     }
     // The server publishes there itself, and no limit binds it.
     if first_level == "$SYS" {

@@ -132,6 +132,7 @@ async fn request_renewals(
         | Response::Delivered(_)
         | Response::Holding(..)
         | Response::Delivering
+        | Response::Figures(_)
         | Response::LastChange(_)
         | Response::Gone
         | Response::Unavailable => None,

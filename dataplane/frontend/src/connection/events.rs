@@ -3,14 +3,52 @@
 use tessera_events::{Device, Event, RefusedConnection, Sampled, short_text};
 use tessera_limits::Refusal as LimitRefusal;
 use tessera_login::{Attempt, Identity, Refused};
-use tessera_mqtt::{ClientId, ReasonCode};
-use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, is_dot_segment};
+use tessera_mqtt::{ClientId, MqttString, Packet, ReasonCode};
+use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, Violation, is_dot_segment};
+use tessera_tenancy::TenantId;
 
 use super::Connection;
 use super::session::Session;
 use crate::state::FrontendState;
 
+/// The names in a CONNECT, for the case that it is refused before its login.
+#[derive(Debug)]
+pub(super) struct SentNames {
+    username: Option<MqttString>,
+    client_id: Option<ClientId>,
+}
+
+impl SentNames {
+    pub(super) fn of(packet: &Packet) -> Option<Self> {
+        let Packet::Connect(connect) = packet else {
+            return None;
+        };
+        Some(Self {
+            username: connect.username.clone(),
+            client_id: connect.client_id.clone(),
+        })
+    }
+}
+
 impl Connection {
+    /// The CONNECT has something that no tenant accepts.
+    pub(super) fn report_invalid_connect(&self, names: &SentNames, violation: &Violation) {
+        let attempt = Attempt {
+            peer: &self.peer,
+            username: names.username.as_ref().map(MqttString::as_str),
+            password: None,
+            client_id: names.client_id.as_ref().map(ClientId::as_bytes),
+            now_seconds: self.state.environment.date_seconds(),
+        };
+        let (tenant, text) = (self.state.login.addressed_tenant(&attempt), &violation.text);
+        self.state
+            .report_attempt(tenant, &attempt, "connect_invalid", |_, _| {
+                format!(
+                    "The CONNECT was refused before its login: {text}. Correct it in the device."
+                )
+            });
+    }
+
     /// The device has logged in, but gets no session.
     pub(super) fn report_refused(
         &self,
@@ -101,7 +139,30 @@ impl FrontendState {
     /// A device has not shown who it is. Unless it named a tenant, nobody is told.
     pub(super) fn report_refused_login(&self, attempt: &Attempt<'_>, refused: &Refused) {
         self.trace_refused_login(attempt, refused);
-        let tenant = refused.tenant;
+        let Refused { tenant, cause } = refused;
+        self.report_attempt(*tenant, attempt, cause.name(), |slug, username| {
+            cause.explanation(slug, username)
+        });
+    }
+
+    /// A device has closed its connection before the answer to its login.
+    pub(super) fn report_abandoned_login(&self, attempt: &Attempt<'_>) {
+        let tenant = self.login.addressed_tenant(attempt);
+        self.report_attempt(tenant, attempt, "login_abandoned", |_, _| {
+            "The device closed the connection before its login was answered. Let it wait longer for CONNACK. If the \
+             tenant has a login webhook, check how long that takes."
+                .into()
+        });
+    }
+
+    /// `explain` gets the tenant's slug, and the user name without it.
+    fn report_attempt(
+        &self,
+        tenant: Option<TenantId>,
+        attempt: &Attempt<'_>,
+        cause: &'static str,
+        explain: impl FnOnce(&str, &str) -> String,
+    ) {
         let Some((tenant, record)) = tenant.and_then(|id| Some((id, self.config.tenant(id)?)))
         else {
             self.metrics.connects_without_tenant.add(1);
@@ -119,8 +180,8 @@ impl FrontendState {
         let refusal = RefusedConnection {
             client_id: client_text(attempt.client_id),
             address: attempt.peer.address.ip(),
-            cause: refused.cause.name(),
-            explanation: refused.cause.explanation(slug, &username),
+            cause,
+            explanation: explain(slug, &username),
             username,
         };
         let event = Event::ConnectionRefused(refusal);

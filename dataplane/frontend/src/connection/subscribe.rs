@@ -21,7 +21,7 @@ use super::subscription_state::SubscriptionLocation;
 use super::subscriptions::{Refusals, Storing};
 use super::writer::WritePermit;
 use super::{Connection, End};
-use crate::publish::system_topics::{is_system_filter, is_unknown_system_filter, refresh_figures};
+use crate::publish::system_topics::{matches_figures, refresh_figures, why_silent};
 use crate::state::FrontendState;
 
 /// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
@@ -36,6 +36,14 @@ pub(super) struct SubscribeResults {
 
 impl Connection {
     pub(super) async fn subscribe(&mut self, request: SubscribeRequest) -> Result<(), End> {
+        if let [entry] = &request.entries[..]
+            && let Some(name) = self.response_lock_in(&entry.target)
+        {
+            let outcome = Box::pin(self.lock_response_topic(name)).await;
+            self.inbound
+                .write_suback(request.token, &[outcome], None, &mut self.unwritten);
+            return Ok(());
+        }
         let _span = tracing::debug_span!(
             "subscribe",
             otel.kind = "server",
@@ -68,8 +76,8 @@ impl Connection {
         self.send_first_retained().await
     }
 
-    /// Waits while the tenant is throttled or over its rate of filters, then charges these.
-    async fn pay_for_filters(&mut self, count: usize, has_shared: bool) -> Result<(), End> {
+    /// Counts a packet with so many filters as work of the tenant, and waits while that is throttled.
+    pub(super) async fn pay_for_request(&mut self, count: usize, has_shared: bool) {
         self.turn.note_filters(count);
         if self.state.peers.is_some() {
             self.turn.note_cluster_request(has_shared);
@@ -77,6 +85,11 @@ impl Connection {
                 Box::pin(self.rest()).await;
             }
         }
+    }
+
+    /// Waits while the tenant is throttled or over its rate of filters, then charges these.
+    async fn pay_for_filters(&mut self, count: usize, has_shared: bool) -> Result<(), End> {
+        self.pay_for_request(count, has_shared).await;
         while let Some(session) = &self.session {
             let (limits, clock) = (&session.tenant.limits, self.state.clock);
             let now = clock.instant_at(clock.now());
@@ -116,6 +129,18 @@ impl Connection {
     }
 
     pub(super) async fn unsubscribe(&mut self, request: UnsubscribeRequest) -> Result<(), End> {
+        if let [entry] = &request.entries[..]
+            && let Some(name) = self.response_lock_in(entry)
+        {
+            self.unlock_response_topic(name);
+            self.inbound.write_unsuback(
+                request.token,
+                &[ReasonCode::Success],
+                None,
+                &mut self.unwritten,
+            );
+            return Ok(());
+        }
         let has_shared = request.entries.iter().flatten().any(FilterSpec::is_shared);
         self.pay_for_filters(request.entries.len(), has_shared)
             .await?;
@@ -196,8 +221,8 @@ impl Session {
         }
         state.until_suback_may_leave(self.tenant.id).await?;
         let mut filters = request.entries.iter().flat_map(|entry| &entry.target);
-        if filters.any(|filter| is_system_filter(&filter.filter)) {
-            refresh_figures(state, &self.tenant).await;
+        if filters.any(|filter| matches_figures(&filter.filter)) {
+            Box::pin(refresh_figures(state, &self.tenant)).await;
         }
         Ok(results)
     }
@@ -219,9 +244,7 @@ impl Session {
             let text = "the credential's policy does not allow this subscription";
             return Ok(results.refuse_with(ReasonCode::NotAuthorized, text));
         }
-        if is_unknown_system_filter(&filter.filter) {
-            let text =
-                "the server has no such topic below $SYS; $SYS/broker/# and $SYS/events/# show all";
+        if let Some(text) = why_silent(&filter.filter, &self.tenant.limits) {
             return Ok(results.refuse_with(ReasonCode::TopicFilterInvalid, text));
         }
         let known = &self.subscriptions;

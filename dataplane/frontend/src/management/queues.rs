@@ -23,9 +23,12 @@ impl Frontend {
             .state
             .inbox
             .browse_queue(tenant, client, (from, limit), time.now_ms);
-        let Some(page) = page.await? else {
+        let Some(mut page) = page.await? else {
             return Ok(StoredResponse::NoSession);
         };
+        let mut rights = self.state.publisher_rights.of(tenant);
+        page.messages
+            .retain(|(queued, _)| !rights.is_purged(queued.writer));
         let shown = page.messages.iter().map(|(queued, payload)| {
             let shown = time.show(&queued.message, payload, queued.stored_at_ms, queued.left);
             let qos = queued.qos.as_u8();

@@ -129,7 +129,14 @@ impl Frontend {
         request: BrowseRequest,
     ) -> Result<StoredResponse, RequestError> {
         let time = ReadTime::now(&self.state.environment);
-        let page = self.browse_retained(tenant, request, time.now_ms).await?;
+        let mut page = self.browse_retained(tenant, request, time.now_ms).await?;
+        let (mut rights, stored) = (self.state.publisher_rights.of(tenant), page.messages.len());
+        page.messages
+            .retain(|(found, _)| !rights.is_purged(found.writer));
+        if page.messages.len() < stored {
+            // One may have been committed after the search had passed its topic.
+            self.state.due_purges.add(tenant);
+        }
         let found = page.messages.iter();
         let mut messages: Vec<_> = found
             .map(|(found, payload)| {

@@ -1,5 +1,5 @@
 //! The bytes that front ends of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
-//! these never change. The last tests have those that level 4 adds.
+//! these never change. The last tests have those that later levels add.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -14,8 +14,8 @@ use tessera_mqtt::{ForwardedProperties, Message, Qos, TopicName};
 use tessera_tenancy::{Revision, TenantId, TimelineId, decode_hex, encode_hex};
 
 use super::wire::{
-    Batch, Copies, HeldReport, Item, ItemId, Renewed, Request, Response, TenantDemand, WireFull,
-    WireMessage, WireOrigin, WireOwner, client_id,
+    Batch, Copies, HeldReport, Item, ItemId, NodeFigures, Renewed, Request, Response, TenantDemand,
+    WireFull, WireMessage, WireOrigin, WireOwner, client_id,
 };
 
 const TENANT: TenantId = TenantId::from_bytes([0xee; 16]);
@@ -201,4 +201,25 @@ fn the_last_change_of_a_tenant_has_the_bytes_of_level_4() {
     };
     let response = Response::LastChange(Some(last));
     assert_bytes(&response, &["07 01 20", &"31".repeat(32), "ac02"]);
+}
+
+#[test]
+fn figures_and_response_locks_have_the_bytes_of_level_5() {
+    let (tenant, lock) = (TENANT.into(), b"l".to_vec());
+    assert_bytes(&Request::Figures { tenant }, &["08", TENANT_BYTES]);
+    assert_bytes(
+        &Request::CheckUnlocked { tenant, lock },
+        &["09", TENANT_BYTES, "016c"],
+    );
+    let figures = NodeFigures {
+        connected: 1,
+        stored_online: 2,
+        transient_subscriptions: 3,
+        messages_received: 4,
+        messages_sent: 5,
+        messages_dropped: 6,
+        bytes_received: 7,
+        bytes_sent: 8,
+    };
+    assert_bytes(&Response::Figures(figures), &["08 0102030405060708"]);
 }

@@ -327,6 +327,7 @@ impl BatchSender {
                     Response::Renewed(_)
                     | Response::Done
                     | Response::Unavailable
+                    | Response::Figures(_)
                     | Response::LastChange(_),
                 )
                 | None => {

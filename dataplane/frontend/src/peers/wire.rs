@@ -45,6 +45,12 @@ pub(crate) enum Request {
     /// Name the last change of the tenant's configuration that you have. Needs
     /// [`ClusterLevel::COMPARED_CONFIG`](tessera_tenancy::ClusterLevel::COMPARED_CONFIG).
     LastChange { tenant: TenantBytes },
+    /// Name what you count for the tenant. Needs
+    /// [`ClusterLevel::CLUSTER_FIGURES`](tessera_tenancy::ClusterLevel::CLUSTER_FIGURES).
+    Figures { tenant: TenantBytes },
+    /// Answer [`Response::Done`] if none of your connections has this response lock. Needs
+    /// [`ClusterLevel::RESPONSE_LOCKS`](tessera_tenancy::ClusterLevel::RESPONSE_LOCKS).
+    CheckUnlocked { tenant: TenantBytes, lock: Vec<u8> },
 }
 
 impl Request {
@@ -55,7 +61,11 @@ impl Request {
             | Self::CatchUpTo { .. }
             | Self::CatchUpEverywhere { .. }
             | Self::Fence { .. } => Lane::Urgent,
-            Self::Deliver(_) | Self::Spent { .. } | Self::LastChange { .. } => Lane::Messages,
+            Self::Deliver(_)
+            | Self::Spent { .. }
+            | Self::LastChange { .. }
+            | Self::Figures { .. }
+            | Self::CheckUnlocked { .. } => Lane::Messages,
         }
     }
 }
@@ -79,6 +89,21 @@ pub(crate) enum Response {
     Delivering,
     /// `None`: the node does not know the tenant.
     LastChange(Option<LastChange>),
+    Figures(NodeFigures),
+}
+
+/// What one node counts for a tenant. Messages and bytes count from the start of its process.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct NodeFigures {
+    pub(crate) connected: u64,
+    /// Those of the connected clients that have a stored session.
+    pub(crate) stored_online: u64,
+    pub(crate) transient_subscriptions: u64,
+    pub(crate) messages_received: u64,
+    pub(crate) messages_sent: u64,
+    pub(crate) messages_dropped: u64,
+    pub(crate) bytes_received: u64,
+    pub(crate) bytes_sent: u64,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! The topics below `$SYS/`: figures of one tenant, under the names that mosquitto uses.
+//! The topics below `$SYS/`: figures of one tenant on all nodes, under the names that mosquitto uses.
 //!
 //! A new subscriber gets all current values as retained messages, and then new ones every ten seconds. Nothing is stored,
 //! and nothing is computed for a tenant without subscribers.
@@ -6,12 +6,15 @@
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use futures_util::{StreamExt as _, stream};
+use tessera_limits::TenantLimits;
 use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionId, TopicFilter, TopicName};
 use tessera_session::Grant;
-use tessera_tenancy::PrincipalId;
+use tessera_tenancy::{ClusterLevel, EventLog, PrincipalId, TenantId};
 
 use crate::metrics::DropReason;
 use crate::outbox::Outbox;
+use crate::peers::{NodeFigures, Request, Response};
 use crate::publish::event_topics;
 use crate::publish::route::{Publication, route_in_turns};
 use crate::publish::targets::{Origin, Targets};
@@ -20,6 +23,8 @@ use crate::tenant::Tenant;
 
 /// Pause between two messages of a topic.
 const INTERVAL: Duration = Duration::from_secs(10);
+/// Tenants whose figures are fetched at once, so that a node that does not answer delays few others.
+const TENANTS_AT_ONCE: usize = 16;
 const FIRST_LEVEL: &[u8] = b"$SYS";
 /// The publisher. No credential has this id, and no client can have this name.
 const WRITER: PrincipalId = PrincipalId::from_bytes([0; 16]);
@@ -93,36 +98,75 @@ impl Figures {
         // If a store does not answer, its figures are 0.
         let inbox = state.inbox.figures(tenant.id).unwrap_or_default();
         let retain = state.retain.figures(tenant.id).unwrap_or_default();
-        let stored_online = u64::try_from(tenant.stored_online.get()).unwrap_or(0);
-        let counts = &tenant.counts;
-        let dropped = DropReason::ALL.map(|reason| counts.dropped(reason));
+        let mut nodes = vec![state.node_figures(tenant.id)];
+        nodes.extend(tenant.figures_of_others.lock().values());
+        let sum = |figure: fn(&NodeFigures) -> u64| nodes.iter().map(figure).sum::<u64>();
         Self {
             uptime_seconds: state.clock.now().as_secs(),
-            connected: tenant.limits.connections(),
-            disconnected: inbox.sessions.saturating_sub(stored_online),
-            messages_received: counts.received(),
-            messages_sent: counts.delivered(),
-            messages_dropped: dropped.iter().sum(),
-            bytes_received: counts.bytes_received(),
-            bytes_sent: counts.bytes_sent(),
+            connected: sum(|node| node.connected),
+            disconnected: inbox
+                .sessions
+                .saturating_sub(sum(|node| node.stored_online)),
+            messages_received: sum(|node| node.messages_received),
+            messages_sent: sum(|node| node.messages_sent),
+            messages_dropped: sum(|node| node.messages_dropped),
+            bytes_received: sum(|node| node.bytes_received),
+            bytes_sent: sum(|node| node.bytes_sent),
             queued_messages: inbox.queue_messages,
             queued_bytes: inbox.queue_bytes,
             retained_messages: retain.messages,
             retained_bytes: retain.bytes,
-            subscriptions: inbox.subscriptions + tenant.local.len() as u64,
+            subscriptions: inbox.subscriptions + sum(|node| node.transient_subscriptions),
         }
     }
 }
 
-/// Whether a filter is below `$SYS` and matches none of these topics, and none of an event. Nobody else can publish there, so a subscription
-/// to it would never get a message.
-pub(crate) fn is_unknown_system_filter(filter: &TopicFilter) -> bool {
-    is_system_filter(filter)
-        && !TOPICS.iter().any(|(topic, _)| filter.matches(topic))
-        && !event_topics::matches_any(filter)
+impl FrontendState {
+    /// What this node counts for a tenant, also if none of its clients is connected here now.
+    pub(crate) fn node_figures(&self, tenant: TenantId) -> NodeFigures {
+        let of_clients = self.tenants.read(tenant, |tenant| NodeFigures {
+            connected: tenant.limits.connections(),
+            stored_online: u64::try_from(tenant.stored_online.get()).unwrap_or(0),
+            transient_subscriptions: tenant.local.len() as u64,
+            ..NodeFigures::default()
+        });
+        let of_clients = of_clients.unwrap_or_default();
+        self.counts
+            .get(tenant)
+            .map_or(of_clients, |counts| NodeFigures {
+                messages_received: counts.received(),
+                messages_sent: counts.delivered(),
+                messages_dropped: DropReason::ALL
+                    .map(|reason| counts.dropped(reason))
+                    .iter()
+                    .sum(),
+                bytes_received: counts.bytes_received(),
+                bytes_sent: counts.bytes_sent(),
+                ..of_clients
+            })
+    }
 }
 
-pub(crate) fn is_system_filter(filter: &TopicFilter) -> bool {
+/// Why a filter below `$SYS`, where only the server publishes, would get no message.
+pub(crate) fn why_silent(filter: &TopicFilter, limits: &TenantLimits) -> Option<&'static str> {
+    if !is_system_filter(filter) || matches_figures(filter) {
+        None
+    } else if event_topics::matches_any(filter) {
+        let is_off = limits.settings().event_log == EventLog::Off;
+        is_off.then_some(
+            "nothing is published below $SYS/events while the tenant's setting event_log is off",
+        )
+    } else {
+        Some("the server has no such topic below $SYS; $SYS/broker/# and $SYS/events/# show all")
+    }
+}
+
+/// Whether a filter matches a topic below `$SYS/broker/`.
+pub(crate) fn matches_figures(filter: &TopicFilter) -> bool {
+    is_system_filter(filter) && TOPICS.iter().any(|(topic, _)| filter.matches(topic))
+}
+
+fn is_system_filter(filter: &TopicFilter) -> bool {
     filter.as_bytes().split(|byte| *byte == b'/').next() == Some(FIRST_LEVEL)
 }
 
@@ -189,34 +233,58 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
             () = state.shutdown.cancelled() => return,
             () = tokio::time::sleep(INTERVAL) => {}
         }
-        for tenant in state.tenants.all() {
-            publish_to(&state, &tenant, origin).await;
-            state.tenants.release(tenant);
-            tokio::task::yield_now().await;
+        let state = &state;
+        let round = stream::iter(state.tenants.all()).for_each_concurrent(
+            TENANTS_AT_ONCE,
+            |tenant| async move {
+                publish_to(state, &tenant, origin).await;
+                state.tenants.release(tenant);
+                tokio::task::yield_now().await;
+            },
+        );
+        round.await;
+    }
+}
+
+/// Lets the next values show the present state of the other nodes and of the stores, also on a node without replicas.
+pub(crate) async fn refresh_figures(state: &FrontendState, tenant: &Tenant) {
+    state.inbox.refresh_figures(tenant.id).await;
+    state.retain.refresh_figures(tenant.id).await;
+    let Some(peers) = state
+        .peers
+        .as_ref()
+        .filter(|_| state.level.allows(ClusterLevel::CLUSTER_FIGURES))
+    else {
+        return;
+    };
+    let request = Request::Figures {
+        tenant: tenant.id.into(),
+    };
+    let Some(responses) = peers.call_others(&state.dist, tenant.id, &request).await else {
+        return;
+    };
+    // A node that does not answer keeps its last figures until its node session ends, as its clients stay online.
+    let mut known = tenant.figures_of_others.lock();
+    known.retain(|node, _| responses.iter().any(|(live, _)| live == node));
+    for (node, response) in responses {
+        if let Some(Response::Figures(figures)) = response {
+            known.insert(node, figures);
         }
     }
 }
 
-/// Lets the next values show the present state of the stores, also on a node without replicas.
-pub(crate) async fn refresh_figures(state: &FrontendState, tenant: &Tenant) {
-    state.inbox.refresh_figures(tenant.id).await;
-    state.retain.refresh_figures(tenant.id).await;
-}
-
 async fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Origin<'_>) {
-    let has_remote_figures =
-        state.inbox.has_no_replicas() || state.retain.has_no_replicas() || tenant.id.is_spread();
     let mut figures = None;
     for (topic, value) in TOPICS.iter() {
         let mut targets = Targets::find(tenant, topic, origin)
             .await
             .unwrap_or_default();
-        // Other nodes send their own figures to their clients.
+        // Other nodes send the figures to their own clients.
         targets.nodes.clear();
         if targets.is_empty() {
             continue;
         }
-        if figures.is_none() && has_remote_figures {
+        if figures.is_none() {
             refresh_figures(state, tenant).await;
         }
         let figures = figures.get_or_insert_with(|| Figures::read(state, tenant));

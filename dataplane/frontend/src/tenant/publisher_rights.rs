@@ -49,7 +49,7 @@ struct CachedPublisher {
 /// What a publisher may publish.
 #[derive(Debug, Clone)]
 enum Rights {
-    /// Nothing: its tenant was deleted.
+    /// Nothing: its tenant was deleted, or its messages were purged.
     None,
     /// Everything.
     All,
@@ -118,6 +118,7 @@ impl PublisherRights {
             self.rights(tenant, &record.policy, username)
         };
         let (is_present, rights) = match self.config.message_writer(tenant, credential)? {
+            writer if writer.is_purged() => (false, Rights::None),
             MessageWriter::Present(record) => (true, rights(record)?),
             MessageWriter::Deleted(Some(former)) => (false, rights(former)?),
             MessageWriter::Deleted(None) => {
@@ -178,6 +179,15 @@ impl TenantRights<'_> {
         topic: &TopicName,
     ) -> Result<bool, RightsUnreadable> {
         self.may_deliver_published(publisher, &[Action::PublishRetained], topic)
+    }
+
+    /// Whether a publisher was surely deleted together with its messages.
+    pub(crate) fn is_purged(&mut self, publisher: PrincipalId) -> bool {
+        // The data of a tenant that the configuration lacks must stay.
+        self.epoch.is_some()
+            && self
+                .publisher(publisher)
+                .is_ok_and(|known| matches!(known.rights, Rights::None))
     }
 
     /// Whether a client may publish its will now: its credential is there and allows it.

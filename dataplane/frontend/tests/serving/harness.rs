@@ -138,6 +138,15 @@ impl Harness {
 
     /// The same, but `change` gets the data folder while nothing runs.
     pub(crate) async fn restart_after(self, change: impl FnOnce(&std::path::Path)) -> Self {
+        let restarted = self.reopen(change).await;
+        restarted.snapshot();
+        // The first round of background work finds what the former process left.
+        while restarted.inbox.expire(unix_ms()).await.unwrap().more {}
+        restarted
+    }
+
+    /// The same with the configuration on its disk: no snapshot undoes the test's changes.
+    pub(crate) async fn reopen(self, change: impl FnOnce(&std::path::Path)) -> Self {
         self.removing.abort();
         self.frontend.shutdown().await;
         self.engine.shutdown().await;
@@ -161,11 +170,7 @@ impl Harness {
         port.close().await;
         drop((frontend, engine, dist, inbox, retain, push));
         change(folder.path());
-        let restarted = Self::open(folder, disk, incarnation + 1, None).await;
-        restarted.snapshot();
-        // The first round of background work finds what the former process left.
-        while restarted.inbox.expire(unix_ms()).await.unwrap().more {}
-        restarted
+        Self::open(folder, disk, incarnation + 1, None).await
     }
 
     /// Returns once nothing is left of a tenant's ended sessions.

@@ -133,13 +133,14 @@ async fn an_ordered_group_gives_all_events_of_a_client_to_one_member() {
     let harness = Harness::start().await;
     let mut members = Vec::new();
     for name in ["first", "second"] {
-        let mut member = harness.connected(&Hello::persistent(ACME, name)).await;
+        members.push(harness.connected(&Hello::persistent(ACME, name)).await);
+    }
+    harness.change(log_on(ACME, LimitValues::UNSET));
+    for member in &mut members {
         member
             .subscribe("$oshare/g/$SYS/events/client/+/+", QOS1)
             .await;
-        members.push(member);
     }
-    harness.change(log_on(ACME, LimitValues::UNSET));
     let clients = ["a", "b", "c", "d", "e", "f"];
     for client in clients.repeat(2) {
         harness
@@ -188,7 +189,6 @@ async fn the_log_follows_its_setting_and_its_limits() {
     );
     let earlier = harness.connected(&Hello::new(ACME, "earlier")).await;
     let mut watcher = harness.connected(&Hello::new(ACME, "watcher")).await;
-    watcher.subscribe("$SYS/events/limit/usage", QOS1).await;
     let limits = [
         (LimitCode::EventsKept, 3),
         (LimitCode::ClientsRemembered, 2),
@@ -200,6 +200,7 @@ async fn the_log_follows_its_setting_and_its_limits() {
             all.with(code, Some(value))
         });
     harness.change(log_on(ACME, limits.clone()));
+    watcher.subscribe("$SYS/events/limit/usage", QOS1).await;
     earlier.farewell().await;
     assert_eq!(harness.told.types_of("earlier"), [CONNECTED, DISCONNECTED]);
     for client in ["a", "b", "c"] {

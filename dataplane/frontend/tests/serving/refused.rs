@@ -10,7 +10,8 @@ use tessera_retain::{PutOutcome, PutRequest, RetainBounds};
 use tessera_tenancy::{Action, Effect};
 
 use crate::client::{Hello, id, message};
-use crate::harness::{ACME, Harness, credential_id, set_policy, tenant_id};
+use crate::harness::{ACME, Harness, credential_id, free, set_policy, tenant_id};
+use crate::presence::log_on;
 
 const QOS1: Qos = Qos::AtLeastOnce;
 
@@ -42,6 +43,8 @@ async fn what_comes_behind_a_refused_message_arrives() {
         (&deep, "x"),
         ("$SYS/broker/connection/x/state", "1"),
         ("$share/g/t", "x"),
+        ("$delayed/5/ok", "x"),
+        ("$CONTROL/dynamic-security/v1", "x"),
         ("a\tb", "x"),
         ("ok", &large),
     ];
@@ -203,4 +206,39 @@ async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_
     for client in ["...", ".a", "a/.."] {
         harness.connected(&Hello::new(ACME, client)).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscription_to_events_is_refused_while_the_event_log_is_off() {
+    let harness = Harness::start().await;
+    for is_off in [true, false] {
+        for hello in Hello::of_every_kind(ACME, "backend") {
+            let mut device = harness.connected(&hello).await;
+            for filter in ["$SYS/events/dropped", "$share/g/$SYS/events/limit/#"] {
+                let codes = device.subscribe(filter, QOS1).await;
+                assert_eq!(codes[0].is_failure(), is_off, "{filter}");
+            }
+        }
+        harness.change(log_on(ACME, free()));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_tenant_is_told_of_a_connect_that_is_refused_before_its_login() {
+    let harness = Harness::start().await;
+    let hello = Hello {
+        will: Some(("$delayed/5/t", "x")),
+        ..Hello::new(ACME, "c")
+    };
+    let answer = harness.device().await.hello(&hello).await;
+    assert_eq!(answer.reason, ReasonCode::TopicNameInvalid);
+    let told = harness.told.next("tessera.connection.refused.v1").await;
+    let tessera_events::Event::ConnectionRefused(refused) = told else {
+        panic!("{told:?}")
+    };
+    assert_eq!(
+        (refused.cause, &*refused.username),
+        ("connect_invalid", "one")
+    );
+    assert!(refused.explanation.contains("$delayed"), "{refused:?}");
 }

@@ -1,9 +1,9 @@
 //! The tenant's limits and settings, and the bounds of the node.
 
 use serde_json::json;
-use tessera_mqtt::ProtocolVersion;
+use tessera_mqtt::{ProtocolVersion, ReasonCode};
 use tessera_tenancy::{
-    LimitCode, LimitValues, MaximumQos, ProtocolVersions, QueueOverflow, RetainAvailable,
+    LimitCode, LimitValues, MaximumQos, OverRate, ProtocolVersions, QueueOverflow, RetainAvailable,
     TenantSettings,
 };
 
@@ -91,6 +91,7 @@ async fn a_limit_that_is_reached_is_named() {
     rig.change_tenant(|record| {
         let settings = TenantSettings {
             queue_overflow: QueueOverflow::RefusePublisher,
+            over_rate: OverRate::Wait,
             ..TenantSettings::default()
         };
         record.settings = settings.into();
@@ -167,4 +168,64 @@ async fn a_tenant_has_1000_requests_of_each_kind_at_once_and_its_neighbour_has_i
         assert!(permits.pop().is_some());
         assert_eq!(rig.send(&call).await.summary(), passed);
     }
+}
+
+#[tokio::test]
+async fn requests_take_neither_a_session_nor_a_connection_from_devices() {
+    for (limit, call) in [
+        (LimitCode::Sessions, once("1")),
+        (LimitCode::Connections, raw("t", 1)),
+    ] {
+        let rig = Rig::start().await;
+        rig.set_limit(limit, 1);
+        assert_eq!(rig.send(&call).await.status, 200);
+        let [first, second] = ["a", "b"].map(|client| {
+            let mut stored = connect(ProtocolVersion::V5, client);
+            stored.session_expiry_seconds = 600;
+            stored
+        });
+        let (_connected, reason) = rig.device(first).await;
+        assert_eq!(reason, ReasonCode::Success, "{limit:?}");
+        assert_eq!(rig.device(second).await.1, ReasonCode::QuotaExceeded);
+    }
+}
+
+#[tokio::test]
+async fn a_tenant_whose_devices_wait_above_a_rate_gets_refusals_over_http() {
+    let rig = Rig::start().await;
+    let set_rate_to_1 = |rate| {
+        rig.change_tenant(|record| {
+            record.settings = TenantSettings {
+                over_rate: OverRate::Wait,
+                ..TenantSettings::default()
+            }
+            .into();
+            record.limits = LimitValues::UNSET.with(rate, Some(1));
+        });
+    };
+    set_rate_to_1(LimitCode::PublishesPerSecond);
+    let messages = vec![json!({"topic": "t", "payload": ""}); 100];
+    let answer = rig
+        .post("/v1/messages/batch", &json!({"messages": messages}))
+        .await;
+    let results = std::collections::BTreeSet::from_iter(answer.results());
+    assert_eq!(results, ["no_receivers", "rate_limited"].into());
+
+    set_rate_to_1(LimitCode::InboundBytesPerSecond);
+    assert_eq!(rig.send(&raw("t", 1_000)).await.status, 200);
+    let refused = rig.send(&raw("t", 1)).await;
+    assert_eq!(
+        refused.summary(),
+        "429 rate_limited inbound_bytes_per_second"
+    );
+    assert!(refused.headers["retry-after"].parse::<u32>().unwrap() > 5);
+
+    set_rate_to_1(LimitCode::ConnectsPerSecond);
+    for key in 0..10 {
+        let answer = rig.send(&once(&key.to_string())).await;
+        if answer.status != 200 {
+            return assert_eq!(answer.summary(), "429 rate_limited connects_per_second");
+        }
+    }
+    panic!("no request was refused");
 }

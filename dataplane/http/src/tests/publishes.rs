@@ -114,6 +114,7 @@ async fn a_wrong_member_is_named() {
         (json!({"topic": "#"}), "/topic"),
         (json!({"topic": ""}), "/topic"),
         (json!({"topic": "$SYS/events/x"}), "/topic"),
+        (json!({"topic": "$delayed/5/x"}), "/topic"),
         (json!({"topic": "$share/g/t"}), "/topic"),
         (json!({"topic": "a\u{0}"}), "/topic"),
         (json!({"topic": "a\u{ffff}"}), "/topic"),

@@ -155,6 +155,68 @@ async fn a_request_gets_no_response_after_its_login_is_revoked() {
     );
 }
 
+#[tokio::test]
+async fn requests_that_match_any_message_take_turns_whatever_their_logins() {
+    let rig = Rig::start().await;
+    let mut device = rig.subscriber("down").await;
+    let responding = async {
+        for _ in 0..3 {
+            let payload = device.receive().await.payload;
+            let mut foreign = message("up", b"for somebody else");
+            foreign.properties =
+                ForwardedProperties::from_properties([ForwardedProperty::CorrelationData(b"7")])
+                    .unwrap();
+            device.publish(foreign).await;
+            device
+                .publish(Message {
+                    payload,
+                    ..message("up", b"")
+                })
+                .await;
+        }
+    };
+    let ask = async |text: &str, login: &str| {
+        let call = request(&json!({"match": "any", "payload": text})).by(login);
+        assert_eq!(rig.send(&call).await.body["payload"], text);
+    };
+    tokio::join!(
+        ask("1", "acme.backend"),
+        ask("2", "acme.backend"),
+        ask("3", "acme.a:b"),
+        responding
+    );
+    until_subscriptions(&rig, 1).await;
+}
+
+#[tokio::test]
+async fn the_response_to_a_request_that_was_given_up_reaches_no_other() {
+    let rig = Rig::start().await;
+    let mut device = rig.subscriber("down").await;
+    let patient = request(&json!({"match": "any", "payload": "patient"}));
+    let hasty = request(&json!({"match": "any", "timeout_seconds": 2}));
+    for has_timed_out in [true, false] {
+        if has_timed_out {
+            let (answer, _) = tokio::join!(rig.send(&hasty), device.receive());
+            assert_eq!(answer.summary(), "504 no_response");
+        } else {
+            tokio::select! {
+                answer = rig.send(&patient) => panic!("{answer:?}"),
+                _ = device.receive() => {}
+            }
+        }
+        assert_eq!(rig.send(&hasty).await.summary(), "429 rate_limited");
+        let responding = async {
+            device.publish(message("up", b"late")).await;
+            assert_eq!(device.receive().await.payload, "patient");
+            device.publish(message("up", b"own")).await;
+        };
+        assert_eq!(
+            tokio::join!(rig.send(&patient), responding).0.body["payload"],
+            "own"
+        );
+    }
+}
+
 async fn until_subscriptions(rig: &Rig, count: usize) {
     while rig.frontend.tenant_live(ACME).unwrap().subscriptions != count {
         tokio::task::yield_now().await;

@@ -376,3 +376,22 @@ async fn a_chain_with_many_paths_or_bytes_is_not_checked_on_a_thread_that_serves
         assert_eq!(node.is_queued_for(Some(ACME), &device).await, is_queued);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_missing_intermediate_is_told_also_if_another_tenant_has_registered_it() {
+    let (mut node, root) = (Node::new(), authority("root"));
+    let mut issuing = params("issuing");
+    issuing.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let issuing = AuthorityKey::signed_by(issuing, KeyPair::generate().unwrap(), &root).unwrap();
+    set_authority(&mut node, ACME, &root);
+    set_authority(&mut node, BETA, &issuing);
+    let mut device = behind("acme.mqtt.example.com", with_certificate(&issuing, "x"));
+    let refused = node.log_in(&device).await.unwrap_err();
+    assert_eq!(refused.tenant, Some(tenant(ACME)));
+    assert!(refused.cause.explanation(ACME, "").contains("intermediate"));
+    device.certificates.push(issuing.der().to_vec());
+    assert_eq!(
+        node.log_in(&device).await.unwrap().identity.tenant,
+        tenant(ACME)
+    );
+}

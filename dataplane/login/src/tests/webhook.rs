@@ -9,12 +9,15 @@ use crate::{LoginOptions, RefusedCause};
 
 const OBJECT: ObjectId = ObjectId::from_bytes([6; 16]);
 
-/// A web service that allows the password `right`, and a node whose tenant `acme` asks it.
+/// A web service that allows the password `right` and answers a number with that status, and a node whose tenant `acme` asks it.
 async fn start() -> (TestServer, Node) {
     let server = TestServer::start("login.example.com", |request| {
         let question: serde_json::Value = serde_json::from_slice(&request.body).unwrap();
         if question["password"] == "broken" {
             return TestReaction::Response(500, Vec::new());
+        }
+        if let Ok(status) = question["password"].as_str().unwrap().parse() {
+            return TestReaction::Response(status, b"no".to_vec());
         }
         let allow = question["password"] == "right" && question["username"] == "sensor";
         let answer = serde_json::json!({ "allow": allow });
@@ -92,4 +95,20 @@ async fn after_too_many_wrong_passwords_the_service_is_not_asked() {
         .unwrap_err();
     assert_eq!(refused.cause, RefusedCause::TooManyFailures);
     assert_eq!(server.waiting_requests(), asked);
+}
+
+#[tokio::test]
+async fn whatever_the_service_answers_to_one_device_the_others_get_in() {
+    let check = async |(status, expected): (&str, &str)| {
+        let (_server, node) = start().await;
+        for _ in 0..3 {
+            let refused = node.log_in(&sent("acme.sensor", status)).await;
+            assert_eq!(refused.unwrap_err().cause.name(), expected, "{status}");
+        }
+        let other = node.log_in(&sent("acme.sensor", "right")).await;
+        assert!(other.is_ok(), "{status}: {other:?}");
+    };
+    let refusals = ["401", "403"].map(|status| (status, "webhook_refused"));
+    let failures = ["200", "404", "429", "500", "502"].map(|status| (status, "webhook_failed"));
+    futures_util::future::join_all(refusals.into_iter().chain(failures).map(check)).await;
 }

@@ -255,7 +255,11 @@ pub enum SubscriptionState {
 pub struct TenantFigures {
     /// Clients that are connected to any node. 0 if this node is alone.
     pub connections: u64,
-    /// Stored sessions, online or not.
+    /// How many of them are inner connections, which carry HTTP requests.
+    pub http_connections: u64,
+    /// Sessions that remember an HTTP request with an idempotency key.
+    pub http_sessions: u64,
+    /// Stored sessions of devices, online or not.
     pub sessions: u64,
     /// Subscriptions of these sessions.
     pub subscriptions: u64,
@@ -265,12 +269,32 @@ pub struct TenantFigures {
     pub queue_bytes: u64,
 }
 
+impl TenantFigures {
+    /// What counts against the tenant's limits when a device connects: nothing of HTTP requests.
+    pub(crate) const fn for_devices(self) -> Self {
+        Self {
+            connections: self.connections.saturating_sub(self.http_connections),
+            ..self
+        }
+    }
+
+    /// The same for an inner connection: all connections, and the sessions of HTTP requests.
+    pub(crate) const fn for_http(self) -> Self {
+        Self {
+            sessions: self.http_sessions,
+            ..self
+        }
+    }
+}
+
 impl Add for TenantFigures {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
         Self {
             connections: self.connections + other.connections,
+            http_connections: self.http_connections + other.http_connections,
+            http_sessions: self.http_sessions + other.http_sessions,
             sessions: self.sessions + other.sessions,
             subscriptions: self.subscriptions + other.subscriptions,
             queue_messages: self.queue_messages + other.queue_messages,

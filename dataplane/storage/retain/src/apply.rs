@@ -15,7 +15,9 @@ use tessera_store_base::payloads::{PayloadRef, PayloadRows};
 use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span, transit_ms};
 use tessera_tenancy::{NodeId, TenantId};
 
-use crate::body::{due_of, encode_value, large_payload_in, large_payload_of, split_value};
+use crate::body::{
+    due_of, encode_value, large_payload_in, large_payload_of, split_value, writer_in,
+};
 use crate::command::{Command, Reply};
 use crate::keys::{Row, due_until, everything_but_figures};
 use crate::lookup::Lookup;
@@ -103,6 +105,7 @@ pub(crate) fn apply_command(
         | Command::PutAll { .. }
         | Command::PutPart(_)
         | Command::Clear { .. }
+        | Command::ClearWrittenBy { .. }
         | Command::Expire
         | Command::Erase => (command, 0),
     };
@@ -132,6 +135,12 @@ pub(crate) fn apply_command(
             let existed = change.remove(path)?;
             Ok(Reply::Put(PutOutcome::Cleared { existed }))
         })?,
+        Command::ClearWrittenBy { path, writer } => {
+            let value = change.rows.get(&Row::Message { path }.key(tenant))?;
+            let existed =
+                value.as_deref().and_then(writer_in) == Some(*writer) && change.remove(path)?;
+            Reply::Put(PutOutcome::Cleared { existed })
+        }
         Command::PutPart(part) => {
             change.payloads().put_part(part)?;
             Reply::PutAll(Vec::new())

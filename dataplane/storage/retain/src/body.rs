@@ -115,6 +115,13 @@ pub(crate) fn split_value(value: &[u8]) -> Option<(u64, &[u8])> {
     Some((reader.u64()?, reader.rest()))
 }
 
+/// Who has published the message of a row.
+pub(crate) fn writer_in(value: &[u8]) -> Option<PrincipalId> {
+    let mut reader = Reader::new(split_value(value)?.1);
+    let _flags = reader.u8()?;
+    reader.id().map(PrincipalId::from_bytes)
+}
+
 /// The message of a row. Inner `None`: it has expired. Outer `None`: the row is damaged. The
 /// message shares the bytes of the value.
 pub(crate) fn decode_value(

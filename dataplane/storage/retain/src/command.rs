@@ -11,6 +11,7 @@ use bytes::Bytes;
 use tessera_shard::{DiskUse, Submission};
 use tessera_store_base::payloads::Part;
 use tessera_store_base::{Erased, Reader, Writer};
+use tessera_tenancy::PrincipalId;
 
 use crate::message::{PutOutcome, RetainBounds};
 use crate::publisher::Origin;
@@ -29,6 +30,7 @@ const PUT_PART: u8 = 34;
 const TIMED: u8 = 35;
 const PUT_COUNTED: u8 = 36;
 const CLEAR_COUNTED: u8 = 37;
+const CLEAR_WRITTEN_BY: u8 = 38;
 
 /// What [`Command::PutPart`] begins with.
 pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
@@ -56,6 +58,9 @@ pub(crate) enum Command<'a> {
         path: &'a [u8],
         origin: Option<Origin<'a>>,
     },
+    /// The same, unless the topic's message is of another writer. Needs
+    /// [`ClusterLevel::PURGED_RETAINED`](tessera_tenancy::ClusterLevel::PURGED_RETAINED).
+    ClearWrittenBy { path: &'a [u8], writer: PrincipalId },
     /// Removes some messages that have expired by the group's time, and parts of a payload that no message needs.
     Expire,
     /// Removes some rows of a deleted tenant.
@@ -100,6 +105,9 @@ impl<'a> Command<'a> {
             Self::Clear { path, origin } => {
                 write_kind(out, [CLEAR, CLEAR_ONCE, CLEAR_COUNTED], origin.as_ref()).blob(path);
             }
+            Self::ClearWrittenBy { path, writer } => {
+                out.u8(CLEAR_WRITTEN_BY).blob(path).raw(writer.as_bytes());
+            }
             Self::Expire => {
                 out.u8(EXPIRE);
             }
@@ -113,7 +121,9 @@ impl<'a> Command<'a> {
     /// How the command uses the disk.
     pub(crate) const fn disk_use(&self) -> DiskUse {
         match self {
-            Self::Clear { .. } | Self::Expire | Self::Erase => DiskUse::Frees,
+            Self::Clear { .. } | Self::ClearWrittenBy { .. } | Self::Expire | Self::Erase => {
+                DiskUse::Frees
+            }
             Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) | Self::Timed { .. } => {
                 DiskUse::Stores
             }
@@ -156,6 +166,10 @@ impl<'a> Command<'a> {
             CLEAR | CLEAR_ONCE | CLEAR_COUNTED => Self::Clear {
                 path: reader.blob()?,
                 origin,
+            },
+            CLEAR_WRITTEN_BY => Self::ClearWrittenBy {
+                path: reader.blob()?,
+                writer: PrincipalId::from_bytes(reader.id()?),
             },
             PUT_PART => Self::PutPart(Part::read(reader)?),
             EXPIRE => Self::Expire,
@@ -292,7 +306,7 @@ mod tests {
     use proptest::prelude::*;
     use tessera_tenancy::encode_hex;
 
-    fn golden() -> [(Command<'static>, &'static str); 10] {
+    fn golden() -> [(Command<'static>, &'static str); 11] {
         let bounds = RetainBounds {
             messages_max: 3,
             bytes_max: 300,
@@ -335,6 +349,13 @@ mod tests {
             (clear(None), "0102 020161"),
             (Command::Expire, "0103"),
             (Command::Erase, "0120"),
+            (
+                Command::ClearWrittenBy {
+                    path: b"t",
+                    writer: PrincipalId::from_bytes([0x11; 16]),
+                },
+                "0126017411111111111111111111111111111111",
+            ),
             (
                 put_once(origin),
                 "0104 0170 05 04 020161 03 ac02 04626f6479",

@@ -183,6 +183,24 @@ impl Retain {
         }
     }
 
+    /// Clears a topic, unless another writer has replaced its message. Needs [`ClusterLevel::PURGED_RETAINED`].
+    pub async fn clear_written_by(
+        &self,
+        tenant: TenantId,
+        topic: &TopicName,
+        writer: PrincipalId,
+    ) -> Result<(), PutError> {
+        let (partition, path) = (tenant.partition_of(topic.as_bytes()), &path_of(topic));
+        // It needs no fence: however late it comes, it removes nothing of another writer.
+        let command = Command::ClearWrittenBy { path, writer };
+        let reply = self
+            .store
+            .submit(partition, Vec::new(), (&command).into())
+            .await?;
+        let is_done = matches!(Reply::decode(&reply), Some(Reply::Put(_)));
+        is_done.then_some(()).ok_or(PutError::UnexpectedReply)
+    }
+
     /// Sets the messages of several topics, for requests that
     /// [can share a command](PutRequest::can_share_a_command); at most [`PUTS_MAX`]. A single request may be of any kind.
     /// Returns an outcome for each, in order, or the first error of any partition as soon as it is known.

@@ -13,7 +13,7 @@ use tessera_tenancy::stored::{
 };
 
 use super::ask;
-use crate::client::{Hello, message};
+use crate::client::{Hello, TIMEOUT, message};
 use crate::harness::{ACME, BETA, Harness, credential_id, tenant_id};
 use crate::large_messages::{MIB, picture, with_payload};
 
@@ -324,4 +324,34 @@ async fn each_call_of_a_large_listing_or_purge_does_bounded_work_and_no_subscrib
     assert_eq!(purge(&harness, "the-last/old/#", false).await, [1_000, 10]);
     assert_eq!([count(ACME), count(BETA)], [20_101, 1]);
     subscriber.expect_nothing().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_messages_of_a_purged_credential_are_hidden_at_once_and_removed_also_after_a_restart() {
+    let until_one_is_left = async |harness: &Harness| {
+        let began = std::time::Instant::now();
+        while harness.retain.figures(tenant_id(ACME)).unwrap().messages != 1 {
+            assert!(began.elapsed() < TIMEOUT);
+            tokio::task::yield_now().await;
+        }
+    };
+    let harness = Harness::start().await;
+    let topics =
+        (0..100).flat_map(|number| [format!("t{number}"), format!("$a{}/{number}", number % 3)]);
+    store(&harness, ACME, topics.map(|topic| small(&topic))).await;
+    store(&harness, BETA, [small("t1")]).await;
+    let mut other = harness.connected(&Hello::new(ACME, "c").by("two")).await;
+    other.retain("t1", "kept").await;
+    harness.change(crate::harness::revoke(ACME, "two"));
+    harness.change(crate::harness::purge(ACME, "one"));
+    until_one_is_left(&harness).await;
+
+    store(&harness, ACME, [small("late")]).await;
+    assert_eq!(list(&harness, "#", None, 9).await.0, ["t1"]);
+    until_one_is_left(&harness).await;
+
+    store(&harness, ACME, [small("interrupted")]).await;
+    let harness = harness.reopen(|_folder| {}).await;
+    until_one_is_left(&harness).await;
+    assert_eq!(harness.retain.figures(tenant_id(BETA)).unwrap().messages, 1);
 }

@@ -2,6 +2,7 @@
 //! other rows.
 
 use tessera_shard::RowError;
+use tessera_tenancy::is_http_client;
 
 use super::change::{Change, index_row_of};
 use crate::keys::{Row, is_shared_queue_name};
@@ -56,6 +57,9 @@ fn count_out(change: &mut Change<'_>, name: &[u8], session: &SessionRow) {
     let figures = &mut change.figures;
     if !is_shared_queue_name(name) {
         figures.sessions = figures.sessions.saturating_sub(1);
+        if is_http_client(name) {
+            figures.http_sessions = figures.http_sessions.saturating_sub(1);
+        }
         figures.subscriptions = figures
             .subscriptions
             .saturating_sub(u64::from(session.subscriptions));

@@ -1,6 +1,7 @@
 //! Registers clients with the node that has their connection.
 
 use tessera_shard::RowError;
+use tessera_tenancy::is_http_client;
 
 use super::change::{Change, decoded};
 use crate::command::Attach;
@@ -97,6 +98,9 @@ pub(super) fn remove(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowEr
         change.delete(Row::Registration { client })?;
         change.note_registered(client);
         change.figures.registrations = change.figures.registrations.saturating_sub(1);
+        if is_http_client(client) {
+            change.figures.http_registrations = change.figures.http_registrations.saturating_sub(1);
+        }
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{PrincipalId, TenantId};
+use tessera_tenancy::{ClusterLevel, PrincipalId, is_http_client};
 use tokio::time::Instant;
 
 use super::Inbox;
@@ -219,7 +219,7 @@ impl Inbox {
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
             self.submit_unstored_acks(tenant, attach.client);
-            let command = self.bounded(partition, attach_command(attach, &request.log));
+            let command = self.bounded(partition, self.attach_command(attach, request));
             let (reply, logged) = without_log(self.propose(partition, command).await?);
             let Reply::Attach {
                 outcome,
@@ -232,7 +232,7 @@ impl Inbox {
             };
             if partition.is_partition()
                 && Instant::now() < deadline
-                && Box::pin(self.renew_share(tenant, outcome)).await
+                && Box::pin(self.renew_share(request, outcome)).await
             {
                 continue;
             }
@@ -282,14 +282,41 @@ impl Inbox {
         }
     }
 
+    fn attach_command<'a>(&self, attach: Attach<'a>, request: &AttachRequest) -> Command<'a> {
+        let logged = match &request.log {
+            AttachLog::Nothing if self.counts_as_http(request) => {
+                return Command::AttachHttp(attach);
+            }
+            AttachLog::Nothing => return Command::Attach(attach),
+            AttachLog::Connection(connection) => {
+                LogCommand::Connect(attach, NewConnection::clone(connection))
+            }
+            AttachLog::Deletion => LogCommand::DeleteSession(attach),
+        };
+        Command::Log(Box::new(logged))
+    }
+
+    fn counts_as_http(&self, request: &AttachRequest) -> bool {
+        is_http_client(request.client.as_bytes())
+            && self
+                .inner
+                .store
+                .level()
+                .allows(ClusterLevel::HTTP_COUNTED_APART)
+    }
+
     /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.
-    async fn renew_share(&self, tenant: TenantId, outcome: AttachOutcome) -> bool {
-        let figures = &self.inner.spread_figures;
+    async fn renew_share(&self, request: &AttachRequest, outcome: AttachOutcome) -> bool {
+        let (tenant, figures) = (request.tenant, &self.inner.spread_figures);
         let (Some(bounds), total) = (
             self.bounds_of(tenant),
             figures.total(tenant).unwrap_or_default(),
         ) else {
             return false;
+        };
+        let total = match self.counts_as_http(request) {
+            true => total.for_http(),
+            false => total.for_devices(),
         };
         let has_room = (outcome == AttachOutcome::TooManyConnections
             && !is_full(total.connections, bounds.connections))
@@ -423,17 +450,6 @@ fn attached_stored(
         sent_below: 0,
         released: Vec::new(),
     }
-}
-
-fn attach_command<'a>(attach: Attach<'a>, log: &AttachLog) -> Command<'a> {
-    let logged = match log {
-        AttachLog::Nothing => return Command::Attach(attach),
-        AttachLog::Connection(connection) => {
-            LogCommand::Connect(attach, NewConnection::clone(connection))
-        }
-        AttachLog::Deletion => LogCommand::DeleteSession(attach),
-    };
-    Command::Log(Box::new(logged))
 }
 
 /// The reply to the attach itself, and the connection that it has logged.

@@ -489,3 +489,15 @@ fn the_time_in_transit_counts_against_the_expiry() {
     assert_eq!(due_ms(15_000), None, "it has expired in transit");
     assert_eq!(due_ms(90_000), Some(25_000), "the sender's clock is ahead");
 }
+
+#[test]
+fn clearing_the_message_of_one_writer_leaves_that_of_another() {
+    let mut rows = MemoryRows::default();
+    put_within(&mut rows, tenant(1), &message("t", "x", None), UNBOUNDED, 0);
+    let path = &path_of(&topic("t"));
+    for (writer, left) in [(PrincipalId::from_bytes([0xab; 16]), 1), (WRITER, 0)] {
+        let command = Command::ClearWrittenBy { path, writer };
+        apply_command(&cx(0), &mut rows, tenant(1), &command).unwrap();
+        assert_eq!(query::figures(&rows, tenant(1)).unwrap().messages, left);
+    }
+}

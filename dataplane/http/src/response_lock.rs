@@ -1,0 +1,150 @@
+//! Requests with `match: any` take turns on their response topic, because nothing else tells their responses apart.
+//!
+//! Those of this node wait in a queue. The first one asks the front end for the lock, which holds on all nodes.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use parking_lot::Mutex;
+use sha2::{Digest as _, Sha256};
+use tessera_frontend::RESPONSE_LOCK_PREFIX;
+use tessera_mqtt::TopicName;
+use tessera_tenancy::{MessageError, MessageErrorCode, TenantId};
+use tokio::sync::OwnedMutexGuard;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use crate::client::{Client, random};
+use crate::refusal;
+use crate::subscribed::Subscribed;
+use crate::subscriptions::Correlation;
+
+/// The first and the longest pause before the front end is asked again. A random part of up to the same time is added, so
+/// that two nodes do not keep meeting.
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+const PAUSE_MAX: Duration = Duration::from_millis(160);
+
+/// A tenant, and the name of a lock.
+type Key = (TenantId, TopicName);
+type Queue = tokio::sync::Mutex<QueueEntry>;
+
+/// The queue of each response topic for which requests of this node wait.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ResponseQueues(Arc<Mutex<HashMap<Key, Weak<Queue>>>>);
+
+/// Removes a queue when its last request has left.
+#[derive(Debug)]
+struct QueueEntry {
+    queues: ResponseQueues,
+    key: Key,
+}
+
+/// No other request with `match: any` is published for the response topic until this is dropped.
+pub(crate) struct ResponseLock {
+    /// `None` during an upgrade, while some node may not know such locks.
+    _on_all_nodes: Option<Subscribed>,
+    _on_this_node: OwnedMutexGuard<QueueEntry>,
+}
+
+impl ResponseQueues {
+    /// Waits for the request's turn, but only for half of its time, so that the device has the other half.
+    pub(crate) async fn lock(
+        &self,
+        client: &Arc<Client>,
+        topic: &TopicName,
+        deadline: Instant,
+    ) -> Result<ResponseLock, MessageError> {
+        let (login, name) = (&client.accepted(deadline).await?.login, lock_name(topic)?);
+        let locking = async {
+            let on_this_node = self
+                .queue((login.tenant(), name.clone()))
+                .lock_owned()
+                .await;
+            let on_all_nodes = match login.can_lock_response_topics() {
+                true => Some(lock_on_all_nodes(client, &name, deadline).await?),
+                false => None,
+            };
+            Ok(ResponseLock {
+                _on_all_nodes: on_all_nodes,
+                _on_this_node: on_this_node,
+            })
+        };
+        let give_up_at = deadline - deadline.saturating_duration_since(Instant::now()) / 2;
+        timeout_at(give_up_at, locking).await.unwrap_or_else(|_| {
+            let detail = "nothing was published: requests with `match: any` take turns on their `response_topic`, and this \
+                one has not had its turn within half of `timeout_seconds`";
+            Err(MessageError::new(MessageErrorCode::RateLimited, detail))
+        })
+    }
+
+    fn queue(&self, key: Key) -> Arc<Queue> {
+        let mut all = self.0.lock();
+        let known = all.entry(key.clone()).or_default();
+        known.upgrade().unwrap_or_else(|| {
+            let queues = self.clone();
+            let queue = Arc::new(Queue::new(QueueEntry { queues, key }));
+            *known = Arc::downgrade(&queue);
+            queue
+        })
+    }
+}
+
+impl Drop for QueueEntry {
+    fn drop(&mut self) {
+        let mut all = self.queues.0.lock();
+        // A new request may have replaced it just now.
+        if all
+            .get(&self.key)
+            .is_some_and(|queue| queue.strong_count() == 0)
+        {
+            all.remove(&self.key);
+        }
+    }
+}
+
+async fn lock_on_all_nodes(
+    client: &Arc<Client>,
+    name: &TopicName,
+    deadline: Instant,
+) -> Result<Subscribed, MessageError> {
+    let mut pause = PAUSE_MIN;
+    loop {
+        match Subscribed::new(client, name, Correlation::default(), deadline).await {
+            Err(error) if error.code == MessageErrorCode::LimitReached => {}
+            outcome => return outcome,
+        }
+        sleep(pause + pause * u32::from(random()?[0]) / 256).await;
+        pause = PAUSE_MAX.min(pause * 2);
+    }
+}
+
+/// It is short and has one level, so that it fits the tenant's limits on filters.
+fn lock_name(topic: &TopicName) -> Result<TopicName, MessageError> {
+    let mut name = RESPONSE_LOCK_PREFIX.to_owned();
+    URL_SAFE_NO_PAD.encode_string(&Sha256::digest(topic.as_bytes())[..9], &mut name);
+    TopicName::try_from(name.as_str()).map_err(|error| refusal::not_sent(&error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Nodes of different versions must take the same lock.
+    #[test]
+    fn the_name_of_a_lock_is_golden() {
+        let name = lock_name(&TopicName::try_from("abc").unwrap()).unwrap();
+        assert_eq!(name.as_str(), "$http-lock-ungWv48Bz-pB");
+    }
+
+    #[test]
+    fn each_tenant_has_its_own_queue_which_ends_with_its_last_request() {
+        let (queues, name) = (ResponseQueues::default(), TopicName::try_from("t").unwrap());
+        let held =
+            [1, 1, 2].map(|byte| queues.queue((TenantId::from_bytes([byte; 16]), name.clone())));
+        assert_eq!(queues.0.lock().len(), 2);
+        drop(held);
+        assert!(queues.0.lock().is_empty());
+    }
+}
