@@ -154,6 +154,17 @@ impl Postgres {
         self.run("pg_dump", &options);
     }
 
+    /// Fills the empty database from a plain dump of another server.
+    pub(crate) fn load(&self, dump: &[u8]) {
+        let file = self.file("dump.sql");
+        fs::write(&file, dump).unwrap();
+        self.script("create role tessera_app nologin");
+        self.run(
+            "psql",
+            &["-v", "ON_ERROR_STOP=1", "-d", &self.url(), "-f", &file],
+        );
+    }
+
     /// Replaces the database with the one in a backup.
     pub(crate) fn restore(&self, name: &str) {
         let statements =

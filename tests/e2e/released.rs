@@ -1,4 +1,4 @@
-//! Nodes open the data of both releases, and programs written for them still work.
+//! Nodes open the data of all releases, and programs written for them still work.
 //! `../released/make` and `../released/make-cluster` created the data and describe it.
 
 use std::fs;
@@ -17,6 +17,7 @@ use crate::standalone::start_node;
 
 mod backup;
 mod cluster;
+mod customers;
 mod devices;
 #[path = "../released/9e0f034/program.rs"]
 #[expect(
@@ -27,6 +28,7 @@ mod program;
 
 const FIRST: Release = Release("9e0f034");
 const SECOND: Release = Release("3d58365");
+const THIRD: Release = Release("911f9e46");
 const CONNACK: u8 = 0x20;
 const PUBREC: u8 = 0x50;
 const PUBREL: u8 = 0x62;

@@ -7,7 +7,7 @@ from pathlib import Path
 
 # The first line of an option or a positional argument. Lines that describe one are indented further.
 ARGUMENT = re.compile(r"^(?=  [-<\[]|      --)", re.MULTILINE)
-NAMES = re.compile(r" *(?:(-\w), )?(--[\w-]+)?(?: ?\[?=?([<\[][\w=|:-]+[>\]]))?")
+NAMES = re.compile(r" *(?:(-\w), )?(--[\w-]+)?(?: ?\[?=?([<\[][\w=|:\[-]+[>\]]))?")
 
 
 def lines_of(binary: Path, *command: str) -> Iterator[str]:

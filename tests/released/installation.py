@@ -6,10 +6,18 @@ import signal
 import subprocess
 import time
 import urllib.request
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-READY_WITHIN_SECONDS = 90
+WAIT_SECONDS_MAX = 180
+
+
+def wait_until(holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + WAIT_SECONDS_MAX
+    while not holds():
+        assert time.monotonic() < deadline, f"not true after {WAIT_SECONDS_MAX} s"
+        time.sleep(0.2)
 
 
 class Installation:
@@ -25,10 +33,8 @@ class Installation:
         command: list[str | Path] = [self.binary, "dev", "--data-dir", self.root / "data"]
         command += ["--ready-file", self.ready_file, *self.options]
         self.process = subprocess.Popen(command, cwd=self.root, stdout=subprocess.DEVNULL)
-        deadline = time.monotonic() + READY_WITHIN_SECONDS
-        while not self.ready_file.exists():
-            assert self.process.poll() is None and time.monotonic() < deadline, "dev does not start"
-            time.sleep(0.05)
+        wait_until(lambda: self.ready_file.exists() or self.process.poll() is not None)
+        assert self.process.poll() is None, "dev does not start"
         self.ready: dict[str, Any] = json.loads(self.ready_file.read_text())
 
     def stop(self) -> None:
@@ -81,9 +87,14 @@ class Installation:
         return {name: (self.root / "data/keys" / f"{name}.key").read_text() for name in ("server", "platform")}
 
     def dump_database(self) -> str:
+        return self.run_on_database("pg_dump", "--no-owner", "--enable-row-security", "--inserts")
+
+    def sql(self, statements: str) -> str:
+        return self.run_on_database("psql", "-Atc", statements).strip()
+
+    def run_on_database(self, *command: str) -> str:
         environment = Path(f"/proc/{self.ready['control_pid']}/environ").read_bytes().split(b"\0")
         url = next(line[13:].decode() for line in environment if line.startswith(b"DATABASE_URL="))
         # Row-level security hides the rows even from their owner unless this setting is on.
-        command = ["pg_dump", "--no-owner", "--enable-row-security", "--inserts", url]
         options = dict(os.environ, PGOPTIONS="-c tessera.platform=on")
-        return subprocess.run(command, env=options, check=True, capture_output=True, text=True).stdout
+        return subprocess.run([*command, url], env=options, check=True, stdout=subprocess.PIPE, text=True).stdout

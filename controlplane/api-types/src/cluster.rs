@@ -8,7 +8,8 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Cluster {
-    /// What all members must be able to do. 1: every node has all data. 2: a node has only the data of its tenants.
+    /// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
+    /// of the members. This version knows the levels up to 5.
     pub level: u16,
     /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
     pub is_settled: bool,

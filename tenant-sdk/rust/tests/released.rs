@@ -1,6 +1,6 @@
 //! What programs written for the first release (commit 9e0f034) name of the SDK. They write out its types with
 //! all members and tell all cases apart, so a released type gets neither a new member nor a new case. Lines are
-//! added here, never changed. The program that e2e runs uses the functions. `second` has what the next release added.
+//! added here, never changed. The program that e2e runs uses the functions. `second` and `third` have what later releases added.
 
 use tessera_sdk::mqtt::{
     Closed, ConnAck, ConnectError, Connected, Message, ProtocolVersion, Qos, Received,
@@ -27,6 +27,15 @@ macro_rules! have_only_these_members {
     };
 }
 
+/// For types that are `non_exhaustive`: they may grow, but lose nothing.
+macro_rules! have_at_least_these_members {
+    ($($type:ident { $($member:ident),* $(,)? })*) => {
+        $(const _: fn(&$type) = |whole| {
+            let $type { $($member: _,)* .. } = whole;
+        };)*
+    };
+}
+
 macro_rules! have_only_these_cases {
     ($($type:path { $($case:ident),* $(,)? })*) => {
         $(const _: fn(&$type) = |value| {
@@ -38,6 +47,8 @@ macro_rules! have_only_these_cases {
 
 #[path = "released/second.rs"]
 mod second;
+#[path = "released/third.rs"]
+mod third;
 
 have_only_these_members! {
     ApiError { problem, retry_after }

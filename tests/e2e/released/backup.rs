@@ -1,12 +1,13 @@
-//! A new installation restores the backups of the second release, and has the names that programs of that release read.
+//! A new installation restores the backups of a release, and has the names that programs of that release read.
 
 use std::fs;
 
 use serde_json::Value;
 
-use super::SECOND;
+use super::customers::assert_spread_tenant_has;
 use super::devices::{Server, assert_all_resume};
-use crate::dev::{Sandbox, text};
+use super::{Release, SECOND, THIRD};
+use crate::dev::{Dev, Sandbox, text};
 
 async fn run(sandbox: &Sandbox, line: &str) -> String {
     let output = sandbox.tessera(line).await;
@@ -15,10 +16,10 @@ async fn run(sandbox: &Sandbox, line: &str) -> String {
 }
 
 /// The secrets in a backup are hashed with the key of its installation.
-fn add_released_server_key(sandbox: &Sandbox) {
+fn add_released_server_key(release: Release, sandbox: &Sandbox) {
     let file = sandbox.data().join("keys/server.key");
     let own = fs::read_to_string(&file).unwrap();
-    let secrets = SECOND.json("secrets.json");
+    let secrets = release.json("secrets.json");
     let released = secrets["keys"]["server"].as_str().unwrap();
     fs::write(file, format!("{}\n{released}", own.trim())).unwrap();
 }
@@ -26,23 +27,43 @@ fn add_released_server_key(sandbox: &Sandbox) {
 #[tokio::test]
 async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
     let sandbox = Sandbox::new();
+    let backups = [("fleet", "fleet"), ("hooks", "hooks")];
+    restore_and_check(SECOND, &sandbox, &backups)
+        .await
+        .stop()
+        .await;
+}
+
+/// The backup `all` has form 2, in which small tenants share a pack.
+#[tokio::test]
+async fn backups_of_the_third_release_are_restored_and_its_names_are_kept() {
+    let sandbox = Sandbox::new();
+    let backups = [("fleet", "all"), ("hooks", "hooks"), ("spread", "all")];
+    let mut dev = restore_and_check(THIRD, &sandbox, &backups).await;
+    assert_spread_tenant_has(&["before the backup"], &[sandbox.mqtt_port]).await;
+    dev.stop().await;
+}
+
+/// `backups` has each tenant with the folder from which it is restored.
+async fn restore_and_check(release: Release, sandbox: &Sandbox, backups: &[(&str, &str)]) -> Dev {
     sandbox.start().await.stop().await;
-    add_released_server_key(&sandbox);
-    let mut dev = sandbox.start().await;
-    for member in SECOND.json("names.json")["ready file"].as_array().unwrap() {
+    add_released_server_key(release, sandbox);
+    let dev = sandbox.start().await;
+    for member in release.json("names.json")["ready file"].as_array().unwrap() {
         assert!(
             dev.ready.get(member.as_str().unwrap()).is_some(),
             "{member}"
         );
     }
 
-    SECOND.unpack("backups.tar.gz", &sandbox.path("released"));
+    release.unpack("backups.tar.gz", &sandbox.path("released"));
     // Plans are not part of a tenant's backup.
-    run(&sandbox, "plan set custom --like free").await;
-    for tenant in ["fleet", "hooks"] {
-        let backup = sandbox.path("released/backups").join(tenant);
+    run(sandbox, "plan set custom --like free").await;
+    run(sandbox, "plan set metered --like enterprise").await;
+    for (tenant, folder) in backups {
+        let backup = sandbox.path("released/backups").join(folder);
         run(
-            &sandbox,
+            sandbox,
             &format!("restore tenant {tenant} --from {} --yes", backup.display()),
         )
         .await;
@@ -53,7 +74,7 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
         mqtts_port: port("mqtts_port"),
         authority: fs::read_to_string(dev.ready["ca_file"].as_str().unwrap()).unwrap(),
     };
-    assert_all_resume(&[server]).await;
+    assert_all_resume(release, &[server]).await;
     for (kind, member, expected) in [
         (
             "event-webhook",
@@ -70,7 +91,7 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
             ],
         ),
     ] {
-        let listed = run(&sandbox, &format!("{kind} list hooks -o json")).await;
+        let listed = run(sandbox, &format!("{kind} list hooks -o json")).await;
         let listed: Vec<Value> = serde_json::from_str(&listed).unwrap();
         let found: Vec<&str> = listed
             .iter()
@@ -79,10 +100,7 @@ async fn backups_of_the_second_release_are_restored_and_its_names_are_kept() {
         assert_eq!(found, expected);
     }
 
-    SECOND.assert_metrics("platform metrics", &run(&sandbox, "platform metrics").await);
-    SECOND.assert_metrics(
-        "tenant metrics",
-        &run(&sandbox, "tenant metrics demo").await,
-    );
-    dev.stop().await;
+    release.assert_metrics("platform metrics", &run(sandbox, "platform metrics").await);
+    release.assert_metrics("tenant metrics", &run(sandbox, "tenant metrics demo").await);
+    dev
 }

@@ -1,15 +1,21 @@
-//! Three nodes of today on the data of the second release, without a control plane.
+//! Three nodes of today on the data of a release. They start without a control plane.
 
 use std::fs;
 use std::num::NonZeroU32;
+use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tessera_sdk::mqtt::{self, ConnAck, ConnectOptions, Connected};
+use tessera_tenancy::ClusterLevel;
 use tokio::process::Child;
 
+use super::customers::{assert_ban_holds, assert_event_log_goes_on, assert_spread_tenant_has};
 use super::devices::{Server, assert_all_resume};
-use super::{SECOND, assert_credentials, assert_sessions_and_messages, node_arguments};
+use super::{
+    Release, SECOND, THIRD, assert_credentials, assert_sessions_and_messages, node_arguments,
+};
 use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
 use crate::figures::get;
 use crate::standalone::start_node;
@@ -25,10 +31,10 @@ struct Cluster {
 
 impl Cluster {
     /// `tenant_settings` is the operator's file of limits and settings.
-    async fn start(tenant_settings: &Value) -> Self {
+    async fn start(release: Release, tenant_settings: &Value) -> Self {
         let sandbox = Sandbox::new();
-        SECOND.unpack("nodes.tar.gz", &sandbox.data());
-        let secrets = SECOND.json("secrets.json");
+        release.unpack("nodes.tar.gz", &sandbox.data());
+        let secrets = release.json("secrets.json");
         let pem = |name: &str| secrets["server"][name].as_str().unwrap();
         let write = |name: &str, content: &str| {
             fs::write(sandbox.path(name), content).unwrap();
@@ -47,6 +53,7 @@ impl Cluster {
         ];
         let (mut servers, mut admin_addresses, mut starting) = (Vec::new(), Vec::new(), Vec::new());
         for (folder, address) in move_to_free_ports(&sandbox, &secrets["addresses"]) {
+            skip_time_since_recording(&sandbox.data().join(&folder));
             let [mqtt_port, mqtts_port, admin_port] = [(); 3].map(|()| free_port());
             let mut arguments = node_arguments(&sandbox, &folder, mqtt_port, admin_port);
             arguments.push(format!("--cluster-listen={address}"));
@@ -92,6 +99,28 @@ impl Cluster {
             serde_json::from_str(&self.operate("status -o json").await).unwrap();
         status["level"].take()
     }
+
+    /// Looks for all that `content.py` and `logins.py` have left.
+    async fn assert_content(&self, release: Release) {
+        assert_sessions_and_messages(release, self.servers[0].mqtt_port).await;
+        for server in &self.servers {
+            assert_credentials(release, server.mqtt_port).await;
+        }
+        assert_all_resume(release, &self.servers).await;
+        release.assert_metrics("node metrics", &get(&self.admin_addresses[0], "/metrics").1);
+    }
+}
+
+/// Lets a node's clock go on where it stopped, because events leave their log after 30 days.
+fn skip_time_since_recording(folder: &Path) {
+    // The second release has neither this file nor an event log.
+    let Ok(saved) = fs::read_to_string(folder.join("clock-time")) else {
+        return;
+    };
+    let saved_ms: i128 = saved.split_whitespace().last().unwrap().parse().unwrap();
+    let ahead_ms = saved_ms - i128::try_from(UNIX_EPOCH.elapsed().unwrap().as_millis()).unwrap();
+    let line = format!("tessera clock, milliseconds ahead of the system's: {ahead_ms}\n");
+    fs::write(folder.join("clock"), line).unwrap();
 }
 
 /// Changes the ports in each node's list of members, because the recorded ones may be in use. A node would otherwise call
@@ -144,24 +173,38 @@ async fn announced_packet_size(server: &Server, tenant: &str) -> Option<u32> {
 
 #[tokio::test]
 async fn three_nodes_have_all_logins_sessions_and_messages_of_the_second_release() {
-    let cluster = Cluster::start(&json!({})).await;
+    let cluster = Cluster::start(SECOND, &json!({})).await;
     assert_eq!(cluster.level().await, 3);
-    assert_sessions_and_messages(SECOND, cluster.servers[0].mqtt_port).await;
-    for server in &cluster.servers {
-        assert_credentials(SECOND, server.mqtt_port).await;
-    }
-    assert_all_resume(&cluster.servers).await;
-    SECOND.assert_metrics(
-        "node metrics",
-        &get(&cluster.admin_addresses[0], "/metrics").1,
-    );
+    cluster.assert_content(SECOND).await;
+}
+
+#[tokio::test]
+async fn three_nodes_have_all_data_of_the_third_release_and_can_raise_its_level() {
+    let cluster = Cluster::start(THIRD, &json!({})).await;
+    assert_eq!(cluster.level().await, 4);
+    cluster.assert_content(THIRD).await;
+
+    let latest = ClusterLevel::LATEST.0;
+    cluster
+        .operate(&format!("raise-level {latest} --yes"))
+        .await;
+    assert_eq!(cluster.level().await, latest);
+    let ports: Vec<u16> = cluster
+        .servers
+        .iter()
+        .map(|server| server.mqtt_port)
+        .collect();
+    // For most devices, only the journals have the second message.
+    assert_spread_tenant_has(&["before the backup", "before the kill"], &ports).await;
+    assert_ban_holds(ports[0]).await;
+    assert_event_log_goes_on(&cluster.sandbox).await;
 }
 
 /// The release itself refuses such a limit, so it comes from the operator's file. `fleet` has the override `unlimited`.
 #[tokio::test]
 async fn a_cluster_of_the_second_release_allows_larger_packets_only_after_its_level_was_raised() {
     let limits = json!({"packet_bytes_max": 16 * MIB, "receive_maximum": 7});
-    let cluster = Cluster::start(&json!({"acme": {"limits": limits}})).await;
+    let cluster = Cluster::start(SECOND, &json!({"acme": {"limits": limits}})).await;
     // A node reads the file only for tenants that have connections.
     let _devices = join_all(cluster.servers.iter().map(|server| connect(server, "acme"))).await;
     for server in &cluster.servers {

@@ -1,4 +1,4 @@
-//! The devices of the second release's tenant `fleet`: one for each kind of login, each with a stored session.
+//! The devices of the recorded tenant `fleet`: one for each kind of login, each with a stored session.
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
@@ -8,7 +8,7 @@ use tessera_sdk::mqtt::{self, ConnectOptions, Connected, Qos, ReasonCode, Reques
 use tessera_tenancy::decode_hex;
 use tokio::time::timeout;
 
-use super::{CONNACK, Resumed, SECOND, with_length, with_variable_length};
+use super::{CONNACK, Release, Resumed, with_length, with_variable_length};
 use crate::dev::{TIMEOUT, text};
 
 const AUTH: u8 = 0xF0;
@@ -50,9 +50,9 @@ pub(super) struct Server {
 }
 
 /// Each device logs in and finds its session, its queue, its retained message and its policy. They use the servers in turn.
-pub(super) async fn assert_all_resume(servers: &[Server]) {
+pub(super) async fn assert_all_resume(release: Release, servers: &[Server]) {
     let devices: Vec<Device> =
-        serde_json::from_value(SECOND.json("secrets.json")["devices"].take()).unwrap();
+        serde_json::from_value(release.json("secrets.json")["devices"].take()).unwrap();
     assert_eq!(devices.len(), 13);
     for (device, server) in devices.iter().zip(servers.iter().cycle()) {
         let options = match &device.proof {

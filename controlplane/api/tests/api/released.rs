@@ -8,6 +8,7 @@ use std::process::Command;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use crate::people_rig::COOKIE_START;
 use crate::postgres::Database;
 use crate::rig::Rig;
 
@@ -61,11 +62,43 @@ fn includes(now: &Value, released: &Value) -> bool {
 
 #[tokio::test]
 async fn the_database_of_the_second_release_is_shown_as_that_release_showed_it() {
-    let dump = tempfile::NamedTempFile::new().unwrap();
-    fs::write(&dump, unpacked("3d58365/database.sql.gz")).unwrap();
-    let (rig, secrets) = start_on("3d58365", dump.path()).await;
+    start_and_compare("3d58365").await;
+}
 
-    let answers: Value = serde_json::from_str(&unpacked("3d58365/answers.json.gz")).unwrap();
+#[tokio::test]
+async fn the_database_of_the_third_release_keeps_its_people_and_bills_too() {
+    let (rig, secrets) = start_and_compare("911f9e46").await;
+    let secret = |name: &str| secrets["people"][name].as_str().unwrap();
+
+    let cookie = format!("{COOKIE_START}{}", secret("session"));
+    let me = rig.call(Method::GET, "/v1/me").by(&cookie).expect(200);
+    assert_eq!(me.await.field("/memberships/0/slug"), "orchard");
+    let login = json!({"email": secret("email"), "password": secret("password")});
+    rig.visit("/v1/login", &login).expect(200).await;
+    let invited = json!({"token": secret("invitation"), "password": secret("password")});
+    let joined = rig.visit("/v1/login/link", &invited).expect(200).await;
+    assert_eq!(joined.field("/memberships/0/role"), "developer");
+
+    let read = |name: &str| {
+        let path = format!("/v1/organizations/orchard/{name}");
+        rig.call(Method::GET, &path).by(secret("billing key"))
+    };
+    let invoice = read("invoices/2026-11").expect(200).await;
+    assert_eq!(invoice.field("/status"), "closed");
+    assert_eq!(invoice.number("/total"), 5_900_000);
+    let limit = read("spend-limit").expect(200).await;
+    assert_eq!(limit.number("/amount"), 900_000_000);
+    read("members").refused(403, "forbidden").await;
+}
+
+/// Like [`start_on`], for a release that `make-cluster` has recorded. Compares all its recorded answers with those of today.
+async fn start_and_compare(release: &str) -> (Rig, Value) {
+    let dump = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&dump, unpacked(&format!("{release}/database.sql.gz"))).unwrap();
+    let (rig, secrets) = start_on(release, dump.path()).await;
+
+    let answers: Value =
+        serde_json::from_str(&unpacked(&format!("{release}/answers.json.gz"))).unwrap();
     for (path, released) in answers.as_object().unwrap() {
         let now = rig.get(path).expect(200).await.json();
         assert!(
@@ -87,6 +120,7 @@ async fn the_database_of_the_second_release_is_shown_as_that_release_showed_it()
     rig.put(&format!("{webhooks}/again"), &again)
         .expect(201)
         .await;
+    (rig, secrets)
 }
 
 #[tokio::test]

@@ -1,14 +1,16 @@
 //! Programs written for the API of a release go on to work. `contents` makes a line of each thing that they may rely
-//! on. Of the first release these lines are recorded, of the second one its document.
+//! on. Of the first release these lines are recorded, of later ones their documents.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use tessera_api::document::document_text;
 
 use crate::document::{Operation, operations_of};
 use crate::released::unpacked;
 
 const FIRST: &str = include_str!("../../../../tests/released/9e0f034/rest-api.txt");
+const MESSAGES: &str = include_str!("../../../../openapi/tessera.messages.v1.json");
 
 /// Marks what a request cannot do without.
 const NEEDS: &str = " needs ";
@@ -17,18 +19,47 @@ const HAS: &str = " has ";
 
 #[test]
 fn the_api_has_what_the_first_release_had() {
-    assert_keeps(&FIRST.lines().collect());
+    assert_keeps(&document_text(), &FIRST.lines().collect());
 }
 
 #[test]
 fn the_api_has_what_the_second_release_had() {
-    let document = serde_json::from_str(&unpacked("3d58365/openapi.json.gz")).unwrap();
-    assert_keeps(&contents(&document).iter().map(String::as_str).collect());
+    assert_keeps_document(&document_text(), &unpacked("3d58365/openapi.json.gz"));
 }
 
-fn assert_keeps(released: &BTreeSet<&str>) {
-    let document = serde_json::from_str(&tessera_api::document::document_text()).unwrap();
-    let now = contents(&document);
+#[test]
+fn both_apis_have_what_the_third_release_had() {
+    for (now, file) in [
+        (document_text().as_str(), "openapi"),
+        (MESSAGES, "messages"),
+    ] {
+        let released = unpacked(&format!("911f9e46/{file}.json.gz"));
+        assert_keeps_document(now, &released);
+        let renamed = &operation_names(&released) - &operation_names(now);
+        assert!(renamed.is_empty(), "renamed: {renamed:#?}");
+    }
+}
+
+/// The methods of the SDKs and the commands of `tessera api` have these names.
+fn operation_names(document: &str) -> BTreeSet<String> {
+    let operations = operations_of(&serde_json::from_str(document).unwrap());
+    operations
+        .iter()
+        .map(
+            |Operation {
+                 id, method, path, ..
+             }| format!("{id}: {method} {path}"),
+        )
+        .collect()
+}
+
+fn assert_keeps_document(now: &str, released: &str) {
+    let released = contents(&serde_json::from_str(released).unwrap());
+    assert_keeps(now, &released.iter().map(String::as_str).collect());
+}
+
+fn assert_keeps(now: &str, released: &BTreeSet<&str>) {
+    let now = contents(&serde_json::from_str(now).unwrap());
     let gone = released.iter().filter(|line| !now.contains(**line));
     let gone: Vec<_> = gone.filter(|line| !line.contains(NEEDS)).collect();
     assert!(gone.is_empty(), "no longer there: {gone:#?}");
@@ -58,7 +89,7 @@ fn without_type(line: &str) -> &str {
 
 /// Every operation, with its parameters, and the members of its request and of its answers.
 fn contents(document: &Value) -> BTreeSet<String> {
-    let mut lines = BTreeSet::new();
+    let (reader, mut lines) = (Reader { document }, BTreeSet::new());
     for operation in operations_of(document) {
         let Operation {
             method, path, body, ..
@@ -66,13 +97,13 @@ fn contents(document: &Value) -> BTreeSet<String> {
         let name = format!("{method} {path}");
         lines.insert(name.clone());
         for parameter in body["parameters"].as_array().into_iter().flatten() {
+            let parameter = reader.resolve(parameter);
             let parameter_name = parameter["name"].as_str().unwrap();
             lines.insert(format!("{name} takes parameter {parameter_name}"));
             if parameter["required"] == true {
                 lines.insert(format!("{name}{NEEDS}parameter {parameter_name}"));
             }
         }
-        let reader = Reader { document };
         let request = &body["requestBody"]["content"]["application/json"]["schema"];
         let members = reader.members_of(request, "body");
         let takes = members.types.iter();
@@ -80,6 +111,7 @@ fn contents(document: &Value) -> BTreeSet<String> {
         let needs = members.required.iter();
         lines.extend(needs.map(|member| format!("{name}{NEEDS}{member}")));
         for (status, answer) in body["responses"].as_object().unwrap() {
+            let answer = reader.resolve(answer);
             for (media_type, content) in answer["content"].as_object().into_iter().flatten() {
                 let schema = &content["schema"];
                 let reference = schema["$ref"].as_str().unwrap_or_default();
@@ -104,7 +136,13 @@ struct Reader<'a> {
     document: &'a Value,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    /// What a reference leads to. Any other value stays as it is.
+    fn resolve(&self, value: &'a Value) -> &'a Value {
+        let reference = value["$ref"].as_str();
+        reference.map_or(value, |to| self.document.pointer(&to[1..]).unwrap())
+    }
+
     fn members_of(&self, schema: &Value, at: &str) -> Members {
         let mut members = Members::default();
         self.read(schema, at, &mut members);

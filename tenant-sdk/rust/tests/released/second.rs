@@ -17,15 +17,6 @@ use tessera_sdk::types::{
     UnknownTenant, UnknownTenantAdopt, VerificationCode, WildcardSubscriptionsAvailable,
 };
 
-/// For types that are `non_exhaustive`: they may grow, but lose nothing.
-macro_rules! have_at_least_these_members {
-    ($($type:ident { $($member:ident),* $(,)? })*) => {
-        $(const _: fn(&$type) = |whole| {
-            let $type { $($member: _,)* .. } = whole;
-        };)*
-    };
-}
-
 have_only_these_members! {
     AcceptedCertificate { fingerprint, created_at }
     ClusterLevelPut { level }
