@@ -2,9 +2,9 @@
 //!
 //! # Contents
 //! - `dependencies`: which crate may use which. `circles`: modules do not import each other in a circle.
-//! - `sources`: the size and the contents of source files. `migrations`: their numbers.
+//! - `sources`: the size and the contents of source files. `migrations`: their numbers. `levels`: released ones are frozen.
 //! - `mutants`: the patches of the simulation still apply.
-//! - `pages`: the length and the links of pages. `symbols`: the code that pages name exists.
+//! - `pages`: the links of pages. `symbols`: the code that pages name exists.
 //! - `repository` finds files and crates for all of these, and `markdown` reads pages.
 
 #![allow(
@@ -15,6 +15,7 @@
 
 mod circles;
 mod dependencies;
+mod levels;
 mod markdown;
 mod migrations;
 mod mutants;
