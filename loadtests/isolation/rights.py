@@ -40,7 +40,7 @@ def retained_without_rights(attacker: Tenant, victim: Tenant) -> None:
     require(sent() == ["old/open"], "the denied one comes too, or none")
 
 
-@attempt("delayed wills of a suspended or deleted tenant are not published", crosses=False)
+@attempt("a suspended tenant gets its delayed will, and the successor of a deleted one does not", crosses=False)
 def delayed_wills(attacker: Tenant, victim: Tenant) -> None:
     slug = f"{attacker.slug}-{secrets.token_hex(3)}"
     paused, deleted = (attacker.installation.create_tenant(f"{slug}-{what}") for what in ("paused", "deleted"))
@@ -56,11 +56,12 @@ def delayed_wills(attacker: Tenant, victim: Tenant) -> None:
     require(watcher.next_text() == "will", "a delayed will is not published")
     paused.change("POST", "/resume")
     again = attacker.installation.create_tenant(deleted.slug)
-    for tenant in (paused, again):
+    for tenant, is_expected in ((paused, True), (again, False)):
         reader, _ = tenant.resume("kept")
         reader.subscribe("#", retained=True)
         tenant.connect("speaker").publish("end", "end")
-        require(not reader.heard_until("end"), f"the will of {tenant.slug} is published")
+        is_heard = bool(reader.heard_until("end"))
+        require(is_heard == is_expected, f"the will of {tenant.slug} is {'published' if is_heard else 'missing'}")
 
 
 @attempt("queued and retained messages that their reader may no longer read are not sent", crosses=False)

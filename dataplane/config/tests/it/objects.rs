@@ -219,7 +219,9 @@ fn a_tenant_has_a_bounded_number_of_bounded_objects() {
         let object = policy();
         (ACME, ChangeBody::Object { id, object })
     });
-    stream.send(changes(1, all.collect())).unwrap();
+    for (head, change) in (1..).zip(all) {
+        stream.send(changes(head, vec![change])).unwrap();
+    }
     let head = 1 + TenantObject::COUNT_MAX as u64;
     let refused = |object| {
         let sent =
