@@ -206,7 +206,7 @@ async fn overfill_queue(world: &Arc<World>) -> Result<(), Refused> {
     // The sensor's acknowledgements wait for the consumer.
     world.env.recorder.set_condition(Condition::Faulty);
     Ok(Box::pin(devices::overfill_queue(world, tenant, |task| {
-        spawn_client(world, task)
+        spawn_client(world, task);
     }))
     .await?)
 }
