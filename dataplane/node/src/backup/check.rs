@@ -116,7 +116,7 @@ impl Contents {
                 return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
-        if self.sessions.has_expiry_clock() && self.level < ClusterLevel::PAUSED_EXPIRY {
+        if self.sessions.needs_level_5() && self.level < ClusterLevel::PAUSED_EXPIRY {
             return Err(BackupError::Level(ClusterLevel::PAUSED_EXPIRY));
         }
         if has_large_message && self.level < ClusterLevel::LARGE_MESSAGES {

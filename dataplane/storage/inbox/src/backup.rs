@@ -49,7 +49,7 @@ pub struct SessionsCheck {
     /// The sum of the hashes of the blocks, minus those of the rows that count references.
     blocks: u64,
     payloads: PayloadsCheck,
-    has_expiry_clock: bool,
+    needs_level_5: bool,
 }
 
 impl SessionsCheck {
@@ -85,16 +85,16 @@ impl SessionsCheck {
         self.payloads.has_rows()
     }
 
-    /// Whether the expiry of the tenant's sessions was ever paused.
-    pub const fn has_expiry_clock(&self) -> bool {
-        self.has_expiry_clock
+    /// Whether the pages so far have a row that nodes below level 5 cannot read.
+    pub const fn needs_level_5(&self) -> bool {
+        self.needs_level_5
     }
 
     fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
         match row {
             Row::Tenant => {
                 let row = TenantRow::decode(value)?;
-                self.has_expiry_clock |= row.expiry_clock.has_ever_paused();
+                self.needs_level_5 |= row.needs_level_5();
                 check_tenant(&row)
             }
             Row::Session { .. } => check_session(&SessionRow::decode(value)?),

@@ -41,6 +41,15 @@ pub(crate) struct TenantRow {
 }
 
 impl TenantRow {
+    /// Whether it is stored with fields that nodes below level 5 cannot read.
+    pub(crate) fn needs_level_5(&self) -> bool {
+        self.expiry_clock.has_ever_paused() || self.has_http_counts()
+    }
+
+    const fn has_http_counts(&self) -> bool {
+        self.http_sessions > 0 || self.http_registrations > 0
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut row = Writer::with_capacity(64);
         row.u8(FORM)
@@ -49,8 +58,7 @@ impl TenantRow {
         row.varint(self.queue_messages).varint(self.queue_bytes);
         row.varint(self.last_incarnation).varint(self.block_index);
         row.varint(u64::from(self.block_chunk));
-        let has_http = self.http_sessions > 0 || self.http_registrations > 0;
-        let has_clock = self.expiry_clock.has_ever_paused() || has_http;
+        let has_clock = self.needs_level_5();
         if self.is_erased || self.registrations > 0 || self.has_log || has_clock {
             row.flag(self.is_erased);
         }
@@ -63,7 +71,7 @@ impl TenantRow {
         if has_clock {
             self.expiry_clock.write(&mut row);
         }
-        if has_http {
+        if self.has_http_counts() {
             row.varint(self.http_sessions)
                 .varint(self.http_registrations);
         }
