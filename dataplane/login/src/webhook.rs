@@ -58,6 +58,9 @@ pub(crate) struct Webhooks {
     services: Cache<(TenantId, ObjectId), Arc<Service>>,
     /// The passwords that the services have refused. Their times count from `started`.
     failures: Failures,
+    /// The same for unclear answers. They are limited too, because a service may answer so to every wrong password. But it may
+    /// also be down, so its devices must not be told of wrong passwords, which would make them give up.
+    unclear_answers: Failures,
     started: Instant,
     hasher: RandomState,
 }
@@ -99,6 +102,7 @@ impl Webhooks {
             allowed: Cache::new(ANSWERS_MAX),
             services: Cache::new(KNOWN_SERVICES_MAX),
             failures: Failures::new(),
+            unclear_answers: Failures::new(),
             started: Instant::now(),
             hasher: RandomState::new(),
         }
@@ -128,16 +132,22 @@ impl Webhooks {
     async fn ask_all(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
         let objects = self.config.objects(request.tenant);
         let body = request_body(request);
-        let (mut cause, mut is_guess) = (RefusedCause::UnknownUser, false);
-        let (failures, address) = (&self.failures, request.attempt.peer.address.ip());
-        let guesser = failures.in_tenant(address, request.tenant, request.username);
-        let is_over = failures.is_over(guesser, self.started.elapsed());
+        let (mut cause, mut counted) = (RefusedCause::UnknownUser, None);
+        let address = request.attempt.peer.address.ip();
+        let guesser = self
+            .failures
+            .in_tenant(address, request.tenant, request.username);
+        let is_over = |failures: &Failures| failures.is_over(guesser, self.started.elapsed());
         for (id, webhook) in objects.iter().filter_map(as_webhook).take(SERVICES_MAX) {
             let entry = self.entry(request.tenant, webhook, &body);
             let is_allowed = if self.is_remembered(entry) {
                 Ok(Ok(true))
-            } else if is_over {
+            } else if is_over(&self.failures) {
                 Err(RefusedCause::TooManyFailures)
+            } else if is_over(&self.unclear_answers) {
+                Err(RefusedCause::WebhookFailed(
+                    "it failed too often for this address, and is asked again later".into(),
+                ))
             } else {
                 self.ask(request, (id, webhook), &body).await
             };
@@ -146,16 +156,18 @@ impl Webhooks {
                     self.remember(entry, webhook);
                     return self.logged_in(request, id, webhook);
                 }
-                Ok(Ok(false)) => (cause, is_guess) = (RefusedCause::WebhookRefused, true),
-                // A service may answer so to every wrong password.
+                Ok(Ok(false)) => {
+                    (cause, counted) = (RefusedCause::WebhookRefused, Some(&self.failures))
+                }
                 Ok(Err(Failure::Unclear(text))) => {
-                    (cause, is_guess) = (RefusedCause::WebhookFailed(text), true);
+                    cause = RefusedCause::WebhookFailed(text);
+                    counted = counted.or(Some(&self.unclear_answers));
                 }
                 Ok(Err(Failure::Unavailable(text))) => cause = RefusedCause::WebhookFailed(text),
                 Err(error) => cause = error,
             }
         }
-        if is_guess {
+        if let Some(failures) = counted {
             failures.add(guesser, self.started.elapsed());
         }
         Err(cause)

@@ -112,3 +112,16 @@ async fn whatever_the_service_answers_to_one_device_the_others_get_in() {
     let failures = ["200", "404", "429", "500", "502"].map(|status| (status, "webhook_failed"));
     futures_util::future::join_all(refusals.into_iter().chain(failures).map(check)).await;
 }
+
+#[tokio::test]
+async fn a_site_is_not_told_of_wrong_passwords_while_the_service_answers_with_errors() {
+    let (server, node) = start().await;
+    let site: Vec<_> = (0..crate::failures::NAMES_MAX)
+        .map(|n| sent(&format!("acme.d{n}"), "broken"))
+        .collect();
+    futures_util::future::join_all(site.iter().map(|device| node.log_in(device))).await;
+    let asked = server.waiting_requests();
+    let refused = node.log_in(&sent("acme.last", "broken")).await.unwrap_err();
+    assert_eq!(refused.cause.name(), "webhook_failed");
+    assert_eq!(server.waiting_requests(), asked, "guesses stay limited");
+}
