@@ -88,7 +88,8 @@ impl Eviction {
         if self.state.lock().spend(bytes, generation) {
             return false;
         }
-        let free = evicts_above(limits, level).map_or(Some(u64::MAX), |max| {
+        // Without evictions, the checks still go on: raising the cluster's level turns them on, and changes no generation.
+        let free = evicts_above(limits, level).map_or(Some(OVERDRAFT_BYTES_MIN), |max| {
             let tenant = limits.tenant();
             // A copy of the figures is trusted only while it is far from the limit.
             let is_copy = tenant.is_spread() || inbox.is_remote(tenant);
@@ -99,7 +100,8 @@ impl Eviction {
         free.is_none()
     }
 
-    /// Asks for an eviction, and waits a moment for its end. Unless one is running, `start` must have [`run`](Self::run) called.
+    /// Asks for an eviction, and waits until one ends or [`WAIT_MAX`] has passed. If none is running, it calls `start`, which must
+    /// spawn [`run`](Self::run).
     pub(crate) async fn request(&self, start: impl FnOnce()) {
         let ended = self.ended.notified();
         let before = std::mem::replace(&mut self.state.lock().run, Run::Again);
@@ -120,10 +122,10 @@ impl Eviction {
         environment: &Environment,
     ) {
         let (limits, tenant) = (&counts.limits, counts.limits.tenant());
-        while self.take_request() {
+        self.serve_requests(|| async {
             let generation = limits.generation();
             let Some(max) = evicts_above(limits, level) else {
-                continue;
+                return;
             };
             let evicting = inbox.evict(tenant, max, environment.now_ms(), |client, count| {
                 report_evicted(counts, environment, max, (client, count));
@@ -133,8 +135,16 @@ impl Eviction {
                 // The next stored message asks again.
                 Err(error) => tracing::debug!(%tenant, %error, "no queued messages evicted"),
             }
+        })
+        .await;
+    }
+
+    async fn serve_requests<F: Future<Output = ()>>(&self, evict: impl Fn() -> F) {
+        while self.take_request() {
+            evict().await;
+            // Under steady load there is always another request, so acknowledgements cannot wait for the last one.
+            self.ended.notify_waiters();
         }
-        self.ended.notify_waiters();
     }
 
     fn take_request(&self) -> bool {
@@ -178,5 +188,27 @@ impl State {
 
     const fn allow(&mut self, free_bytes: u64, generation: u64) {
         (self.allowance, self.generation) = (free_bytes / UNCHECKED_PARTS, generation);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn an_acknowledgement_does_not_wait_for_the_evictions_of_later_messages() {
+        let (eviction, began, one_eviction) = (Eviction::default(), Instant::now(), WAIT_MAX / 50);
+        let under_load = eviction.serve_requests(|| {
+            eviction.state.lock().run = Run::Again;
+            sleep(one_eviction)
+        });
+        tokio::select! {
+            biased;
+            () = eviction.request(|| ()) => {}
+            () = under_load => {}
+        }
+        assert_eq!(began.elapsed(), one_eviction);
     }
 }
