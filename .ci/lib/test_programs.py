@@ -25,8 +25,6 @@ PROGRAMS_AT_ONCE = 2
 LONGEST = ("serving", "tessera_shard", "ports")
 # A program that runs longer hangs.
 SECONDS_MAX = 1200
-# The same for one that only computes. It hardly runs until the programs of ALONE have ended.
-COMPUTING_SECONDS_MAX = (len(ALONE) + 1) * SECONDS_MAX
 MEMORY_FOLDER = "/dev/shm"
 MEMORY_BYTES_NEEDED = 4 << 30
 
@@ -86,8 +84,8 @@ def memory_folder() -> str | None:
 
 def run(program: Program) -> Result:
     begin = time.monotonic()
-    niceness, seconds_max = ("19", COMPUTING_SECONDS_MAX) if program.only_computes() else ("0", SECONDS_MAX)
-    command = ["nice", "-n", niceness, "timeout", "--foreground", str(seconds_max), str(program.executable)]
+    niceness = "19" if program.only_computes() else "0"
+    command = ["nice", "-n", niceness, "timeout", "--foreground", str(SECONDS_MAX), str(program.executable)]
     # A file instead of a pipe, which a process that a failed test has left behind would keep open.
     with (
         tempfile.TemporaryFile("w+", errors="replace") as output,
@@ -115,8 +113,9 @@ def run_all(programs: list[Program]) -> list[Result]:
     computing = [program for program in programs if program.only_computes()]
     others = [program for program in programs if program not in alone + computing]
     with ThreadPoolExecutor(1) as background, ThreadPoolExecutor(PROGRAMS_AT_ONCE) as pool:
-        computed = background.map(run, computing)
         results = [run(program) for program in alone]
+        # Beside those, these would get so little processor time that they could be taken for hanging.
+        computed = background.map(run, computing)
         return [*results, *pool.map(run, others), *computed]
 
 
