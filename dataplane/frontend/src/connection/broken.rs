@@ -4,7 +4,6 @@
 use tessera_mqtt::{PacketType, ReasonCode, TopicName};
 use tessera_session::Loan;
 use tessera_tenancy::diagnosis::BrokenConnection;
-use tessera_tenancy::is_http_client;
 
 use super::presence::connection_end;
 use super::session::Session;
@@ -42,7 +41,7 @@ impl Connection {
         let unacknowledged = Some(session.acknowledged_below())
             .filter(|first| session.inbox.is_persistent() && *first < session.inbox.next_fetch);
         let is_normal = matches!(end, End::Client(disconnect) if !disconnect.reason.is_failure());
-        if (is_normal && unacknowledged.is_none()) || is_http_client(client.as_bytes()) {
+        if (is_normal && unacknowledged.is_none()) || session.is_inner() {
             return history.forget_broken(client);
         }
         let (ended, now_seconds) = (connection_end(end), self.state.environment.now_ms() / 1_000);

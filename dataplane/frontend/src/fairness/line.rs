@@ -1,7 +1,6 @@
 //! A waiting line for one rate of a tenant.
 //!
-//! Only its first connection asks whether the rate has room. So ten thousand waiting devices cost the node no more CPU time
-//! than one, and each of them gets its turn.
+//! Only its first connection asks whether the rate has room. The others sleep without a timer, and each of them gets its turn.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
