@@ -157,7 +157,7 @@ impl Webhooks {
                     return self.logged_in(request, id, webhook);
                 }
                 Ok(Ok(false)) => {
-                    (cause, counted) = (RefusedCause::WebhookRefused, Some(&self.failures))
+                    (cause, counted) = (RefusedCause::WebhookRefused, Some(&self.failures));
                 }
                 Ok(Err(Failure::Unclear(text))) => {
                     cause = RefusedCause::WebhookFailed(text);
