@@ -1,18 +1,17 @@
 //! Lets a cluster of three nodes suffer one fault after the other, while clients do everything that MQTT allows.
 //!
 //! `tessera_sim::contract` checks what these clients have seen. Beside them, `probes` measure for how long publishers wait.
-//! `faults` has what is done to the nodes, `network` what is done between them. `old_version` is where an upgrade begins.
+//! `faults` has what is done to the nodes, `network` what is done between them.
 
 mod faults;
 mod network;
-mod old_version;
 mod probes;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::{Args, ValueEnum as _};
 use serde::Serialize;
 use tessera_sim::contract::Health;
@@ -34,6 +33,8 @@ const HISTORY_ROUNDS_MAX: usize = 100;
 const ROUND_MAX: Duration = Duration::from_mins(5);
 /// The disk of a node, in memory. In a long run, each replica keeps 64 MiB of its log.
 const DISK_SIZE: &str = "size=1g";
+/// With this option, the current program stores and sends only what the last release does.
+const AT_RELEASED_LEVEL: &str = "--cluster-level-max=4";
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -47,7 +48,7 @@ pub(crate) struct ClusterOptions {
     /// Seed for the actions of the clients and the times of the faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 1
+    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 4
     #[arg(long, value_name = "PATH")]
     old_binary: Option<PathBuf>,
     /// One of the tenants whose clients are checked is spread over all nodes, except during the upgrade
@@ -187,11 +188,10 @@ async fn all_rounds(
         seen: BTreeMap::new(),
     };
     let mut report = ClusterReport::default();
-    // The upgrade has its own history, so that what is allowed to the old version is allowed in no other round.
+    // The upgrade has its own history, so that a violation tells whether the old version took part.
     if options.has(Fault::Upgrade) {
         let history = folder.join("history-of-upgrade");
-        let mut contract = rounds.check(&[Fault::Upgrade], &history).await?;
-        contract.allow(old_version::is_known_for);
+        let contract = rounds.check(&[Fault::Upgrade], &history).await?;
         report.contract_during_upgrade = Some(contract);
     }
     let plan = options.plan();
@@ -297,14 +297,20 @@ impl ClusterOptions {
 
     /// The version with which the cluster begins.
     fn first_version(&self) -> anyhow::Result<Version> {
-        if self.has(Fault::Upgrade) {
-            return old_version::at(self.old_binary.as_deref());
+        match (self.has(Fault::Upgrade), &self.old_binary) {
+            (true, Some(path)) => Ok(Version {
+                program: path
+                    .canonicalize()
+                    .with_context(|| format!("--old-binary {}", path.display()))?,
+                options: &[],
+            }),
+            (true, None) => Ok(Version {
+                options: &[AT_RELEASED_LEVEL],
+                ..Version::current()?
+            }),
+            (false, Some(_)) => bail!("--old-binary needs the fault `upgrade`"),
+            (false, None) => Version::current(),
         }
-        ensure!(
-            self.old_binary.is_none(),
-            "--old-binary needs the fault `upgrade`"
-        );
-        Version::current()
     }
 
     /// The fault of each round after the upgrade.

@@ -100,8 +100,6 @@ pub(crate) struct ContractReport {
     /// Rules that could not be checked, though they should be.
     judged_nothing: Vec<String>,
     offences: Vec<String>,
-    /// Offences that are allowed because an old version takes part, which is known to have these faults.
-    known: Vec<String>,
     check_seconds: f64,
 }
 
@@ -109,15 +107,6 @@ impl ContractReport {
     /// Whether no rule was broken, and every rule was checked.
     pub(crate) const fn is_clean(&self) -> bool {
         self.offences.is_empty() && self.judged_nothing.is_empty()
-    }
-
-    /// Counts some offences as known weaknesses. `is_known` gets one offence, and all of them.
-    pub(crate) fn allow(&mut self, is_known: impl Fn(&str, &[String]) -> bool) {
-        let all = std::mem::take(&mut self.offences);
-        let (known, unknown): (Vec<_>, _) =
-            all.iter().cloned().partition(|one| is_known(one, &all));
-        self.known.extend(known);
-        self.offences = unknown;
     }
 }
 
