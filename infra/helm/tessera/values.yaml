@@ -59,10 +59,12 @@ node:
   tolerations: []
 
 # Nodes that serve devices and keep no sessions or messages. They have the options and volumes of the other nodes, and need the
-# Secret for joining at each start. With them, the Services for devices lead only to them.
+# Secret for joining at each start.
 ephemeral:
   enabled: false
-  # With the autoscaler, this is the least number.
+  # The Services for devices lead only to them. Helm makes that change at the first upgrade that finds one of them ready.
+  serveDevices: true
+  # With the autoscaler, this is the least number. Keep two or more: a drain evicts one at a time.
   replicas: 2
   # It needs an adapter that offers the gauge tessera_devices_load as a metric of pods, such as prometheus-adapter.
   autoscaler:
@@ -71,6 +73,7 @@ ephemeral:
     # The average of that gauge at which it aims.
     load: 600m
   podAnnotations: {}
+  # Empty: each requests 1 CPU and 1Gi. Without requests, a cluster autoscaler would add no machine for them.
   resources: {}
   nodeSelector: {}
   tolerations: []

@@ -72,17 +72,44 @@ volumeMounts:
   {{- end }}
 {{- end }}
 
-{{/* For their pods, without the volume for data. */}}
+{{/* For their pods, without the volumes for data and for joining. */}}
 {{- define "tessera.nodeVolumes" -}}
 - { name: config, configMap: { name: {{ .Release.Name }}-node } }
 - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
-- { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
 {{- with .Values.secrets.tls }}
 - { name: tls, secret: { secretName: {{ quote . }} } }
 {{- end }}
 {{- with .Values.node.extraVolumes }}
 {{- toYaml . | nindent 0 }}
 {{- end }}
+{{- end }}
+
+{{/* The values of ephemeral nodes, as YAML. `helm upgrade --reuse-values` has only those of the former chart, so the defaults are repeated. */}}
+{{- define "tessera.ephemeralValues" -}}
+{{- $autoscaler := dict "enabled" true "replicasMax" 10 "load" "600m" }}
+{{- $defaults := dict "enabled" false "serveDevices" true "replicas" 2 "autoscaler" $autoscaler "nodeSelector" dict "tolerations" list }}
+{{- $values := mergeOverwrite $defaults (.Values.ephemeral | default dict) }}
+{{- /* As a default of values.yaml, these would be mixed with the operator's limits, which may be lower. */}}
+{{- $resources := $values.resources | default (dict "requests" (dict "cpu" "1" "memory" "1Gi")) }}
+{{- toYaml (set $values "resources" $resources) }}
+{{- end }}
+
+{{/* The component to which the Services for devices lead. They leave the permanent nodes only for an ephemeral one that is ready. */}}
+{{- define "tessera.devicesComponent" -}}
+{{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
+{{- $component := "node" }}
+{{- if and $ephemeral.enabled $ephemeral.serveDevices }}
+  {{- $component = "ephemeral" }}
+  {{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace (print .Release.Name "-ephemeral") }}
+  {{- range keys (.Values.listeners | default dict) }}
+    {{- $service := lookup "v1" "Service" $.Release.Namespace (print $.Release.Name "-" .) }}
+    {{- $present := dig "spec" "selector" "app.kubernetes.io/component" "" $service }}
+    {{- if and (eq $present "node") (not (dig "status" "readyReplicas" 0 $deployment)) }}
+      {{- $component = "node" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- $component }}
 {{- end }}
 
 {{- define "tessera.nodeDomain" -}}

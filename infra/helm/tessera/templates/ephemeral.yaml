@@ -1,4 +1,5 @@
-{{- if .Values.ephemeral.enabled }}
+{{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
+{{- if $ephemeral.enabled }}
 {{- if .Values.node.initCluster }}
   {{- fail "ephemeral.enabled needs a cluster to join: set it after node.initCluster is false" }}
 {{- end }}
@@ -9,8 +10,8 @@ metadata:
   name: {{ .Release.Name }}-ephemeral
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- if not .Values.ephemeral.autoscaler.enabled }}
-  replicas: {{ .Values.ephemeral.replicas }}
+  {{- if not $ephemeral.autoscaler.enabled }}
+  replicas: {{ $ephemeral.replicas }}
   {{- end }}
   selector:
     matchLabels: {{- $labels | nindent 6 }}
@@ -19,22 +20,34 @@ spec:
       labels: {{- $labels | nindent 8 }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/node-config.yaml") . | sha256sum | quote }}
-        {{- with .Values.ephemeral.podAnnotations }}
+        {{- with $ephemeral.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- include "tessera.pod" (list . .Values.ephemeral) | nindent 6 }}
+      {{- include "tessera.pod" (list . $ephemeral) | nindent 6 }}
       # A node with devices serves for 10 seconds after SIGTERM, and then disconnects them within a minute.
       terminationGracePeriodSeconds: 90
       topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
+        {{- /* Any constraint switches off the default ones, so machines are named too. */}}
+        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+        - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
+        {{- end }}
+      # The scheduler ignores those constraints for machines without a zone.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- $labels | nindent 20 }}
       containers:
         - name: node
-          {{- include "tessera.container" (list . .Values.ephemeral) | nindent 10 }}
+          {{- include "tessera.container" (list . $ephemeral) | nindent 10 }}
           args:
             - node
             - --config=/etc/tessera/config/node.toml
@@ -47,8 +60,22 @@ spec:
           {{- include "tessera.nodePortsAndMounts" . | nindent 10 }}
       volumes:
         - { name: data, emptyDir: {} }
+        # It joins at each start. Without the Secret, Kubernetes does not start it, and says why.
+        - { name: join, secret: { secretName: {{ quote .Values.secrets.join }} } }
         {{- include "tessera.nodeVolumes" . | nindent 8 }}
-{{- if .Values.ephemeral.autoscaler.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-ephemeral
+  labels: {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  # A pod that cannot join serves nobody, and must not hold up a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+{{- if $ephemeral.autoscaler.enabled }}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -57,13 +84,13 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ .Release.Name }}-ephemeral }
-  minReplicas: {{ .Values.ephemeral.replicas }}
-  maxReplicas: {{ .Values.ephemeral.autoscaler.replicasMax }}
+  minReplicas: {{ $ephemeral.replicas }}
+  maxReplicas: {{ $ephemeral.autoscaler.replicasMax }}
   metrics:
     - type: Pods
       pods:
         metric: { name: tessera_devices_load }
-        target: { type: AverageValue, averageValue: {{ quote .Values.ephemeral.autoscaler.load }} }
+        target: { type: AverageValue, averageValue: {{ quote $ephemeral.autoscaler.load }} }
   behavior:
     scaleDown:
       # The devices of a node that leaves all connect again.

@@ -1,4 +1,5 @@
 {{- $labels := include "tessera.labels" (list . "node") -}}
+{{- $devicesComponent := include "tessera.devicesComponent" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,7 +27,7 @@ spec:
   # Keeps the addresses of devices.
   externalTrafficPolicy: Local
   {{- end }}
-  selector: {{- include "tessera.labels" (list $ (ternary "ephemeral" "node" $.Values.ephemeral.enabled)) | nindent 4 }}
+  selector: {{- include "tessera.labels" (list $ $devicesComponent) | nindent 4 }}
   ports:
     - { name: {{ $name }}, port: {{ .port | default .containerPort }}, targetPort: {{ $name }} }
 {{- end }}

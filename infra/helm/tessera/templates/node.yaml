@@ -63,6 +63,7 @@ spec:
               sleep: { seconds: {{ . }} }
           {{- end }}
       volumes:
+        - { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
         {{- include "tessera.nodeVolumes" . | nindent 8 }}
   {{- include "tessera.dataVolume" (list . .Values.node.storage) | nindent 2 }}
 ---
