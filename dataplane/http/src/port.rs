@@ -30,8 +30,11 @@ use crate::routes;
 
 /// HTTP connections of one port.
 const CONNECTIONS_MAX: usize = 4_096;
-/// How long a client may take to read a response and to send the head of its next request.
-const IDLE_MAX: Duration = Duration::from_secs(30);
+/// How long a client may take to read a response and to send the head of its next request. Load balancers reuse a connection for
+/// up to 600 s, and answer 502 if the server closes it just then.
+const IDLE_MAX: Duration = Duration::from_secs(620);
+/// The same while over half of the port's places are taken, so that devices that never close do not fill it.
+const IDLE_MAX_IF_CROWDED: Duration = Duration::from_secs(30);
 /// The same while the port is full.
 const IDLE_MAX_IF_FULL: Duration = Duration::from_secs(1);
 /// Headers of one request.
@@ -232,11 +235,7 @@ impl Connection {
             Activity::IdleSince(since) => since,
             Activity::Responding | Activity::Upgrading(_) => Instant::now(),
         };
-        let idle = async {
-            while idle_since().elapsed() < IDLE_MAX {
-                sleep_until(idle_since() + IDLE_MAX).await;
-            }
-        };
+        let idle = idle_for_too_long(&idle_since, &self.port.permits);
         let displaced = async {
             self.port.full.notified().await;
             while idle_since().elapsed() < IDLE_MAX_IF_FULL {
@@ -252,6 +251,24 @@ impl Connection {
             () = displaced => {}
             () = stopped => {}
         }
+    }
+}
+
+/// `permits`: the free places of the port.
+async fn idle_for_too_long(idle_since: impl Fn() -> Instant, permits: &Semaphore) {
+    loop {
+        let is_crowded = permits.available_permits() < CONNECTIONS_MAX / 2;
+        let idle_max = if is_crowded {
+            IDLE_MAX_IF_CROWDED
+        } else {
+            IDLE_MAX
+        };
+        let (now, end) = (Instant::now(), idle_since() + idle_max);
+        if now >= end {
+            return;
+        }
+        // The port may become crowded meanwhile.
+        sleep_until(end.min(now + IDLE_MAX_IF_CROWDED)).await;
     }
 }
 
@@ -281,4 +298,18 @@ async fn close(mut stream: HttpStream) {
     };
     // It does not matter how the connection ends.
     drop(timeout(time_max, closing).await);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_connection_outlasts_that_of_a_load_balancer_unless_the_port_is_crowded() {
+        for (free, seconds) in [(CONNECTIONS_MAX / 2, 620), (CONNECTIONS_MAX / 2 - 1, 30)] {
+            let since = Instant::now();
+            idle_for_too_long(|| since, &Semaphore::new(free)).await;
+            assert_eq!(since.elapsed().as_secs(), seconds);
+        }
+    }
 }

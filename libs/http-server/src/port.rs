@@ -6,6 +6,7 @@ use std::fmt;
 use std::io::Cursor;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use axum::Router;
@@ -30,8 +31,11 @@ use crate::proxy;
 
 /// How long a TLS handshake may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
-/// How long the head of a request may take, the idle time before it included.
+/// How long the head of a connection's first request may take.
 const HEAD_LIMIT: Duration = Duration::from_secs(30);
+/// The same for each further request, the idle time before it included. Load balancers reuse a connection for up to 600 s, and
+/// answer 502 if the server closes it just then. A full port closes idle connections sooner.
+const IDLE_LIMIT: Duration = Duration::from_secs(620);
 /// Headers of one request.
 const HEADERS_MAX: usize = 100;
 /// Bytes of a request's head.
@@ -222,7 +226,10 @@ impl Connection {
         peer: Peer,
     ) {
         let router = TowerToHyperService::new(self.router);
+        let was_used = Arc::new(AtomicBool::new(false));
+        let unused = first_request_overdue(Arc::clone(&was_used));
         let service = service_fn(move |mut request: Request<Incoming>| {
+            was_used.store(true, Ordering::Relaxed);
             request.extensions_mut().insert(peer);
             let wait = Arc::clone(&self.wait);
             let response = router.call(request.map(|body| waiting_for(body, &wait)));
@@ -234,13 +241,14 @@ impl Connection {
         });
         let serving = http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(HEAD_LIMIT)
+            .header_read_timeout(IDLE_LIMIT)
             .max_headers(HEADERS_MAX)
             .max_buf_size(HEAD_LEN_MAX)
             .serve_connection(TokioIo::new(stream), service);
         let mut serving = std::pin::pin!(serving);
         let ended = tokio::select! {
             ended = serving.as_mut() => ended,
+            () = unused => return tracing::debug!("the first request of a connection took too long"),
             () = self.stopping.cancelled() => {
                 serving.as_mut().graceful_shutdown();
                 serving.await
@@ -249,6 +257,14 @@ impl Connection {
         if let Err(error) = ended {
             tracing::debug!(%error, "{}", self.messages.connection_failed);
         }
+    }
+}
+
+/// Returns only if the connection has had no request within [`HEAD_LIMIT`].
+async fn first_request_overdue(was_used: Arc<AtomicBool>) {
+    tokio::time::sleep(HEAD_LIMIT).await;
+    if was_used.load(Ordering::Relaxed) {
+        std::future::pending::<()>().await;
     }
 }
 

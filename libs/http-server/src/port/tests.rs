@@ -211,3 +211,24 @@ async fn a_full_port_closes_connections_without_a_complete_request_and_no_others
     }
     stopping.cancel();
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_a_connection_that_was_used_outlasts_the_idle_time_of_load_balancers() {
+    for (sent, seconds) in [(LEFT[1], 30), (LEFT[3], 620)] {
+        let connection = Connection {
+            router: Router::new(),
+            stopping: CancellationToken::new(),
+            messages: open(None).await.messages,
+            wait: Arc::<WaitingConnections>::default().add(CancellationToken::new()),
+        };
+        let peer = Peer {
+            address: [127, 0, 0, 1].into(),
+            proxied_for: None,
+        };
+        let (mut client, server) = tokio::io::duplex(4_096);
+        client.write_all(sent.as_bytes()).await.unwrap();
+        let began = tokio::time::Instant::now();
+        connection.serve_requests(server, peer).await;
+        assert_eq!(began.elapsed().as_secs(), seconds, "{sent}");
+    }
+}
