@@ -10,11 +10,14 @@ use std::time::{Duration, SystemTime};
 use bytes::{Bytes, BytesMut};
 use reqwest::dns::Resolve;
 use reqwest::header::RETRY_AFTER;
-use reqwest::{Certificate, Client, ClientBuilder, Method, redirect, retry};
+use reqwest::{Certificate, Client, ClientBuilder, Method, RequestBuilder, redirect, retry};
 
 use crate::address::is_public;
 use crate::lookup::{CheckedLookup, RefusedAddress, Resolver};
 use crate::networks::AllowedNetworks;
+use crate::proxy::{
+    AGENT, AnyError, OutboundProxy, ProxyClient, ProxyTarget, RESPONSE_HEADERS_MAX,
+};
 use crate::url::{AddressScope, Destination, UrlRefused};
 
 /// How long a request may take, from looking up the name to the last byte of the response.
@@ -25,9 +28,6 @@ pub const BACKGROUND_REQUEST_TIME_MAX: Duration = Duration::from_secs(15);
 
 /// The longest body of a response.
 pub const RESPONSE_BYTES_MAX: usize = 256 * 1_024;
-
-/// The most headers of a response.
-const RESPONSE_HEADERS_MAX: usize = 64;
 
 /// Connections that are kept for the next request, for each host.
 const IDLE_CONNECTIONS_MAX: usize = 2;
@@ -125,7 +125,8 @@ pub struct AuthoritiesError(String);
 /// Sends HTTPS requests to addresses that customers entered. Clones share their connections.
 #[derive(Clone)]
 pub struct HttpsClient {
-    networks: AllowedNetworks,
+    lookup: Arc<CheckedLookup>,
+    proxy: Option<Arc<ProxyClient>>,
     /// The client for [`AddressScope::PublicOrAllowed`], or why there is none.
     client: Result<Client, String>,
     /// The same for [`AddressScope::AllowedOnly`]. A lookup is not told the port, so each scope needs a client.
@@ -201,7 +202,8 @@ impl HttpsClient {
             )
         };
         Self {
-            networks: lookup.networks.clone(),
+            lookup: Arc::new(lookup.clone()),
+            proxy: None,
             client: build(builder().https_only(true), lookup),
             private_client,
             time: REQUEST_TIME_MAX,
@@ -213,7 +215,7 @@ impl HttpsClient {
     /// # Errors
     /// Says what is wrong with it.
     pub fn check_url(&self, text: &str) -> Result<Destination, UrlRefused> {
-        self.networks.check_url(text)
+        self.lookup.networks.check_url(text)
     }
 
     /// The same client, with another timeout, which is at most [`BACKGROUND_REQUEST_TIME_MAX`].
@@ -221,6 +223,19 @@ impl HttpsClient {
     pub fn with_time(self, time: Duration) -> Self {
         let time = time.min(BACKGROUND_REQUEST_TIME_MAX);
         Self { time, ..self }
+    }
+
+    /// The same client, which reaches all but the allowed networks through a proxy. There it trusts `authorities` (DER)
+    /// besides those of the system.
+    #[must_use]
+    pub fn through(
+        self,
+        proxy: OutboundProxy,
+        target: ProxyTarget,
+        authorities: &[Vec<u8>],
+    ) -> Self {
+        let proxy = Some(Arc::new(ProxyClient::new(proxy, target, authorities)));
+        Self { proxy, ..self }
     }
 
     /// Reads what is at an address.
@@ -265,8 +280,58 @@ impl HttpsClient {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
+        let Some(proxy) = &self.proxy else {
+            return self.send_directly(to, request).await;
+        };
+        let sending = Box::pin(self.send_through(proxy, to, request));
+        let sent = tokio::time::timeout(self.time, sending).await;
+        sent.map_err(|_elapsed| RequestError::TimedOut {
+            host: to.host().into(),
+            time: self.time,
+        })?
+    }
+
+    async fn send_directly(
+        &self,
+        to: &Destination,
+        request: RequestBuilder,
+    ) -> Result<Response, RequestError> {
+        let response = request
+            .send()
+            .await
+            .map_err(|error| self.explain(to, &error))?;
+        self.read(to, response).await
+    }
+
+    async fn send_through(
+        &self,
+        proxy: &ProxyClient,
+        to: &Destination,
+        request: RequestBuilder,
+    ) -> Result<Response, RequestError> {
+        let targets = match proxy.targets(&self.lookup, to).await {
+            Ok(Some(targets)) => targets,
+            Ok(None) => return self.send_directly(to, request).await,
+            Err(error) => {
+                return Err(refusal_in(&*error)
+                    .unwrap_or_else(|| RequestError::NoAddress(to.host().into())));
+            }
+        };
+        let request = request.build().map_err(|error| self.explain(to, &error))?;
+        let response = proxy.send(&targets, request).await;
+        let response = response.map_err(|error: AnyError| RequestError::NoConnection {
+            host: to.host().into(),
+            reason: last_reason(&*error),
+        })?;
+        self.read(to, response).await
+    }
+
+    async fn read(
+        &self,
+        to: &Destination,
+        mut response: reqwest::Response,
+    ) -> Result<Response, RequestError> {
         let failed = |error| self.explain(to, &error);
-        let mut response = request.send().await.map_err(failed)?;
         let (status, mut body) = (response.status().as_u16(), BytesMut::new());
         let retry_after = response.headers().get(RETRY_AFTER);
         let retry_after = retry_after
@@ -291,15 +356,8 @@ impl HttpsClient {
 
     fn explain(&self, to: &Destination, error: &reqwest::Error) -> RequestError {
         let host = to.host().to_owned();
-        if let Some(RefusedAddress { name, address }) =
-            causes(error).find_map(|cause| cause.downcast_ref())
-        {
-            let (name, address) = (name.clone(), *address);
-            return if is_public(address) {
-                RequestError::LeadsOutside { name, address }
-            } else {
-                RequestError::LeadsInside { name, address }
-            };
+        if let Some(refusal) = refusal_in(error) {
+            return refusal;
         }
         let reason = last_reason(error);
         if error.is_timeout() {
@@ -313,6 +371,17 @@ impl HttpsClient {
             RequestError::Response { host, reason }
         }
     }
+}
+
+/// The explanation, if the cause of an error is a name that leads where requests must not go.
+fn refusal_in(error: &(dyn Error + 'static)) -> Option<RequestError> {
+    let refused: &RefusedAddress = causes(error).find_map(|cause| cause.downcast_ref())?;
+    let (name, address) = (refused.name.clone(), refused.address);
+    Some(if is_public(address) {
+        RequestError::LeadsOutside { name, address }
+    } else {
+        RequestError::LeadsInside { name, address }
+    })
 }
 
 /// The header has seconds or a date (RFC 9110, 10.2.3).
@@ -343,7 +412,7 @@ fn build(builder: ClientBuilder, lookup: impl Resolve + 'static) -> Result<Clien
         .http1_max_headers(RESPONSE_HEADERS_MAX)
         .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
         .pool_idle_timeout(IDLE_TIME_MAX)
-        .user_agent("Tessera")
+        .user_agent(AGENT)
         .build()
         .map_err(|error| last_reason(&error))
 }
@@ -365,7 +434,7 @@ fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn
 }
 
 /// The first cause. Those above it say only where it was noticed, and the address with all its secrets.
-fn last_reason(error: &reqwest::Error) -> String {
+fn last_reason(error: &(dyn Error + 'static)) -> String {
     causes(error)
         .last()
         .map(ToString::to_string)

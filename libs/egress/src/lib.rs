@@ -9,7 +9,8 @@
 //! An address that needs one of these exceptions is never connected to the public internet.
 //!
 //! Nothing else leads away from the checked address: redirects are not followed, and proxies from the environment are
-//! not used. Time, headers and response are bounded.
+//! not used. An [`OutboundProxy`] that the operator names is asked for the checked address ([`ProxyTarget`]). Time, headers
+//! and response are bounded.
 //!
 //! Webhooks need two more things: [`SigningKey`] signs a request, so that the receiver knows who sent it, and
 //! [`CircuitBreaker`] gives a service that fails some rest.
@@ -21,6 +22,7 @@ mod breaker;
 mod client;
 mod lookup;
 mod networks;
+mod proxy;
 mod signing;
 #[cfg(feature = "testing")]
 pub mod testing;
@@ -35,5 +37,6 @@ pub use client::{
 pub use ipnet::IpNet;
 pub use lookup::{AddressesFuture, Resolver, SystemResolver};
 pub use networks::AllowedNetworks;
+pub use proxy::{OutboundProxy, ProxyTarget, ProxyUrlRefused};
 pub use signing::{SecretRefused, SigningKey};
 pub use url::{Destination, PORTS, URL_BYTES_MAX, UrlRefused, check_url};

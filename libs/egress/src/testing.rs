@@ -129,6 +129,55 @@ impl TestServer {
     }
 }
 
+/// An HTTP proxy on loopback. It never connects to what it is asked for. It ends when it is dropped.
+#[derive(Debug)]
+pub struct TestProxy {
+    /// Where it listens.
+    pub address: SocketAddr,
+    /// What it was asked for.
+    pub requests: mpsc::Receiver<TestRequest>,
+    _task: JoinSet<io::Result<()>>,
+}
+
+impl TestProxy {
+    /// Every tunnel leads to `server`. Without one, the proxy answers 403.
+    pub async fn start(server: Option<&TestServer>) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let (sender, requests) = mpsc::channel(REQUESTS_MAX);
+        let mut task = JoinSet::new();
+        task.spawn(open_tunnels(
+            listener,
+            server.map(|server| server.address),
+            sender,
+        ));
+        Self {
+            address,
+            requests,
+            _task: task,
+        }
+    }
+}
+
+async fn open_tunnels(
+    listener: TcpListener,
+    server: Option<SocketAddr>,
+    sender: mpsc::Sender<TestRequest>,
+) -> io::Result<()> {
+    loop {
+        let (mut near, _) = listener.accept().await?;
+        let request = read_request(&mut near).await?;
+        sender.try_send(request).map_err(io::Error::other)?;
+        let Some(server) = server else {
+            near.write_all(b"HTTP/1.1 403 -\r\n\r\n").await?;
+            continue;
+        };
+        let mut far = TcpStream::connect(server).await?;
+        near.write_all(b"HTTP/1.1 200 -\r\n\r\n").await?;
+        tokio::spawn(async move { tokio::io::copy_bidirectional(&mut near, &mut far).await });
+    }
+}
+
 /// A client that finds these servers, and all other names with `resolver`.
 #[must_use]
 pub fn client_for(servers: &[&TestServer], resolver: Arc<dyn Resolver>) -> HttpsClient {
