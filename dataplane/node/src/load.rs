@@ -1,6 +1,7 @@
 //! How much of what this node can give to devices is in use. An autoscaler follows it.
 
 use std::fs;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -54,19 +55,65 @@ fn share_of_limits(connections: u64, read: impl Fn(&str) -> Option<String>) -> f
     };
     let files_max = number("/proc/self/limits", "Max open files");
     let resident_kib = number("/proc/self/status", "VmRSS:").unwrap_or(0.0);
-    let container_kib = number("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 1024.0);
+    let limit_files = memory_limit_files(&read("/proc/self/cgroup").unwrap_or_default());
+    let limits = limit_files.iter().filter_map(|file| number(file, ""));
+    let cgroup_kib = limits.reduce(f64::min).map(|bytes| bytes / 1024.0);
     let machine_kib = number("/proc/meminfo", "MemTotal:");
     let shares = [
         files_max.map(|max| connections as f64 / max),
-        container_kib.map(|max| resident_kib / max),
+        cgroup_kib.map(|max| resident_kib / max),
         machine_kib.map(|max| resident_kib / max),
     ];
     shares.into_iter().flatten().fold(0.0, f64::max)
 }
 
+/// The files that may limit the memory of a process with this `/proc/self/cgroup`: those of its control group and of all groups
+/// above it, in both versions of cgroups. A container sees its own group as the root, and a service of systemd does not.
+fn memory_limit_files(cgroups: &str) -> Vec<String> {
+    let mut files = Vec::new();
+    for line in cgroups.lines() {
+        let mut fields = line.splitn(3, ':').skip(1);
+        let (root, names): (&str, &[&str]) = match fields.next() {
+            Some("") => ("/sys/fs/cgroup", &["memory.max", "memory.high"]),
+            Some("memory") => ("/sys/fs/cgroup/memory", &["memory.limit_in_bytes"]),
+            Some(_) | None => continue,
+        };
+        for group in Path::new(fields.next().unwrap_or("/")).ancestors() {
+            files.extend(
+                names
+                    .iter()
+                    .map(|name| format!("{root}{}", group.join(name).display())),
+            );
+        }
+    }
+    files
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_memory_limit_of_any_control_group_above_the_process_counts() {
+        for limited in [
+            "memory.max",
+            "a.slice/memory.max",
+            "a.slice/b.service/memory.max",
+            "a.slice/b.service/memory.high",
+            "memory/c/memory.limit_in_bytes",
+        ] {
+            let share = share_of_limits(0, |path| {
+                let text = match path {
+                    "/proc/self/cgroup" => "5:cpu:/d\n4:memory:/c\n0::/a.slice/b.service\n",
+                    "/proc/self/status" => "VmRSS: 100 kB\n",
+                    _ if path == format!("/sys/fs/cgroup/{limited}") => "204800\n",
+                    _ => "409600\n",
+                };
+                Some(text.to_owned())
+            });
+            assert_eq!(share, 0.5, "{limited}");
+        }
+    }
 
     #[test]
     fn the_limit_that_is_nearest_counts() {
@@ -78,6 +125,7 @@ mod tests {
                     }
                     "/proc/self/status" => "VmHWM: 9 kB\nVmRSS:\t  100 kB\n",
                     "/proc/meminfo" => "MemTotal:  1000 kB\n",
+                    "/proc/self/cgroup" => "0::/\n",
                     _ => container,
                 };
                 Some(text.to_owned())
