@@ -11,6 +11,8 @@
 //! # Decisions
 //! - **The path of a file has the digest of all files.** So browsers keep them for good, although their names stay the same
 //!   from one version to the next, and never mix the files of two versions.
+//! - **A request for another version's file is redirected to itself** a few times. During an upgrade, the load balancer then
+//!   chooses again, until it meets a control plane of that version.
 //! - **Every other path below `/console/` gets the page.** Only its router knows which views there are.
 
 mod bundle;
@@ -30,6 +32,8 @@ pub use security_policy::WebSocketAddress;
 
 const PAGE: &str = "/console/";
 const FILES: &str = "/console/files/";
+/// Redirects for one file. Browsers follow 16 or more.
+const REDIRECTS_MAX: u8 = 15;
 
 /// The console of one installation.
 #[derive(Debug)]
@@ -74,7 +78,8 @@ impl Console {
         }
         let (path, headers) = (request.uri().path(), request.headers());
         let mut response = if let Some(file) = path.strip_prefix(FILES) {
-            self.file(file, headers)
+            self.redirect_to_other_version(file, request.uri().query())
+                .unwrap_or_else(|| self.file(file, headers))
         } else if path.starts_with(PAGE) {
             (
                 [(header::CONTENT_TYPE, "text/html; charset=utf-8")],
@@ -100,6 +105,20 @@ impl Console {
         // With `no-referrer`, a browser may send `Origin: null`, and the API would refuse the page's writes.
         headers.insert(header::REFERRER_POLICY, text("same-origin"));
         Some(response)
+    }
+
+    /// `None` if `path` has no digest of another version, or if no control plane seems to have that version any more.
+    fn redirect_to_other_version(&self, path: &str, query: Option<&str>) -> Option<Response> {
+        let (digest, _name) = path.split_once('/')?;
+        let redirects: u8 = match query {
+            Some(query) => query.strip_prefix("redirects=")?.parse().ok()?,
+            None => 0,
+        };
+        (digest != self.bundle.digest && redirects < REDIRECTS_MAX).then(|| {
+            let again = Redirect::temporary(&format!("?redirects={}", redirects + 1));
+            // A load balancer for TCP chooses again only for a new connection.
+            ([(header::CONNECTION, "close")], again).into_response()
+        })
     }
 
     /// `path` is the digest, a slash and the name.
@@ -248,12 +267,31 @@ mod tests {
     }
 
     #[test]
+    fn a_file_of_another_version_is_asked_for_again_until_its_control_plane_responds() {
+        let mut query = String::new();
+        for _ in 0..REDIRECTS_MAX {
+            let again = send("GET", &format!("{FILES}d0/app.js{query}"), &[]).unwrap();
+            assert_eq!(again.status(), 307);
+            assert_eq!(
+                ["cache-control", "connection"].map(|name| header(&again, name)),
+                ["no-store", "close"]
+            );
+            header(&again, "location").clone_into(&mut query);
+        }
+        for (digest, status) in [("d1", 200), ("d0", 404)] {
+            let last = send("GET", &format!("{FILES}{digest}/app.js{query}"), &[]).unwrap();
+            assert_eq!(last.status(), status);
+        }
+    }
+
+    #[test]
     fn nothing_but_the_exact_path_gives_a_file_and_no_refusal_is_cached() {
         for path in [
             "",
             "d1",
             "d1/",
-            "d0/app.js",
+            "d0/app.js?redirects=15",
+            "d0/app.js?redirects=256",
             "app.js",
             "d1/index.html",
             "d1/fonts",
