@@ -15,6 +15,8 @@ use tokio::time::{Instant, sleep};
 
 use super::private_file;
 
+/// Other systems, such as macOS, have no `/proc`. There, `ps` and `lsof` are asked.
+const HAS_PROC: bool = cfg!(target_os = "linux");
 /// How often `dev` checks whether a process has ended.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a process may take to end after the stop signal. Then it is killed.
@@ -71,28 +73,27 @@ impl fmt::Display for Role {
 pub(crate) struct ProcessRecord {
     pub(crate) role: Role,
     pub(crate) pid: u32,
-    /// The start time of the process, in clock ticks since the system booted.
+    /// The start time of the process. On Linux it is in clock ticks since the system booted.
     started: u64,
 }
 
 impl ProcessRecord {
     /// Creates the record of a running process. Returns `None` if the process has ended.
     pub(crate) fn of(role: Role, pid: u32) -> Option<Self> {
-        let stat = fs::read_to_string(proc_file(pid, "stat")).ok()?;
         Some(Self {
             role,
             pid,
-            started: parse_stat(&stat)?.started,
+            started: Description::of(pid)?.stat.started,
         })
     }
 
     /// Whether the process still runs: id and start time match, and its arguments contain the data folder.
     pub(crate) fn is_running(&self, data: &Path) -> bool {
-        let alive = fs::read_to_string(proc_file(self.pid, "stat"))
-            .ok()
-            .and_then(|stat| parse_stat(&stat))
-            .is_some_and(|stat| stat.is_alive && stat.started == self.started);
-        alive && has_in_arguments(self.pid, data)
+        Description::of(self.pid).is_some_and(|found| {
+            found.stat.is_alive
+                && found.stat.started == self.started
+                && found.has_in_arguments(data)
+        })
     }
 
     fn signal(&self, signal: Signal) {
@@ -180,19 +181,83 @@ async fn end(record: &ProcessRecord, data: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether an argument of the process contains the folder's path.
-fn has_in_arguments(pid: u32, folder: &Path) -> bool {
-    let wanted = folder.as_os_str().as_bytes();
-    fs::read(proc_file(pid, "cmdline")).is_ok_and(|line| {
-        line.split(|byte| *byte == 0)
-            .any(|argument| argument.windows(wanted.len()).any(|part| part == wanted))
+/// What the system says of a process.
+#[derive(Debug)]
+struct Description {
+    stat: Stat,
+    arguments: Vec<u8>,
+}
+
+impl Description {
+    fn of(pid: u32) -> Option<Self> {
+        if !HAS_PROC {
+            return Self::from_ps(pid);
+        }
+        Some(Self {
+            stat: parse_stat(&fs::read_to_string(proc_file(pid, "stat")).ok()?)?,
+            arguments: fs::read(proc_file(pid, "cmdline")).ok()?,
+        })
+    }
+
+    fn from_ps(pid: u32) -> Option<Self> {
+        let line = output_about(
+            pid,
+            "ps",
+            &["-ww", "-o", "state=", "-o", "lstart=", "-o", "args="],
+        )?;
+        Some(Self {
+            stat: parse_ps(&line)?,
+            arguments: line.into_bytes(),
+        })
+    }
+
+    /// Whether an argument contains the folder's path.
+    fn has_in_arguments(&self, folder: &Path) -> bool {
+        let wanted = folder.as_os_str().as_bytes();
+        self.arguments
+            .windows(wanted.len())
+            .any(|part| part == wanted)
+    }
+}
+
+/// What a program prints about one process. Its dates do not depend on the user's language or time zone.
+fn output_about(pid: u32, program: &str, options: &[&str]) -> Option<String> {
+    let mut command = std::process::Command::new(program);
+    command.args(options).args(["-p", &pid.to_string()]);
+    command
+        .env_remove("LC_ALL")
+        .envs([("LC_TIME", "C"), ("TZ", "UTC")]);
+    String::from_utf8(command.output().ok()?.stdout).ok()
+}
+
+/// Parses a state and a start time, such as `Ss Fri Jan  1 21:28:28 2027`. The time is only compared, so its digits stand for it.
+fn parse_ps(line: &str) -> Option<Stat> {
+    let words: Vec<&str> = line.split_whitespace().take(6).collect();
+    let [state, _weekday, month, day, time, year] = words[..] else {
+        return None;
+    };
+    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
+    let digits = format!("{year}{month:02}{day:0>2}{}", time.replace(':', ""));
+    Some(Stat {
+        is_alive: !state.starts_with(['Z', 'X']),
+        started: digits.parse().ok()?,
     })
+}
+
+fn working_folder(pid: u32) -> Option<PathBuf> {
+    if HAS_PROC {
+        return Some(proc_file(pid, "cwd"));
+    }
+    let fields = output_about(pid, "lsof", &["-a", "-d", "cwd", "-Fn"])?;
+    let name = fields.lines().find_map(|line| line.strip_prefix('n'));
+    name.map(PathBuf::from)
 }
 
 /// Whether the folder is the working folder of the process. Returns false if the process belongs to another user, whose
 /// working folder cannot be read.
 pub(crate) fn has_working_folder(pid: u32, folder: &Path) -> bool {
-    let (Ok(its), Ok(ours)) = (fs::metadata(proc_file(pid, "cwd")), fs::metadata(folder)) else {
+    let (Some(Ok(its)), Ok(ours)) = (working_folder(pid).map(fs::metadata), fs::metadata(folder))
+    else {
         return false;
     };
     (its.dev(), its.ino()) == (ours.dev(), ours.ino())
@@ -304,6 +369,16 @@ mod tests {
         assert!(!record.is_running(&data));
         child.wait().await.unwrap();
         assert_eq!(ProcessFile::open(path).records, [], "the list is empty");
+    }
+
+    #[test]
+    fn without_proc_a_process_is_described_by_ps() {
+        for (state, is_alive) in [("Ss", true), ("Z+", false)] {
+            let line = format!("{state}   Mon Feb  1 21:28:08 2027     tessera node\n");
+            let started = 20_270_201_212_808;
+            assert_eq!(parse_ps(&line), Some(Stat { is_alive, started }));
+        }
+        assert_eq!(parse_ps(""), None);
     }
 
     #[test]
