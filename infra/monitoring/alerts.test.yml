@@ -134,3 +134,12 @@ tests:
       - expr: *fired
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="TesseraBackupOld", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_usage_batches_waiting{instance="a"}', values: "1x30" }
+      - { series: 'tessera_usage_batches_waiting{instance="b"}', values: "1+1x9 0 1x9 0x10" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="TesseraMeteringStalled", instance="a"}', value: 1 }]

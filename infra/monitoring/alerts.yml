@@ -49,7 +49,14 @@ groups:
           summary: The disk of {{ $labels.instance }} is full.
           runbook: docs/alerts.md#tesseradiskfull
 
-      # Nodes are not scraped at the same moment. Without the offset, steady changes would look like a late node.
+      - alert: TesseraMeteringStalled
+        expr: tessera_usage_batches_waiting > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Usage from {{ $labels.instance }} does not reach the database.
+          runbook: docs/alerts.md#tesserameteringstalled
+
       - alert: TesseraBackupOld
         expr: tessera_backup_age_seconds > 36 * 3600
         for: 5m
@@ -66,6 +73,7 @@ groups:
           summary: The clock of {{ $labels.instance }} differs from those of the other nodes.
           runbook: docs/alerts.md#tesseraclockwrong
 
+      # Nodes are not scraped at the same moment. Without the offset, steady changes would look like a late node.
       - alert: TesseraConfigurationLate
         expr: tessera_config_revision < scalar(max(tessera_config_revision offset 1m))
         for: 2m
