@@ -2,10 +2,13 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
+use tessera_api::time_limits::DATABASE_LIMIT;
 use tessera_api::{
-    CertificateFiles, ControlOptions, MailOptions, PublicUrl, TENANT_IN_HOST, TlsOptions,
+    CertificateFiles, ControlOptions, MailOptions, OutboundProxy, PublicUrl, TENANT_IN_HOST,
+    TlsOptions,
 };
 use tessera_api_types::{Endpoint, Secret};
 use tessera_console::{Console, WebSocketAddress};
@@ -14,6 +17,11 @@ use tessera_sdk::mqtt::ServerUrl;
 
 use crate::node_file::network;
 use crate::process::{ProcessArgs, notify_ready};
+
+/// A request that reads also waits for nodes within this time, so it cannot be shorter than its default.
+const DATABASE_TIMEOUT_MS_MIN: u64 =
+    DATABASE_LIMIT.as_secs() * 1_000 + DATABASE_LIMIT.subsec_millis() as u64;
+const DATABASE_TIMEOUT_MS_MAX: u64 = 600_000;
 
 /// Runs a control plane.
 #[derive(Debug, clap::Args)]
@@ -38,6 +46,11 @@ pub struct ControlArgs {
     /// `?sslmode=verify-full&sslrootcert=FILE`.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
     database_url: String,
+    /// How long the database may take for one request, which then gets 503. Raise it for a distant database or a busy test
+    /// machine. `tessera dev` passes the variable on.
+    #[arg(long, value_name = "MILLISECONDS", env = "TESSERA_DATABASE_TIMEOUT_MS", default_value_t = DATABASE_TIMEOUT_MS_MIN,
+        value_parser = clap::value_parser!(u64).range(DATABASE_TIMEOUT_MS_MIN..=DATABASE_TIMEOUT_MS_MAX))]
+    database_timeout_ms: u64,
     /// The key with which configuration changes are signed: 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
     push_key_file: Option<PathBuf>,
@@ -63,6 +76,15 @@ pub struct ControlArgs {
     /// address, in X-Forwarded-For or by the PROXY protocol. May be given several times.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     trusted_proxy: Vec<IpNet>,
+    /// The outbound HTTP proxy through which identity providers are reached: `http://HOST:PORT`. With `USER:PASSWORD@` before the
+    /// host, use the variable, so that the list of processes does not show the password.
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "TESSERA_SIGN_IN_PROXY",
+        hide_env_values = true
+    )]
+    sign_in_proxy: Option<String>,
     /// The SMTP server through which mail is sent: `smtps://USER:PASSWORD@HOST`, or with STARTTLS
     /// `smtp://USER:PASSWORD@HOST?tls=required`. Use the variable, so that the list of processes does not show the password.
     #[arg(
@@ -95,6 +117,11 @@ impl ControlArgs {
                 .mail_from
                 .unwrap_or_else(|| default_sender(self.public_url.as_ref())),
         });
+        // clap would repeat a wrong value, with its password.
+        let proxy = self
+            .sign_in_proxy
+            .as_deref()
+            .map(str::parse::<OutboundProxy>);
         let websockets: Vec<_> = self.device_url.iter().filter_map(websocket).collect();
         let console = Console::new(&websockets);
         let options = ControlOptions {
@@ -104,6 +131,8 @@ impl ControlArgs {
                 certificate: CertificateFiles { chain, key },
             }),
             database_url: self.database_url,
+            database_limit: Duration::from_millis(self.database_timeout_ms),
+            sign_in_proxy: proxy.transpose().context("--sign-in-proxy")?,
             push_key_file: key_file(self.push_key_file, "push.key"),
             server_key_file: key_file(self.server_key_file, "server.key"),
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,

@@ -17,6 +17,9 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The binary under test.
 pub(crate) const TESSERA: &str = env!("CARGO_BIN_EXE_tessera");
+/// The environment with which a control plane waits for the database of a busy machine.
+pub(crate) const LONG_DATABASE_TIMEOUT: [(&str, &str); 1] =
+    [("TESSERA_DATABASE_TIMEOUT_MS", "20000")];
 
 /// A temporary folder for the files of one `tessera dev`, and its ports. Other users cannot enter the folder.
 pub(crate) struct Sandbox {
@@ -64,6 +67,7 @@ impl Sandbox {
             .args(["--mqtt-port", &self.mqtt_port.to_string()])
             .args(["--api-port", &self.api_port.to_string()])
             .env_remove("DATABASE_URL")
+            .envs(LONG_DATABASE_TIMEOUT)
             .current_dir(self.root.path())
             .stdin(Stdio::null())
             .kill_on_drop(true);

@@ -12,7 +12,7 @@ use tessera_sdk::rest::{Client, Wait};
 use tokio::net::TcpStream;
 
 use crate::clients::Login;
-use crate::dev::{Sandbox, TESSERA, free_port, is_running, kill, until};
+use crate::dev::{LONG_DATABASE_TIMEOUT, Sandbox, TESSERA, free_port, is_running, kill, until};
 
 /// The database of the control plane.
 pub(crate) const DATABASE: &str = "tessera";
@@ -378,6 +378,7 @@ impl Installation {
             .args([what, "--exit-with-parent", "--data-dir"])
             .arg(data)
             .env_remove("DATABASE_URL")
+            .envs(LONG_DATABASE_TIMEOUT)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(log.unwrap());

@@ -17,6 +17,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::audit_sampling::AuditSampling;
 use crate::contract::Contract;
+use crate::device_secret_key::DeviceSecretKey;
 use crate::event_feeds::EventFeeds;
 use crate::mail::Mailer;
 use crate::metrics::PropagationTimes;
@@ -50,12 +51,15 @@ pub(crate) const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct App {
     pub(crate) store: Store,
+    /// How long the database may take for one request.
+    pub(crate) database_limit: Duration,
     pub(crate) database_outage: Outage,
     pub(crate) check_in_outage: Outage,
     pub(crate) hub: Hub,
     pub(crate) propagation: PropagationTimes,
     pub(crate) node_requests: NodeRequests,
     pub(crate) server_key: ServerKey,
+    pub(crate) device_secret_key: DeviceSecretKey,
     pub(crate) push_key: FrameKey,
     pub(crate) allowed_networks: AllowedNetworks,
     pub(crate) public_url: Option<PublicUrl>,
@@ -108,14 +112,19 @@ impl App {
                 Some(_) => Mailer::On(Arc::new(server_key.clone())),
                 None => Mailer::Off,
             },
-            oidc: OidcClient::new(options.allowed_networks.clone()),
+            oidc: OidcClient::new(
+                options.allowed_networks.clone(),
+                options.sign_in_proxy.clone(),
+            ),
             store,
+            database_limit: options.database_limit,
             database_outage: Outage::default(),
             check_in_outage: Outage::after(FAILURES_TOLERATED),
             hub,
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
             audit_sampling: AuditSampling::default(),
+            device_secret_key: DeviceSecretKey::new(server_key.clone()),
             server_key,
             push_key,
             allowed_networks: options.allowed_networks.clone(),

@@ -29,18 +29,19 @@ use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key,
 use crate::ports::Ports;
 use crate::push_source::head_of;
 use crate::random::random_bytes;
+use crate::time_limits::statement_limit;
 use crate::{jobs, query_routes, routes, shape, sharing};
 
 /// Connections to the database at most.
 const CONNECTIONS_MAX: u32 = 16;
-/// How long a request waits for a connection to the database.
-const ACQUIRE_LIMIT: Duration = Duration::from_millis(1_500);
 /// How long a start waits for the database to answer.
 const START_LIMIT: Duration = Duration::from_secs(30);
 /// After this time, the log says what the start waits for.
 const START_TOLERATED: Duration = Duration::from_secs(1);
 /// How long to wait before asking it again.
 const START_AGAIN: Duration = Duration::from_millis(200);
+/// The same if tables are in use. Each attempt holds up the requests of other control planes for a moment.
+const MIGRATE_AGAIN: Duration = Duration::from_secs(3);
 /// How long requests may still take when the process stops. Supervisors kill after 10 s as a rule.
 const STOP_LIMIT: Duration = Duration::from_secs(5);
 /// How long connections to the database may take to end after that.
@@ -63,10 +64,14 @@ pub fn run(
     options: ControlOptions,
     add_pages: Box<dyn FnOnce(Router) -> Router>,
     on_ready: fn(),
-    shutdown: BoxFuture<'static, ()>,
+    mut shutdown: BoxFuture<'static, ()>,
 ) -> LocalBoxFuture<'static, anyhow::Result<()>> {
     Box::pin(async move {
-        let mut control = Control::start(options).await?;
+        // A start may wait for as long as a dump takes.
+        let mut control = tokio::select! {
+            control = Control::start(options) => control?,
+            () = &mut shutdown => return Ok(()),
+        };
         control.router = add_pages(control.router);
         tracing::info!(address = %control.local_addr()?, "the control plane serves");
         on_ready();
@@ -85,7 +90,7 @@ impl Control {
             "the fingerprints of the keys");
         let smtp_server = options.mail.as_ref().map(SmtpServer::new).transpose()?;
         let ports = Ports::open(&options).await?;
-        let store = open_when_it_answers(&options.database_url).await?;
+        let store = open_when_it_answers(&options).await?;
         if let Some(path) = &options.bootstrap_platform_key_file {
             bootstrap_platform_key(&store, &server_key, path).await?;
         }
@@ -164,11 +169,12 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
 }
 
 /// The database is often started together with its control plane, and another control plane may hold its locks.
-async fn open_when_it_answers(url: &str) -> anyhow::Result<Store> {
-    let deadline = Instant::now() + START_LIMIT;
+async fn open_when_it_answers(options: &ControlOptions) -> anyhow::Result<Store> {
+    let mut deadline = Instant::now() + START_LIMIT;
     let outage = Outage::after(START_TOLERATED);
+    let tables_in_use = Outage::default();
     loop {
-        match open(url).await {
+        match open(options).await {
             Ok(store) => return Ok(store),
             Err(
                 error @ (MigrateError::Store(StoreError::Unavailable(_) | StoreError::Conflict(_))
@@ -179,17 +185,24 @@ async fn open_when_it_answers(url: &str) -> anyhow::Result<Store> {
                 }
                 tokio::time::sleep(START_AGAIN).await;
             }
+            Err(error @ MigrateError::TablesInUse(_)) => {
+                if tables_in_use.note_failure() {
+                    tracing::warn!(%error, "the start waits for locks in the database; other control planes go on");
+                }
+                tokio::time::sleep(MIGRATE_AGAIN).await;
+                deadline = Instant::now() + START_LIMIT;
+            }
             Err(error) => return Err(error.into()),
         }
     }
 }
 
-async fn open(url: &str) -> Result<Store, MigrateError> {
-    migrate(url).await?;
+async fn open(options: &ControlOptions) -> Result<Store, MigrateError> {
+    migrate(&options.database_url).await?;
     let store = Store::open(StoreOptions {
-        url: url.to_owned(),
+        url: options.database_url.clone(),
         connections_max: CONNECTIONS_MAX,
-        acquire_timeout: ACQUIRE_LIMIT,
+        timeout: statement_limit(options.database_limit),
     })
     .await?;
     store.seed_plans().await?;

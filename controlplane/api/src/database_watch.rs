@@ -19,9 +19,10 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(3);
 impl App {
     /// Runs until it is dropped.
     pub(crate) async fn watch_database(self: Arc<Self>) {
+        let limit = ANSWER_LIMIT.max(self.database_limit);
         loop {
             sleep(READ_EVERY).await;
-            let error = match timeout(ANSWER_LIMIT, self.read_gone_nodes()).await {
+            let error = match timeout(limit, self.read_gone_nodes()).await {
                 Ok(Ok(())) => {
                     if let Some(lasted) = self.database_outage.note_success() {
                         tracing::warn!(?lasted, "the database answers again");
@@ -29,7 +30,7 @@ impl App {
                     continue;
                 }
                 Ok(Err(error)) => error.to_string(),
-                Err(_elapsed) => format!("no answer within {ANSWER_LIMIT:?}"),
+                Err(_elapsed) => format!("no answer within {limit:?}"),
             };
             if self.database_outage.note_failure() {
                 let cause = timeout(ANSWER_LIMIT, self.store.connect_error()).await;
@@ -45,11 +46,12 @@ impl App {
         }
     }
 
-    /// Tells the hub for which nodes nothing waits.
+    /// Tells the hub for which nodes nothing waits, and follows the keys of the others.
     pub(crate) async fn read_gone_nodes(&self) -> Result<(), StoreError> {
         let began = Instant::now();
         let mut tx = self.store.begin(View::Platform).await?;
         let gone = tx.gone_nodes().await?;
+        self.device_secret_key.choose(&mut tx, &gone).await?;
         tx.commit().await?;
         self.hub.set_gone(gone, began);
         Ok(())

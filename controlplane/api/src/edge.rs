@@ -2,7 +2,6 @@
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
@@ -27,10 +26,8 @@ use crate::query_routes::OriginalUri;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::request_log::{RequestLog, RequestOrigin, RequestSubject};
-use crate::time_limits::Started;
+use crate::time_limits::DatabaseDeadline;
 
-/// How long a request that only reads may take.
-const READ_LIMIT: Duration = Duration::from_millis(1_900);
 /// Longest request id that a caller may bring.
 const REQUEST_ID_LEN_MAX: usize = 128;
 /// Longest path that a problem repeats.
@@ -73,7 +70,9 @@ pub(crate) async fn edge(
         about.path(parts);
     }
     let log = RequestLog::begin(&id, &request, about.clone(), started);
-    request.extensions_mut().insert(Started(started));
+    request
+        .extensions_mut()
+        .insert(DatabaseDeadline(started + app.database_limit));
     request.extensions_mut().insert(about);
     if let Some(address) = address {
         request.extensions_mut().insert(address);
@@ -128,7 +127,7 @@ async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     let route = AssertUnwindSafe(next.run(request)).catch_unwind();
     let outcome = if reads {
-        match tokio::time::timeout(READ_LIMIT, route).await {
+        match tokio::time::timeout(app.database_limit, route).await {
             Ok(outcome) => outcome,
             Err(_) => return ApiError::unavailable().into_response(),
         }

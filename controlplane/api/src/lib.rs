@@ -41,7 +41,7 @@
 //!   sees no other one, and scopes are looked at only after it was found.
 //! - Only a platform role gets a transaction that sees everything, or an answer under `/v1/platform`.
 //! - A change and its entry in the audit log are committed together. An order to nodes has its entry before it is sent.
-//! - A write answers within [`time_limits::DATABASE_LIMIT`], plus [`time_limits::WAIT_LIMIT`] if it waits.
+//! - A write answers within [`ControlOptions::database_limit`], plus [`time_limits::WAIT_LIMIT`] if it waits.
 //!
 //! # Decisions
 //! - A refusal that was decided inside the transaction (409, 412, …) is stored under its
@@ -66,6 +66,7 @@ mod client_address;
 mod contract;
 mod csv;
 mod database_watch;
+mod device_secret_key;
 mod edge;
 mod error;
 mod event_feeds;
@@ -124,4 +125,5 @@ mod write_budget;
 pub use control::{Control, run};
 pub use options::{ControlOptions, MailOptions, TENANT_IN_HOST, TlsOptions};
 pub use public_url::{InvalidPublicUrl, PublicUrl};
+pub use tessera_egress::OutboundProxy;
 pub use tessera_http_server::CertificateFiles;

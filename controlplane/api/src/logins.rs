@@ -185,7 +185,7 @@ pub(crate) async fn at_rest(
     credential: CredentialId,
 ) -> Result<SecretNew, ApiError> {
     let text = secret.expose().as_bytes().to_vec();
-    let digest = app.server_key.digest(&text);
+    let digest = app.device_secret_key.digest(&text);
     let deriving = move || scram_keys(&text, &scram_salt(credential));
     Ok(SecretNew {
         key_id: secret.key_id(),

@@ -18,7 +18,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::ErrorCode;
 use tessera_egress::{
-    AllowedNetworks, AuthoritiesError, Destination, HttpsClient, Response, SystemResolver,
+    AllowedNetworks, AuthoritiesError, Destination, HttpsClient, OutboundProxy, ProxyTarget,
+    Response, SystemResolver,
 };
 use tessera_login_methods::token::id_token::{self, Expected, IdTokenError, Identity, Profile};
 use tessera_store::ProviderSettings;
@@ -41,8 +42,11 @@ const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded")
 #[derive(Debug)]
 pub(crate) struct OidcClient {
     networks: AllowedNetworks,
+    proxy: Option<OutboundProxy>,
     /// Built at the first sign-in, because that reads the certificate authorities of the system.
     https: OnceLock<Result<HttpsClient, AuthoritiesError>>,
+    /// The same for the providers of customers.
+    https_for_customers: OnceLock<Result<HttpsClient, AuthoritiesError>>,
     /// Only providers that the operator has entered get an entry.
     waiting: Mutex<BTreeMap<ObjectName, Arc<Semaphore>>>,
 }
@@ -95,10 +99,12 @@ struct TokenRefusal {
 }
 
 impl OidcClient {
-    pub(crate) fn new(networks: AllowedNetworks) -> Self {
+    pub(crate) fn new(networks: AllowedNetworks, proxy: Option<OutboundProxy>) -> Self {
         Self {
             networks,
+            proxy,
             https: OnceLock::new(),
+            https_for_customers: OnceLock::new(),
             waiting: Mutex::default(),
         }
     }
@@ -109,7 +115,7 @@ impl OidcClient {
         provider: &'a ProviderSettings,
     ) -> Result<Discovered<'a>, OidcError> {
         let permit = self.permit(&provider.name)?;
-        let https = self.https()?;
+        let https = self.https(provider)?;
         let url = format!(
             "{}/.well-known/openid-configuration",
             provider.issuer.trim_end_matches('/')
@@ -139,16 +145,25 @@ impl OidcClient {
             .map_err(|_none| OidcError::Busy)
     }
 
-    fn https(&self) -> Result<&HttpsClient, OidcError> {
+    fn https(&self, provider: &ProviderSettings) -> Result<&HttpsClient, OidcError> {
+        // A customer decides where the names of its provider lead, so the proxy must not look them up.
+        let (https, target) = match provider.organization {
+            Some(_) => (&self.https_for_customers, ProxyTarget::CheckedAddress),
+            None => (&self.https, ProxyTarget::Name),
+        };
         let build = || {
             let no_further_authorities: [&[u8]; 0] = [];
-            HttpsClient::allowing(
+            let direct = HttpsClient::allowing(
                 Arc::new(SystemResolver::default()),
                 self.networks.clone(),
                 &no_further_authorities,
-            )
+            )?;
+            Ok(match self.proxy.clone() {
+                Some(proxy) => direct.through(proxy, target, &[]),
+                None => direct,
+            })
         };
-        self.https.get_or_init(build).as_ref().map_err(unusable)
+        https.get_or_init(build).as_ref().map_err(unusable)
     }
 }
 
@@ -350,7 +365,7 @@ mod tests {
 
     #[test]
     fn a_slow_provider_keeps_only_its_own_users_out() {
-        let client = OidcClient::new(AllowedNetworks::default());
+        let client = OidcClient::new(AllowedNetworks::default(), None);
         let (slow, other) = ("slow".parse().unwrap(), "other".parse().unwrap());
         let mut permits: Vec<_> = (0..WAITING_MAX)
             .map(|_| client.permit(&slow).unwrap())

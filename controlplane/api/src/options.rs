@@ -7,10 +7,11 @@ use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use tessera_api_types::{Endpoint, Secret};
-use tessera_egress::{AllowedNetworks, IpNet};
+use tessera_egress::{AllowedNetworks, IpNet, OutboundProxy};
 use tessera_http_server::CertificateFiles;
 use tessera_tenancy::{FrameKey, GeneratedSecret, KeyFileError, SecretKind, ServerKey};
 
@@ -30,6 +31,8 @@ pub struct ControlOptions {
     /// `postgres://owner@host/database`: its owner, who migrates it. Requests run as the role
     /// `tessera_app`, which row security binds.
     pub database_url: String,
+    /// How long the database may take for one request.
+    pub database_limit: Duration,
     /// 64 hexadecimal digits: what streams to nodes are signed with. The nodes have the same.
     pub push_key_file: PathBuf,
     /// 64 hexadecimal digits: what secrets are digested under. The nodes have the same.
@@ -41,6 +44,8 @@ pub struct ControlOptions {
     pub endpoints: Vec<Endpoint>,
     /// Private networks in which webhooks and the key addresses of token issuers may be.
     pub allowed_networks: AllowedNetworks,
+    /// The proxy through which identity providers are reached.
+    pub sign_in_proxy: Option<OutboundProxy>,
     /// Where people reach the installation. Without it, nobody can sign in.
     pub public_url: Option<PublicUrl>,
     /// The proxies that are believed when they name the address of a caller.

@@ -20,7 +20,6 @@ use crate::audit::{Audit, Auditor};
 use crate::audit_sampling::Activity;
 use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::time_limits::DATABASE_LIMIT;
 use crate::visible::{open_organization, open_tenant};
 use crate::write_budget::Charge;
 
@@ -149,7 +148,7 @@ impl Read {
                 .await?;
             Ok(tx.commit().await?)
         };
-        let recorded = tokio::time::timeout(DATABASE_LIMIT, recording).await;
+        let recorded = tokio::time::timeout(self.app.database_limit, recording).await;
         recorded.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 }

@@ -27,7 +27,6 @@ use crate::error::ApiError;
 use crate::extract::single;
 use crate::request_log::RequestSubject;
 use crate::tenant_permits::TenantPermit;
-use crate::time_limits::DATABASE_LIMIT;
 use crate::visible::open_tenant;
 
 /// After this time without a frame, a comment is sent. It keeps proxies from closing the connection.
@@ -133,7 +132,7 @@ impl Sse {
                 open_tenant(&self.app, &caller, scope.into(), &tenant.to_string()).await?;
             Ok(tx.commit().await?)
         };
-        let checked = timeout(DATABASE_LIMIT, checking).await;
+        let checked = timeout(self.app.database_limit, checking).await;
         checked.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 

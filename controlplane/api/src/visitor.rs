@@ -28,7 +28,6 @@ use crate::random::{random_bytes, random_secret};
 use crate::read::with_etag;
 use crate::request_log::RequestSubject;
 use crate::shape;
-use crate::time_limits::DATABASE_LIMIT;
 use crate::user_session::{COOKIE, SignedIn, check_origin, parse_cookie};
 
 /// How long a visitor waits for a connection to the database.
@@ -77,7 +76,8 @@ where
     F: for<'t> FnOnce(&'t mut Tx) -> BoxFuture<'t, Result<T, ApiError>> + Send,
     T: Send,
 {
-    let Ok(Ok(_permit)) = timeout(WAIT_LIMIT, app.visitor_connections.acquire()).await else {
+    let wait_limit = WAIT_LIMIT.max(app.database_limit);
+    let Ok(Ok(_permit)) = timeout(wait_limit, app.visitor_connections.acquire()).await else {
         let detail = "too many people are signing in at once";
         return Err(ApiError::new(ErrorCode::Overloaded, detail));
     };
@@ -91,7 +91,7 @@ where
         result
     };
     // Boxed to save compile time: see `handler`.
-    let limited = timeout(DATABASE_LIMIT, working.boxed()).await;
+    let limited = timeout(app.database_limit, working.boxed()).await;
     limited.unwrap_or_else(|_| Err(ApiError::unavailable()))
 }
 

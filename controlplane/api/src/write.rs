@@ -34,7 +34,7 @@ use crate::permits::RequestPermits;
 use crate::precondition::Precondition;
 use crate::random::random_bytes;
 use crate::restoring::refuse_while_restoring_logins;
-use crate::time_limits::{DATABASE_LIMIT, WAIT_LIMIT, database_deadline};
+use crate::time_limits::{WAIT_LIMIT, database_deadline};
 use crate::visible::{open_organization, open_tenant};
 use crate::write_budget::Charge;
 
@@ -137,7 +137,7 @@ impl Write {
 
     /// Gives the database its whole time again, after the request has waited for something else.
     pub(crate) fn renew_deadline(&mut self) {
-        self.deadline = Instant::now() + DATABASE_LIMIT;
+        self.deadline = Instant::now() + self.app.database_limit;
     }
 
     /// Writes outside any tenant and organization, for a platform role with this scope.

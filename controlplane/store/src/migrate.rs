@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 
 use sqlx::postgres::PgConnectOptions;
-use sqlx::{ConnectOptions as _, Connection as _, Executor as _, PgConnection};
+use sqlx::{ConnectOptions as _, Connection as _, Executor as _, PgConnection, Row as _};
 
 use crate::error::StoreError;
 use crate::store::connect_options;
@@ -13,6 +13,17 @@ const MAJOR_MIN: i32 = 14;
 
 /// The advisory lock for which control planes wait that start at the same time: "tessera" in ASCII.
 const MIGRATION_LOCK: i64 = 0x0074_6573_7365_7261;
+
+/// Everybody else queues behind a migration that waits for a table. So it gives up well before their requests would fail.
+const LOCK_TIMEOUT: &str = "set local lock_timeout = '300ms'";
+/// The SQLSTATE with which it does.
+const LOCK_NOT_AVAILABLE: &str = "55P03";
+/// Describes the sessions that have locked most tables. A dump locks all.
+const LOCK_HOLDERS: &str = "select coalesce(string_agg(holder, ', '), 'a session that has ended') from (
+    select format('%s (process %s)', coalesce(nullif(application_name, ''), backend_type, 'unnamed'), pid) as holder
+    from pg_locks join pg_stat_activity using (pid)
+    where locktype = 'relation' and granted and datname = current_database() and pid <> pg_backend_pid()
+    group by holder order by count(*) desc limit 3) as holders";
 
 /// Why a database could not be brought up to date.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +42,9 @@ pub enum MigrateError {
     /// A standby takes no writes.
     #[error("the database is a standby, which takes no writes: name the primary")]
     Standby,
+    /// Another session, such as a dump, uses a table that a migration changes. Nothing was changed.
+    #[error("the migration needs tables that are in use by {0}")]
+    TablesInUse(String),
     /// A newer version of the product, or another product, has written to it; or a migration failed.
     #[error("the database cannot be migrated: {0}")]
     Migration(#[source] sqlx::migrate::MigrateError),
@@ -81,10 +95,29 @@ pub async fn migrate(url: &str) -> Result<(), MigrateError> {
         .await?;
     let mut migrations = sqlx::migrate!("../../migrations");
     migrations.set_locking(false);
-    migrations.run(&mut *tx).await?;
+    tx.execute(LOCK_TIMEOUT).await?;
+    match migrations.run(&mut *tx).await {
+        Err(error) if is_lock_timeout(&error) => {
+            tx.rollback().await?;
+            let holders = owner.fetch_one(LOCK_HOLDERS).await?.try_get(0)?;
+            owner.close().await?;
+            return Err(MigrateError::TablesInUse(holders));
+        }
+        outcome => outcome?,
+    }
     tx.execute("deallocate all").await?;
     tx.commit().await?;
     Ok(owner.close().await?)
+}
+
+fn is_lock_timeout(error: &sqlx::migrate::MigrateError) -> bool {
+    use sqlx::migrate::MigrateError::{Execute, ExecuteMigration};
+    let (Execute(sqlx::Error::Database(cause)) | ExecuteMigration(sqlx::Error::Database(cause), _)) =
+        error
+    else {
+        return false;
+    };
+    cause.code().is_some_and(|code| code == LOCK_NOT_AVAILABLE)
 }
 
 /// sqlx reports a refused certificate, and a file that it cannot read, as errors of I/O.

@@ -18,15 +18,11 @@ use crate::tls_files;
 
 /// The role that the product runs as.
 const ROLE: &str = "tessera_app";
-/// How long a statement may run in the database.
-const STATEMENT_TIMEOUT_MS: u32 = 1_500;
-/// How long a statement may wait for a row that another transaction holds.
-const LOCK_TIMEOUT_MS: u32 = 1_000;
-/// The same for work in the background. It gives up before PostgreSQL looks for a deadlock, so that it never makes a
+/// How long work in the background waits for a lock. It gives up before PostgreSQL looks for a deadlock, so that it never makes a
 /// migration or a restore fail.
-const BACKGROUND_LOCK_TIMEOUT_MS: u32 = 300;
-/// How long a transaction may wait for us. Snapshots wait for slow nodes.
-const IDLE_TIMEOUT_MS: u32 = 30_000;
+const BACKGROUND_LOCK_TIMEOUT: Duration = Duration::from_millis(300);
+/// How long a transaction that only reads may wait for us, at least. Snapshots wait for slow nodes, and lock no row.
+const READ_ONLY_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Connections at most behind a pooler. PgBouncer has 20 by default, and in session mode two control planes must fit in.
 const POOLER_CONNECTIONS_MAX: u32 = 9;
 
@@ -40,8 +36,28 @@ pub struct StoreOptions {
     pub url: String,
     /// Connections at most. Behind a pooler, the store may open fewer.
     pub connections_max: u32,
-    /// How long a caller waits for a connection.
-    pub acquire_timeout: Duration,
+    /// How long a caller waits for a connection, and how long a statement may run. The other time-outs follow from it.
+    pub timeout: Duration,
+}
+
+/// The time-outs of one transaction.
+#[derive(Debug, Clone, Copy)]
+struct Timeouts {
+    statement: Duration,
+    /// How long a statement may wait for a row that another transaction holds.
+    lock: Duration,
+    /// How long the transaction may wait for us. A frozen control plane keeps its rows from the others for so long.
+    idle: Duration,
+}
+
+impl Timeouts {
+    fn new(statement: Duration) -> Self {
+        Self {
+            statement,
+            lock: statement * 2 / 3,
+            idle: statement * 2,
+        }
+    }
 }
 
 /// The database, as the restricted role. Cheap to clone.
@@ -51,6 +67,7 @@ pub struct Store {
     pub(crate) pool: PgPool,
     /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
     has_pooler: Arc<AtomicBool>,
+    timeouts: Timeouts,
 }
 
 /// What a transaction may see.
@@ -97,7 +114,7 @@ impl Store {
         let found_pooler = Arc::clone(&has_pooler);
         let pool = PgPoolOptions::new()
             .max_connections(connections_max)
-            .acquire_timeout(options.acquire_timeout)
+            .acquire_timeout(options.timeout)
             .after_connect(move |connection, _| {
                 let found_pooler = Arc::clone(&found_pooler);
                 Box::pin(async move {
@@ -109,7 +126,11 @@ impl Store {
             .test_before_acquire(false)
             .before_acquire(|connection, _| Box::pin(is_reusable(connection)))
             .connect_lazy_with(connect);
-        let store = Self { pool, has_pooler };
+        let store = Self {
+            pool,
+            has_pooler,
+            timeouts: Timeouts::new(options.timeout),
+        };
         store.check_role().await?;
         Ok(store)
     }
@@ -127,32 +148,37 @@ impl Store {
 
     /// Begins a transaction that sees what `view` says.
     pub async fn begin(&self, view: View) -> Result<Tx, StoreError> {
-        self.begin_with("begin", LOCK_TIMEOUT_MS, view).await
+        self.begin_with("begin", self.timeouts, view).await
     }
 
     /// Begins a transaction that only reads, and whose statements all see the same rows.
     pub(crate) async fn begin_at_one_moment(&self, view: View) -> Result<Tx, StoreError> {
         let begin = "begin isolation level repeatable read read only";
-        self.begin_with(begin, LOCK_TIMEOUT_MS, view).await
+        let mut timeouts = self.timeouts;
+        timeouts.idle = timeouts.idle.max(READ_ONLY_IDLE_TIMEOUT);
+        self.begin_with(begin, timeouts, view).await
     }
 
     /// Begins a transaction of the platform for work that is repeated if it fails. It does not wait long for a lock.
     pub async fn begin_in_background(&self) -> Result<Tx, StoreError> {
-        self.begin_with("begin", BACKGROUND_LOCK_TIMEOUT_MS, View::Platform)
-            .await
+        let mut timeouts = self.timeouts;
+        timeouts.lock = BACKGROUND_LOCK_TIMEOUT;
+        self.begin_with("begin", timeouts, View::Platform).await
     }
 
     /// Role, time-outs and view are set with `begin`, in one round trip. If that fails, there is no transaction.
     async fn begin_with(
         &self,
         begin: &str,
-        lock_timeout_ms: u32,
+        timeouts: Timeouts,
         view: View,
     ) -> Result<Tx, StoreError> {
+        let [statement_ms, lock_ms, idle_ms] =
+            [timeouts.statement, timeouts.lock, timeouts.idle].map(|time| time.as_millis());
         let statements = format!(
-            "{begin}; set local role {ROLE}; set local statement_timeout = {STATEMENT_TIMEOUT_MS}; \
-             set local lock_timeout = {lock_timeout_ms}; \
-             set local idle_in_transaction_session_timeout = {IDLE_TIMEOUT_MS}; \
+            "{begin}; set local role {ROLE}; set local statement_timeout = {statement_ms}; \
+             set local lock_timeout = {lock_ms}; \
+             set local idle_in_transaction_session_timeout = {idle_ms}; \
              set local tessera.key_terms = 'on'; {}",
             view.statements()
         );

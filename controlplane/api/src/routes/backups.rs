@@ -48,7 +48,8 @@ async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
         ApiError::new(ErrorCode::MalformedJson, crate::quote::shortened(&detail))
     })?;
     let auditor = Auditor::of(&read.caller);
-    let answer = tokio::time::timeout(CALL_LIMIT, answer(&read.app, &auditor, call)).await;
+    let limit = CALL_LIMIT.max(read.app.database_limit);
+    let answer = tokio::time::timeout(limit, answer(&read.app, &auditor, call)).await;
     answer.unwrap_or_else(|_| Err(ApiError::unavailable()))
 }
 

@@ -19,12 +19,12 @@ use crate::forwarding::forward_response;
 use crate::json::read_json;
 use crate::permits::RequestPermits;
 use crate::routes::push::check_signature;
-use crate::time_limits::DATABASE_LIMIT;
 
 /// Longest poll, in bytes.
 const POLL_LEN_MAX: usize = 1_024;
-/// How long a poll waits for a request. Then the node polls again.
-const POLL_LIMIT: Duration = Duration::from_secs(20);
+/// How long a poll waits for a request. Then the node polls again. It is short, so that a node can soon tell a frozen control
+/// plane from one that has no request for it.
+const POLL_LIMIT: Duration = Duration::from_secs(2);
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new()
@@ -68,7 +68,7 @@ async fn take_response(
     check_signature(&app, &headers, &bytes)?;
     let envelope: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
     if let Some(foreign) = app.node_requests.take_response(envelope) {
-        let forwarding = tokio::time::timeout(DATABASE_LIMIT, forward_response(&app, &foreign));
+        let forwarding = tokio::time::timeout(app.database_limit, forward_response(&app, &foreign));
         forwarding
             .await
             .map_err(|_elapsed| ApiError::unavailable())??;

@@ -231,3 +231,34 @@ async fn nothing_waits_for_a_node_whose_removal_no_control_plane_has_heard_of() 
     send(&rig, &check_in(1, &[1, 2])).await;
     assert_eq!(listed(&rig, 2).await["gone"], false);
 }
+
+#[tokio::test]
+async fn new_secrets_of_devices_are_stored_under_the_first_key_that_all_live_nodes_have() {
+    let mut rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let file = format!("{}\n{}\n", "33".repeat(32), "22".repeat(32));
+    rig.write_server_key(&file);
+    let (mut restarted, waiting) = (check_in(1, &[1, 2]), check_in(1, &[2, 1]));
+    restarted.profile.server_keys = file.parse::<ServerKey>().unwrap().short_fingerprints();
+    send(&rig, &restarted).await;
+    send(&rig, &waiting).await;
+    set_ages(&rig, 1, 10, 60).await;
+    for (silent_minutes, key) in [(10, 0x22), (60, 0x33)] {
+        set_ages(&rig, 2, silent_minutes, 60).await;
+        rig.restart().await;
+        let body = json!({"username": format!("sensor-{key}")});
+        let created = rig
+            .post("/v1/tenants/acme/credentials", &body)
+            .expect(201)
+            .await;
+        let digest = ServerKey::from_bytes([key; 32]).digest(created.field("/secret").as_bytes());
+        let newest = sqlx::query_scalar(
+            "select digest from credential_secrets order by created_at desc limit 1",
+        );
+        let stored: Vec<u8> = newest
+            .fetch_one(&mut rig.database.owner().await)
+            .await
+            .unwrap();
+        assert_eq!(stored, digest.as_bytes(), "{key:x}");
+    }
+}

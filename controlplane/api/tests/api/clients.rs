@@ -27,8 +27,7 @@ impl AnsweringNode {
         node: u64,
         answer: impl Fn(&NodeRequest) -> NodeResponse + Send + Sync + 'static,
     ) -> Self {
-        let answering = Self::start_between(rig, rig, node, answer).await;
-        answering.staying_live(rig, node)
+        Self::start_between(rig, rig, node, answer).await
     }
 
     /// One that polls one control plane, and sends its responses to another.
@@ -43,11 +42,12 @@ impl AnsweringNode {
             polled.client.clone(),
             [polled.url.clone(), answered.url.clone()],
         );
-        Self(tokio::spawn(async move {
+        let answering = Self(tokio::spawn(async move {
             loop {
                 respond(&client, [&urls[0], &urls[1]], node, &answer).await;
             }
-        }))
+        }));
+        answering.staying_live(polled, node)
     }
 
     /// The same node, which also reports every second. Otherwise it counts as live for ten seconds only.
@@ -92,7 +92,7 @@ async fn report_level(client: &Client, url: &str, node: u64, level_max: Option<C
     assert_eq!(signed(client, &url, body).await.status().as_u16(), 204);
 }
 
-/// Polls once, and responds to the requests that come.
+/// Polls until requests come, and responds to them.
 async fn respond(
     client: &Client,
     [polled, answered]: [&str; 2],
@@ -100,7 +100,11 @@ async fn respond(
     answer: impl Fn(&NodeRequest) -> NodeResponse,
 ) {
     let answers = format!("{answered}/internal/v1/answers");
-    for request in fetch(client, polled, node).await {
+    let mut requests = Vec::new();
+    while requests.is_empty() {
+        requests = fetch(client, polled, node).await;
+    }
+    for request in requests {
         let envelope = ResponseEnvelope {
             node: NodeId(node),
             request_id: request.id,

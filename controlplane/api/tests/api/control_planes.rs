@@ -9,7 +9,7 @@ use tessera_domain::backup_call::BackupCall;
 use tessera_store::{ForwardedRequest, NodeRow, Tx};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX, Checksum};
 use tessera_tenancy::{
-    ClientRequest, ClusterRequest, Incarnation, NodeId, NodeRequest, NodeRequestId,
+    ClientRequest, ClusterLevel, ClusterRequest, Incarnation, NodeId, NodeRequest, NodeRequestId,
     NodeRequestKind, NodeResponse,
 };
 use tokio::sync::mpsc;
@@ -48,7 +48,7 @@ pub(crate) async fn work_as_one(planes: &[Rig; 2]) {
     ];
     for rig in planes {
         for node in [7, 8] {
-            be_live(rig, node, None).await;
+            be_live(rig, node, Some(ClusterLevel::LATEST)).await;
         }
         let page = rig.get("/v1/tenants/acme/clients").expect(200).await;
         let listed = ["/data/0/client_id", "/data/1/client_id", "/nodes_missing"];

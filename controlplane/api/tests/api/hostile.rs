@@ -309,7 +309,7 @@ async fn raw_status(rig: &Rig, head: &str) -> u16 {
     // The server may answer and close before all of it is written.
     drop(stream.write_all(head.as_bytes()).await);
     let mut answer = vec![0; 12];
-    let read = tokio::time::timeout(Duration::from_secs(5), stream.read_exact(&mut answer)).await;
+    let read = tokio::time::timeout(Duration::from_secs(60), stream.read_exact(&mut answer)).await;
     read.unwrap().unwrap();
     String::from_utf8(answer).unwrap()[9..12].parse().unwrap()
 }

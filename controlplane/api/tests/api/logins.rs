@@ -291,7 +291,7 @@ async fn an_import_does_not_use_plans_that_were_made_for_few_credentials() {
     let options = StoreOptions {
         url: rig.database.url(),
         connections_max: 1,
-        acquire_timeout: Duration::from_secs(60),
+        timeout: Duration::from_secs(60),
     };
     let store = Store::open(options).await.unwrap();
     let name = |number: u32| format!("u{number}").parse::<DeviceUsername>().unwrap();

@@ -36,12 +36,14 @@ mod idempotency;
 mod identity;
 mod issuers;
 mod jobs;
+mod logical_replication;
 mod logins;
 mod mail;
 #[path = "../../../../tests/servers/mailbox.rs"]
 mod mailbox;
 mod messages;
 mod metrics;
+mod migration_locks;
 mod objects;
 mod oidc;
 mod organizations;

@@ -3,6 +3,7 @@
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 use tessera_api::ControlOptions;
+use tessera_egress::testing::TestProxy;
 
 use crate::mail::send_to;
 use crate::mailbox::{Mailbox, NodeServer};
@@ -366,6 +367,32 @@ async fn a_provider_is_entered_with_an_allowed_issuer_and_never_shows_its_secret
     }
     rig.delete(&path).expect(204).await;
     rig.get(&path).refused(404, "not_found").await;
+}
+
+#[tokio::test]
+async fn a_provider_is_reached_through_the_proxy_unless_it_is_in_an_allowed_network() {
+    let mut proxy = TestProxy::start(None).await;
+    let address = format!("http://{}", proxy.address).parse().unwrap();
+    let setup = Setup::start(|options| options.sign_in_proxy = Some(address)).await;
+    setup.begin("sso", "").await;
+    assert!(proxy.requests.is_empty());
+    setup
+        .put("far", &json!({"issuer": "https://sso.invalid"}))
+        .expect(201)
+        .await;
+    let begin = setup
+        .rig
+        .visit("/v1/login/oidc", &json!({"provider": "far"}));
+    let refused = begin.send().await;
+    assert!(
+        refused.text.contains("cannot be used now"),
+        "{}",
+        refused.text
+    );
+    assert_eq!(
+        proxy.requests.try_recv().unwrap().line,
+        "CONNECT sso.invalid:443"
+    );
 }
 
 impl Setup {

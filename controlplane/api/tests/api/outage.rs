@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream, UnixStream};
 use tokio::sync::watch;
 
 use crate::postgres::Database;
-use crate::rig::Rig;
+use crate::rig::{Call, Rig, TestResponse};
 
 /// How a database that is reached through the line behaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,10 +84,14 @@ async fn a_database_that_takes_no_writes_is_told_as_such() {
 async fn requests_are_refused_in_time_and_served_again() {
     assert!(DATABASE_LIMIT < Duration::from_secs(2));
     let (port, state) = line().await;
-    let database = Database::create().await;
-    let url = database.url_through(port);
-    let rig = Rig::start_at(database, url).await;
+    let mut rig = Rig::start().await;
     rig.tenant("acme").await;
+    let url = rig.database.url_through(port);
+    rig.restart_with(|options| {
+        options.database_url = url;
+        options.database_limit = DATABASE_LIMIT;
+    })
+    .await;
     for outage in [Line::Down, Line::Hung] {
         state.send_replace(outage);
         for _ in 0..2 {
@@ -106,13 +110,59 @@ async fn requests_are_refused_in_time_and_served_again() {
         }
         rig.call(Method::GET, "/healthz").expect(200).await;
         state.send_replace(Line::Open);
-        let deadline = Instant::now() + Duration::from_secs(60);
-        while rig.call(Method::GET, "/readyz").send().await.status != 200 {
-            assert!(Instant::now() < deadline, "it comes back after {outage:?}");
-        }
-        rig.get("/v1/tenants/late").refused(404, "not_found").await;
+        let late = once_available(|| rig.get("/v1/tenants/late")).await;
+        assert_eq!(late.status, 404, "after {outage:?}");
+        let ready = once_available(|| rig.call(Method::GET, "/readyz")).await;
+        assert_eq!(ready.status, 200);
     }
-    rig.post("/v1/tenants", &json!({"slug": "late", "plan": "free"}))
+    let body = json!({"slug": "late", "plan": "free"});
+    let create = || {
+        rig.post("/v1/tenants", &body)
+            .header("idempotency-key", "after-the-outage")
+    };
+    assert_eq!(once_available(create).await.status, 201);
+}
+
+/// Waits for the end of an outage, which is the first response other than 503.
+async fn once_available(call: impl Fn() -> Call) -> TestResponse {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        let response = call().send().await;
+        if response.status != 503 {
+            return response;
+        }
+        assert!(Instant::now() < deadline, "{}", response.text);
+    }
+}
+
+#[tokio::test]
+async fn a_longer_limit_lets_a_slow_statement_finish() {
+    let rig = Rig::start().await;
+    rig.execute(
+        "create function slow() returns trigger language plpgsql as 'begin perform pg_sleep(2); return null; end';
+        create trigger slow after insert on organizations execute function slow()",
+    ).await;
+    rig.post("/v1/organizations", &json!({"slug": "corp"}))
         .expect(201)
         .await;
+}
+
+/// To PostgreSQL, a frozen control plane is a transaction that says nothing more. The time-outs that PostgreSQL was given decide
+/// how long others wait for its rows.
+#[tokio::test]
+async fn a_frozen_control_plane_keeps_its_locks_for_three_seconds() {
+    let mut rig = Rig::start().await;
+    rig.restart_with(|options| options.database_limit = DATABASE_LIMIT)
+        .await;
+    rig.execute(
+        "alter table organizations add column settings text default concat_ws(' ', current_setting('statement_timeout'),
+            current_setting('lock_timeout'), current_setting('idle_in_transaction_session_timeout'))",
+    ).await;
+    once_available(|| rig.post("/v1/organizations", &json!({"slug": "corp"}))).await;
+    let read = sqlx::query_scalar("select settings from organizations where slug = 'corp'");
+    let settings: String = read
+        .fetch_one(&mut rig.database.owner().await)
+        .await
+        .unwrap();
+    assert_eq!(settings, "1500ms 1s 3s");
 }

@@ -86,7 +86,7 @@ async fn has_role_and_time_outs(rig: &Rig) {
         .fetch_one("select settings from seen")
         .await
         .unwrap();
-    assert_eq!(seen.get::<&str, _>(0), "tessera_app 1500ms 1s 30s");
+    assert_eq!(seen.get::<&str, _>(0), "tessera_app 45s 30s 90s");
 }
 
 async fn is_notified(url: String) -> bool {
@@ -97,7 +97,7 @@ async fn open(url: String) -> Store {
     let options = StoreOptions {
         url,
         connections_max: 2,
-        acquire_timeout: Duration::from_secs(60),
+        timeout: Duration::from_secs(60),
     };
     Store::open(options).await.unwrap()
 }

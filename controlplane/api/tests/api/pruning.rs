@@ -15,7 +15,7 @@ pub(crate) async fn store(rig: &Rig) -> Store {
     let options = StoreOptions {
         url: rig.database.url(),
         connections_max: 2,
-        acquire_timeout: Duration::from_secs(5),
+        timeout: Duration::from_secs(60),
     };
     Store::open(options).await.unwrap()
 }
@@ -113,7 +113,7 @@ async fn an_address_cannot_ask_for_a_role_that_row_security_does_not_bind() {
     let options = StoreOptions {
         url: format!("{}&options=-c%20role%3Dtessera", rig.database.url()),
         connections_max: 1,
-        acquire_timeout: Duration::from_secs(5),
+        timeout: Duration::from_secs(60),
     };
     // Opening verifies it: as the superuser `tessera` it would be refused.
     assert!(Store::open(options).await.is_ok());

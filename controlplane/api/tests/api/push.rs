@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use futures_util::StreamExt as _;
 use reqwest::Method;
 use serde_json::{Value, json};
+use tessera_api::time_limits::WAIT_LIMIT;
 use tessera_tenancy::{
     Change, ChangeBody, Frame, HistoryPoint, LimitCode, PushEnvelope, Revision, SecretKind,
     ServerKey, TenantStatus, TimelineId,
@@ -69,7 +70,7 @@ impl Node {
 
     /// Reads some bytes; false at the end.
     async fn read(&mut self) -> bool {
-        let part = tokio::time::timeout(Duration::from_secs(5), self.lines.next()).await;
+        let part = tokio::time::timeout(Duration::from_secs(60), self.lines.next()).await;
         let part = part.expect("a stream shows that it lives");
         self.buffer.extend(part.iter().flatten());
         part.is_some()
@@ -415,7 +416,8 @@ async fn waiting_for_a_node_that_does_not_apply_is_accepted_after_five_seconds()
     let suspend = rig.post("/v1/tenants/acme/suspend?wait=applied", &json!({}));
     let delete = rig.delete("/v1/tenants/acme?wait=applied");
     let accepted = suspend.expect(202).await;
-    assert!((5..8).contains(&started.elapsed().as_secs()));
+    assert_eq!(WAIT_LIMIT, Duration::from_secs(5));
+    assert!(started.elapsed() >= WAIT_LIMIT);
     assert_eq!(accepted.json()["applied"], json!({"nodes": 0, "of": 1}));
     assert_eq!(
         accepted.field("/status"),

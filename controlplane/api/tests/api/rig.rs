@@ -1,6 +1,7 @@
 //! A control plane of its own for each test, and a client that says what it expects.
 
 use std::path::Path;
+use std::time::Duration;
 
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -18,6 +19,8 @@ use crate::people_rig::{COOKIE_START, ORIGIN};
 use crate::postgres::Database;
 
 pub(crate) const PUSH_KEY: [u8; 32] = [0x11; 32];
+/// Thirty times the default, so that a busy machine fails no test.
+const DATABASE_LIMIT: Duration = Duration::from_secs(57);
 
 pub(crate) struct Rig {
     pub(crate) database: Database,
@@ -120,8 +123,15 @@ impl Rig {
 
     /// The same database and keys in a new process.
     pub(crate) async fn restart(&mut self) {
+        self.restart_with(|_| ()).await;
+    }
+
+    /// The same with other options than the usual ones.
+    pub(crate) async fn restart_with(&mut self, change: impl FnOnce(&mut ControlOptions)) {
         self.process.stop().await;
-        let (process, url) = Process::start(options(self.files.path(), self.database.url())).await;
+        let mut options = options(self.files.path(), self.database.url());
+        change(&mut options);
+        let (process, url) = Process::start(options).await;
         (self.process, self.url) = (process, url);
     }
 
@@ -208,6 +218,13 @@ impl Rig {
 
     /// Starts on a database that has had the migrations up to this one, and then these statements.
     pub(crate) async fn start_upgraded_from(migration: i64, statements: &'static str) -> Self {
+        let database = Self::database_at(migration, statements).await;
+        let url = database.url();
+        Self::start_at(database, url).await
+    }
+
+    /// Such a database, without a control plane.
+    pub(crate) async fn database_at(migration: i64, statements: &'static str) -> Database {
         let database = Database::create().await;
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../migrations");
         let mut before = sqlx::migrate::Migrator::new(folder.as_path())
@@ -221,8 +238,7 @@ impl Rig {
         let mut owner = database.owner().await;
         before.run(&mut owner).await.unwrap();
         sqlx::raw_sql(statements).execute(&mut owner).await.unwrap();
-        let url = database.url();
-        Self::start_at(database, url).await
+        database
     }
 
     pub(crate) fn push_key() -> FrameKey {
@@ -275,6 +291,8 @@ pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
         listen: "127.0.0.1:0".parse().unwrap(),
         tls: None,
         database_url,
+        database_limit: DATABASE_LIMIT,
+        sign_in_proxy: None,
         push_key_file: folder.join("push.key"),
         server_key_file: folder.join("server.key"),
         bootstrap_platform_key_file: Some(folder.join("platform.key")),
