@@ -10,16 +10,17 @@ use tessera_mqtt::{
 /// One packet.
 pub(crate) struct Case {
     pub(crate) name: &'static str,
+    pub(crate) packet: Packet,
     pub(crate) bytes: Bytes,
 }
 
 pub(crate) fn all() -> [Case; 5] {
     [
-        case("publish_64", &publish(Qos::AtMostOnce)),
-        case("publish_64_qos1", &publish(Qos::AtLeastOnce)),
-        case("publish_five_properties", &publish_with_properties()),
-        case("connect", &connect()),
-        case("subscribe_10", &subscribe()),
+        case("publish_64", publish(Qos::AtMostOnce)),
+        case("publish_64_qos1", publish(Qos::AtLeastOnce)),
+        case("publish_five_properties", publish_with_properties()),
+        case("connect", connect()),
+        case("subscribe_10", subscribe()),
     ]
 }
 
@@ -29,11 +30,15 @@ pub(crate) fn message() -> Message {
     Message::new(topic, Bytes::from_static(&[b'x'; 64]))
 }
 
-fn case(name: &'static str, packet: &Packet) -> Case {
+fn case(name: &'static str, packet: Packet) -> Case {
     let mut bytes = BytesMut::new();
-    encode(packet, ProtocolVersion::V5, &mut bytes).unwrap();
+    encode(&packet, ProtocolVersion::V5, &mut bytes).unwrap();
     let bytes = bytes.freeze();
-    Case { name, bytes }
+    Case {
+        name,
+        packet,
+        bytes,
+    }
 }
 
 fn publish(qos: Qos) -> Packet {

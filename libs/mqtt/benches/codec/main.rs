@@ -1,73 +1,132 @@
-//! CPU per packet, this codec beside others in one run: `cargo bench -p tessera-mqtt --bench codec`.
+//! CPU time for each packet, to compare two versions of the codec: `cargo bench -p tessera-mqtt --bench codec`.
 //!
-//! One line per direction, case and crate, `decode/publish_64/tessera`; the time is that of
-//! [`PACKETS`] packets, so that its microseconds are nanoseconds per packet.
-//!
-//! # What is alike for all
-//! - The same bytes. Each crate encodes the packet that it decoded from them, and before anything
-//!   is measured it is checked that it takes every packet and writes the same bytes back, give or
-//!   take the order of properties.
-//! - Decoding takes [`PACKETS`] packets out of one read buffer, filled before the clock runs, fed
-//!   the way the crate wants it. It includes every check that the crate makes, one walk over the
-//!   packet's properties or filters with each value read as the crate gives it, and letting go of
-//!   the packet. The packet is looked at where the decoder left it: nobody pays for a move.
-//! - Encoding appends one packet, by reference, to one prepared write buffer, emptied after each.
-//! - The allocator is the system's. Whoever allocates pays for it.
-//!
-//! # What is not alike
-//! - Checks. Nobody is given a check that it lacks. Of the 24 malformed packets that this codec
-//!   refuses, mqtt-protocol-core refuses 14, mqttbytes 7 and rmqtt-codec 16; all three take a topic
-//!   name with U+0000 or a wildcard, DUP with QoS 0 and a remaining length that is not minimal.
-//! - mqtt-protocol-core reads from a plain slice: its packet builder copies a packet out of the
-//!   read buffer, the others share the buffer. It encodes into a vector of its own, which is copied
-//!   on; its other way, a list of slices for a vectored write, is not measured.
-//! - mqttbytes copies text into strings. It has not been maintained since 2021; its successor is
-//!   inside rumqttc, which is measured too, though no crate of its own.
-//! - rmqtt-codec encodes packets by value. Here each is cloned before the clock runs, which favours
-//!   it: a server that sends one message to many clones.
-//! - Text that this codec keeps as bytes is checked again for each `&str` given out; the walk over
-//!   properties pays for that.
+//! Each line has the time of [`PACKETS`] packets, so its microseconds are nanoseconds per packet. Decoding includes one walk
+//! over the packet's properties or filters.
 
 #![expect(clippy::unwrap_used, reason = "a measurement that fails says where")]
-#![expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "three types of packet are measured, of enums that are others'"
-)]
 
 mod cases;
-mod measured;
-mod others;
-mod rmqtt;
-mod tessera;
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use std::hint::black_box;
+
+use bytes::BytesMut;
+use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
+use tessera_mqtt::{
+    DecodeLimits, Decoder, ForwardedProperty, Packet, PacketId, PacketType, ProtocolVersion,
+    PublishHeader, Qos, encode, encode_publish,
+};
 
 use crate::cases::Case;
-use crate::measured::{Measured, check, decode_bench, encode_bench};
 
 /// Packets in one read buffer, and in one measurement of encoding.
-pub(crate) const PACKETS: usize = 1_000;
+const PACKETS: usize = 1_000;
+/// The last part of the name of each line.
+const NAME: &str = "tessera";
 
 criterion_group!(codec, benches);
 criterion_main!(codec);
 
 fn benches(criterion: &mut Criterion) {
     for case in cases::all() {
-        beside_others(criterion, &case);
+        decode_bench(criterion, &case);
+        encode_bench(criterion, case.name, |out| {
+            encode(black_box(&case.packet), ProtocolVersion::V5, out).unwrap();
+        });
     }
-    tessera::delivery_bench(criterion);
+    // For a message on its way to one of many subscribers, no packet is built.
+    let message = cases::message();
+    let header = PublishHeader {
+        qos: Qos::AtLeastOnce,
+        packet_id: PacketId::new(7),
+        ..PublishHeader::default()
+    };
+    encode_bench(criterion, "delivery", |out| {
+        encode_publish(out, ProtocolVersion::V5, black_box(&message), &header).unwrap();
+    });
 }
 
-fn beside_others(criterion: &mut Criterion, case: &Case) {
-    one::<tessera::Tessera>(criterion, case);
-    one::<others::ProtocolCore>(criterion, case);
-    one::<others::Mqttbytes>(criterion, case);
-    one::<rmqtt::Rmqtt>(criterion, case);
-    one::<others::Rumqttc>(criterion, case);
+fn decode_bench(criterion: &mut Criterion, case: &Case) {
+    let bytes = case.bytes.repeat(PACKETS);
+    let is_connect = case.packet.packet_type() == PacketType::Connect;
+    let decode_all = |(decoder, buffer): &mut (Decoder, BytesMut)| {
+        for _ in 0..PACKETS {
+            // Each CONNECT comes on a connection of its own.
+            if is_connect {
+                *decoder = Decoder::server(DecodeLimits::DEFAULT);
+            }
+            let decoded = decoder.decode(buffer);
+            walk(black_box(decoded.as_ref().unwrap().as_ref().unwrap()));
+        }
+    };
+    let mut group = criterion.benchmark_group(format!("decode/{}", case.name));
+    group.throughput(Throughput::Elements(PACKETS as u64));
+    group.bench_function(NAME, |bencher| {
+        let prepare = || (open_server(), BytesMut::from(bytes.as_slice()));
+        bencher.iter_batched_ref(prepare, decode_all, BatchSize::PerIteration);
+    });
+    group.finish();
 }
 
-fn one<M: Measured>(criterion: &mut Criterion, case: &Case) {
-    check::<M>(case);
-    decode_bench::<M>(criterion, case);
-    encode_bench::<M>(criterion, case);
+fn encode_bench(criterion: &mut Criterion, name: &str, write: impl Fn(&mut BytesMut)) {
+    let mut out = BytesMut::with_capacity(4_096);
+    let mut group = criterion.benchmark_group(format!("encode/{name}"));
+    group.throughput(Throughput::Elements(PACKETS as u64));
+    group.bench_function(NAME, |bencher| {
+        bencher.iter(|| {
+            for _ in 0..PACKETS {
+                out.clear();
+                write(&mut out);
+                black_box(&out);
+            }
+        });
+    });
+    group.finish();
+}
+
+/// Reads each property or filter once.
+fn walk(packet: &Packet) {
+    if let Packet::Publish(publish) = packet {
+        for property in &publish.properties {
+            look_at(property);
+        }
+        black_box(publish.expiry_seconds);
+    } else if let Packet::Subscribe(subscribe) = packet {
+        for filter in &subscribe.filters {
+            black_box(filter);
+        }
+    } else if let Packet::Connect(connect) = packet {
+        for property in &connect.user_properties {
+            black_box(property);
+        }
+        black_box(connect.session_expiry_seconds);
+    }
+}
+
+fn look_at(property: ForwardedProperty<'_>) {
+    match property {
+        ForwardedProperty::PayloadFormat(format) => {
+            black_box(format);
+        }
+        ForwardedProperty::ContentType(text) | ForwardedProperty::ResponseTopic(text) => {
+            black_box(text);
+        }
+        ForwardedProperty::CorrelationData(data) => {
+            black_box(data);
+        }
+        ForwardedProperty::User(name, value) => {
+            black_box(name);
+            black_box(value);
+        }
+    }
+}
+
+fn open_server() -> Decoder {
+    let mut decoder = Decoder::server(DecodeLimits::DEFAULT);
+    let mut connect = BytesMut::from(&b"\x10\x0d\0\x04MQTT\x05\x02\0\x3c\0\0\0"[..]);
+    let packet = decoder.decode(&mut connect).unwrap();
+    assert_eq!(
+        packet.map(|packet| packet.packet_type()),
+        Some(PacketType::Connect)
+    );
+    decoder
 }
