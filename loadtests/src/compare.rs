@@ -4,6 +4,7 @@
 //! - [`rows`]: what is measured. [`figure`]: CPU time and memory of a broker. [`table`]: the result.
 //! - [`footprint`]: what else a broker takes from the machine.
 //! - [`growth`]: another scenario, which repeats a measurement with more and more tenants and connections.
+//! - [`pairs`]: another one, which sends the traffic that its options describe to any running broker.
 //! - [`clients`]: clients that cost little CPU. [`tls`]: how they use TLS.
 //! - [`programs`]: finds, starts and ends the brokers. [`broker`]: a running one.
 //!
@@ -18,6 +19,7 @@ pub(crate) mod clients;
 mod figure;
 mod footprint;
 pub(crate) mod growth;
+pub(crate) mod pairs;
 pub(crate) mod programs;
 mod rows;
 mod table;

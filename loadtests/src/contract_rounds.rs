@@ -6,7 +6,10 @@
 //! stopped for some seconds instead, and continue. The clients reconnect, send again what was not acknowledged, and continue. Then they wait until they are
 //! idle. At the end, the whole history is checked. The clients are those of [`tessera_sim::devices`], as in the
 //! simulation. Both tenants have clients and topics with the same names.
+//!
+//! The command `kill-rounds` is a preset, which adds `bursts` and always kills their node.
 
+mod bursts;
 mod tcp;
 pub(crate) mod tenants;
 
@@ -26,6 +29,7 @@ use tessera_sim::contract::{
 use tessera_sim::devices::{self, DeviceError, Dialed, IdleState, Phase, Phases, Recorder, Rng};
 use tokio::task::JoinSet;
 
+use bursts::{BurstOptions, BurstReport, Bursts};
 use tcp::Tcp;
 use tenants::Access;
 
@@ -49,6 +53,8 @@ const PAUSE_MS: u64 = 10;
 const REUNITED_AFTER: Duration = Duration::from_secs(5);
 /// In so many of 1,000 rounds, a node of a cluster is stopped for a while instead of killed.
 const PAUSES_PER_MILLE: u64 = 300;
+/// The rule that a lost retained message breaks.
+const RETAINED: Clause = Clause::RetainedIsARegister;
 /// The rules that a run is checked with. They allow for the delays of a busy machine.
 const RULES: Rules = Rules {
     clock_slack: Micros(750_000),
@@ -79,6 +85,54 @@ pub(crate) struct ContractOptions {
     /// Write the history to this file, one entry per line
     #[arg(long)]
     history: Option<PathBuf>,
+}
+
+/// Options of the preset with bursts.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct KillOptions {
+    #[command(flatten)]
+    contract: ContractOptions,
+    #[command(flatten)]
+    bursts: BurstOptions,
+}
+
+/// The result of the preset with bursts.
+#[derive(Debug, Serialize)]
+pub(crate) struct KillReport {
+    #[serde(flatten)]
+    bursts: BurstReport,
+    /// How many things the rule for retained messages has checked.
+    retained: u64,
+    /// The offences against that rule.
+    retained_missing: usize,
+    contract: ContractReport,
+}
+
+impl KillReport {
+    fn new(bursts: BurstReport, contract: ContractReport) -> Self {
+        let judged = contract
+            .judged
+            .iter()
+            .find(|(name, _)| name == RETAINED.name());
+        let offences = contract.offences.iter();
+        Self {
+            bursts,
+            retained: judged.map_or(0, |(_, count)| *count),
+            retained_missing: offences
+                .filter(|one| one.starts_with(RETAINED.name()))
+                .count(),
+            contract,
+        }
+    }
+
+    /// Whether nothing was lost or invented, and no rule was broken. A short run need not give every rule something to check,
+    /// except that for retained messages.
+    pub(crate) fn is_clean(&self) -> bool {
+        let mut unchecked = self.contract.judged_nothing.iter();
+        self.bursts.is_clean()
+            && self.contract.offences.is_empty()
+            && !unchecked.any(|name| name == RETAINED.name())
+    }
 }
 
 /// The result of all rounds.
@@ -289,6 +343,24 @@ impl Clients {
 
 /// Runs all rounds.
 pub(crate) async fn run(ready: &Path, options: &ContractOptions) -> anyhow::Result<ContractReport> {
+    run_rounds(ready, options, None).await
+}
+
+/// The same, with a burst before each kill.
+pub(crate) async fn run_with_bursts(
+    ready: &Path,
+    options: &KillOptions,
+) -> anyhow::Result<KillReport> {
+    let mut bursts = Bursts::new(TargetOptions::from_ready_file(ready)?, options.bursts).await?;
+    let contract = run_rounds(ready, &options.contract, Some(&mut bursts)).await?;
+    Ok(KillReport::new(bursts.report, contract))
+}
+
+async fn run_rounds(
+    ready: &Path,
+    options: &ContractOptions,
+    mut bursts: Option<&mut Bursts>,
+) -> anyhow::Result<ContractReport> {
     let addresses = TargetOptions::from_ready_file(ready)?.addresses;
     let rounds = async |clients: &Clients| {
         let mut rounds = Rounds {
@@ -299,7 +371,7 @@ pub(crate) async fn run(ready: &Path, options: &ContractOptions) -> anyhow::Resu
         };
         for round in 0..options.rounds {
             rounds
-                .round()
+                .round(bursts.as_deref_mut())
                 .await
                 .with_context(|| format!("round {round}"))?;
         }
@@ -323,7 +395,7 @@ struct Rounds<'a> {
 }
 
 impl Rounds<'_> {
-    async fn round(&mut self) -> anyhow::Result<()> {
+    async fn round(&mut self, bursts: Option<&mut Bursts>) -> anyhow::Result<()> {
         self.clients.work();
         let work = self.rng.millis(300, 2_000);
         tokio::time::sleep(work).await;
@@ -338,15 +410,25 @@ impl Rounds<'_> {
             tokio::time::sleep(STABLE_AFTER.saturating_sub(uptime)).await;
         }
         let nodes = self.clients.world.addresses.len();
-        if nodes > 1 && self.rng.chance(PAUSES_PER_MILLE) {
+        let mut burst = None;
+        if let Some(bursts) = &bursts {
+            burst = Some(bursts.begin(&mut self.rng).await?);
+            self.kill(0).await?;
+        } else if nodes > 1 && self.rng.chance(PAUSES_PER_MILLE) {
             self.pause().await?;
         } else {
-            self.kill().await?;
+            let node = self.rng.index(nodes);
+            self.kill(node).await?;
         }
         self.clients.work();
         let work = self.rng.millis(100, 1_000);
         tokio::time::sleep(work).await;
-        self.clients.settle().await
+        self.clients.settle().await?;
+        // This takes seconds, in which working clients would make the history several times as long.
+        if let Some((bursts, burst)) = bursts.zip(burst) {
+            bursts.check(burst).await?;
+        }
+        Ok(())
     }
 
     /// Stops a node for longer than its lease lasts.
@@ -361,9 +443,8 @@ impl Rounds<'_> {
         send_signal(pid, Signal::CONT)
     }
 
-    async fn kill(&mut self) -> anyhow::Result<()> {
+    async fn kill(&mut self, node: usize) -> anyhow::Result<()> {
         let pids = TargetOptions::from_ready_file(self.ready)?.pids;
-        let node = self.rng.index(pids.len());
         let pid = *pids.get(node).context("the ready file names no node")?;
         self.clients.node_ends(node);
         kill(pid)?;
@@ -427,4 +508,28 @@ fn write_history(path: &Path, history: &History) -> anyhow::Result<()> {
     }
     file.flush()?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_preset_fails_if_retained_messages_are_lost_or_not_checked() {
+        let report = |offences: &[&str], unchecked: Clause| {
+            let contract = ContractReport {
+                offences: offences
+                    .iter()
+                    .map(|what| format!("{RETAINED}: {what}"))
+                    .collect(),
+                judged_nothing: vec![unchecked.name().to_owned()],
+                ..ContractReport::default()
+            };
+            KillReport::new(BurstReport::default(), contract)
+        };
+        assert!(report(&[], Clause::OneOwner).is_clean());
+        assert!(!report(&[], RETAINED).is_clean());
+        let lost = report(&["a subscriber has missed it"], Clause::OneOwner);
+        assert_eq!((lost.is_clean(), lost.retained_missing), (false, 1));
+    }
 }

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 use crate::client::{Client, KEEPER};
 use crate::contract_rounds::tenants::{self, Access};
-use crate::machines::{self, Machines, Version, mqtt_address};
+use crate::machines::{self, Machines, mqtt_address};
 use crate::target::Target;
 use crate::{memory, report};
 
@@ -54,11 +54,7 @@ impl EphemeralOptions {
     /// Prints one line of JSON for each start.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         machines::enter_namespaces().await?;
-        let folder = tempfile::tempdir()?;
-        let mut machines = Machines::new(folder.path(), Version::current()?).await?;
-        let measured = self.measure(&mut machines).await;
-        machines.end().await?;
-        measured
+        Machines::with_new(async |machines| self.measure(machines).await).await
     }
 
     async fn measure(&self, machines: &mut Machines) -> anyhow::Result<()> {

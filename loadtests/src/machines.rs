@@ -94,6 +94,17 @@ impl Machines {
         })
     }
 
+    /// Runs `work` with a new installation of the current version. Then it ends all processes and removes their data.
+    pub(crate) async fn with_new<T>(
+        work: impl AsyncFnOnce(&mut Self) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let folder = tempfile::tempdir()?;
+        let mut machines = Self::new(folder.path(), Version::current()?).await?;
+        let done = work(&mut machines).await;
+        machines.end().await?;
+        done
+    }
+
     /// The folder that has the data folder of a node.
     pub(crate) fn disk(&self, node: usize) -> PathBuf {
         self.folder.join(format!("disk-{node}"))

@@ -2,19 +2,17 @@
 //! killed.
 //!
 //! # Contents
-//! - `compare`: measures Tessera and other brokers, one after the other.
+//! - `compare`: measures Tessera and other brokers, one after the other. It also has `growth` and `pairs`.
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
 //! - `noisy_neighbour`: measures a quiet tenant beside fourteen kinds of load of another one.
 //! - `http_messages`: measures publishing over HTTP beside MQTT, and the delay of events. `http_client`: its client.
 //! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
 //! - `many_tenants`: measures the control plane and PostgreSQL with many tenants. `backups`: their backup and restore.
-//! - `pairs`: measures pairs of clients, each with a publisher and a subscriber.
-//! - `kill_rounds`: kills the node under load, and looks for acknowledged messages that are missing.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
-//!   received.
-//! - `cluster_rounds`: the same with a cluster and all kinds of faults. `cluster_cost`: what each node of a cluster
-//!   costs. `ephemeral_start`: how soon a new ephemeral node serves. `spread_tenant`: what one tenant puts on each node.
-//!   `ephemeral_share`: the same for ephemeral nodes. `rebalancing`: how ranges follow the load. `machines`: the cluster of these six.
+//!   received. `kill-rounds` is a preset of it.
+//! - `cluster_rounds`: the same with a cluster and all kinds of faults. `scaling`: what a load costs each node of clusters
+//!   of several sizes. `ephemeral_start`: how soon a new ephemeral node serves. `rebalancing`: how ranges follow the load.
+//!   `machines`: the cluster of these four.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
@@ -29,7 +27,6 @@
 
 mod backups;
 mod client;
-mod cluster_cost;
 mod cluster_rounds;
 mod compare;
 mod contract_rounds;
@@ -38,29 +35,28 @@ mod cpu;
 mod engine_host;
 mod engine_rounds;
 mod engine_wire;
-mod ephemeral_share;
 mod ephemeral_start;
 mod fan_out;
 mod http_client;
 mod http_messages;
 mod idle_tenants;
 mod interruption;
-mod kill_rounds;
 mod live_change;
 mod machines;
 mod many_tenants;
 mod memory;
 mod noisy_neighbour;
-mod pairs;
 mod read_your_subscribe;
 mod rebalancing;
 mod report;
-mod spread_tenant;
+mod scaling;
 mod target;
 
 use anyhow::{Context as _, ensure};
 use clap::{Parser, Subcommand};
 
+use crate::compare::pairs;
+use crate::scaling::{cluster_cost, ephemeral_share, spread_tenant};
 use crate::target::TargetOptions;
 
 /// Measures an MQTT broker.
@@ -100,8 +96,8 @@ enum Scenario {
     Backups(backups::BackupOptions),
     /// Changes a limit in a running `tessera dev`, and measures how soon it is in force on all nodes
     LiveChange(live_change::LiveOptions),
-    /// Kills the node of a running `tessera dev` under load, and looks for acknowledged messages that are missing
-    KillRounds(kill_rounds::KillOptions),
+    /// The same as contract-rounds, but kills the node in the middle of a burst of messages to offline sessions
+    KillRounds(contract_rounds::KillOptions),
     /// Kills the node of a running `tessera dev` while clients do everything that MQTT allows, and checks ten rules
     ContractRounds(contract_rounds::ContractOptions),
     /// Starts a cluster, kills its nodes and disturbs their network and disks. Checks ten rules, and measures for how long
@@ -152,7 +148,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
             let target = arguments.target.resolve()?;
-            pairs::run(&target, &options).await?.print();
+            tokio::task::block_in_place(|| pairs::run(&target, &options))?.print();
             Ok(())
         }
         Scenario::KillRounds(options) => {
@@ -160,11 +156,11 @@ async fn main() -> anyhow::Result<()> {
                 .target
                 .ready_file()
                 .context("kill-rounds needs --ready-file")?;
-            let report = kill_rounds::run(&ready, &options).await?;
+            let report = contract_rounds::run_with_bursts(&ready, &options).await?;
             report::print_json(&report);
             ensure!(
                 report.is_clean(),
-                "acknowledged messages were lost, or messages were received that were never sent"
+                "acknowledged messages were lost, others were received that were never sent, or a rule was broken or could not be checked"
             );
             Ok(())
         }
@@ -173,7 +169,7 @@ async fn main() -> anyhow::Result<()> {
             report::print_json(&report);
             report.check()
         }
-        Scenario::ClusterCost(options) => cluster_cost::run(&options).await,
+        Scenario::ClusterCost(options) => options.run().await,
         Scenario::EphemeralStart(options) => options.run().await,
         Scenario::EphemeralShare(options) => options.run().await,
         Scenario::SpreadTenant(options) => options.run().await,

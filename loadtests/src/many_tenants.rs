@@ -19,7 +19,7 @@ use self::population::Population;
 use crate::client::Client;
 use crate::compare::raise_open_files;
 use crate::contract_rounds::tenants::Access;
-use crate::machines::{self, Machines, Version, mqtt_address};
+use crate::machines::{self, Machines, mqtt_address};
 use crate::{cpu, report};
 
 /// The time in which a node reports once.
@@ -66,10 +66,8 @@ impl ManyTenantsOptions {
         machines::enter_namespaces().await?;
         raise_open_files()?;
         for tenants in &self.tenants {
-            let folder = tempfile::tempdir()?;
-            let mut machines = Machines::new(folder.path(), Version::current()?).await?;
-            let figures = self.measure(&mut machines, *tenants).await;
-            machines.end().await?;
+            let figures =
+                Machines::with_new(async |machines| self.measure(machines, *tenants).await).await;
             report::print_json(&figures?);
         }
         Ok(())

@@ -23,7 +23,7 @@ use crate::compare::broker::Transport;
 use crate::compare::programs::{self, Program, ProgramPaths};
 use crate::compare::{say, source};
 use crate::interruption;
-use crate::machines::{self, Machines, Version};
+use crate::machines::{self, Machines};
 use crate::report::print_json;
 
 /// How long the load runs before a measurement, so that all its clients are connected.
@@ -90,20 +90,16 @@ impl NeighbourOptions {
 
     async fn measure_ephemeral(&self, table: &mut Table) -> anyhow::Result<()> {
         machines::enter_namespaces().await?;
-        let folder = tempfile::tempdir()?;
-        let mut machines = Machines::new(folder.path(), Version::current()?).await?;
-        let measuring = async {
+        Machines::with_new(async |machines| {
             machines.start_up_to(PERMANENT_NODES).await?;
             machines.start_ephemeral(PERMANENT_NODES).await?;
             machines.serves(PERMANENT_NODES).await?;
             // A new cluster still moves its leaders, which would disturb the first measurements.
             machines.settled().await?;
-            let installation = Installation::on_ephemeral_node(&machines, PERMANENT_NODES);
+            let installation = Installation::on_ephemeral_node(machines, PERMANENT_NODES);
             self.measure_tessera(&installation, table).await
-        };
-        let measured = measuring.await;
-        machines.end().await?;
-        measured
+        })
+        .await
     }
 
     async fn measure(&self, program: &mut Program, table: &mut Table) -> anyhow::Result<()> {

@@ -1,6 +1,6 @@
 //! A running broker, as rows see it.
 
-use std::net::SocketAddrV4;
+use std::net::{SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
 
 use super::tls::{Sessions, TlsClient};
@@ -9,7 +9,7 @@ use super::tls::{Sessions, TlsClient};
 #[derive(Clone)]
 pub(crate) struct Login {
     pub(crate) username: String,
-    pub(crate) password: String,
+    pub(crate) password: Option<String>,
 }
 
 impl std::fmt::Debug for Login {
@@ -38,8 +38,15 @@ pub(crate) enum Carrier {
 /// A port of a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct Port {
-    pub(crate) address: SocketAddrV4,
+    pub(crate) address: SocketAddr,
     pub(crate) carrier: Carrier,
+}
+
+/// Where a client connects, and as which user.
+#[derive(Debug, Clone)]
+pub(crate) struct Endpoint {
+    pub(crate) port: Port,
+    pub(crate) login: Option<Login>,
 }
 
 /// The ports of a broker for each transport, and the certificate that clients must trust (PEM).
@@ -68,6 +75,15 @@ pub(crate) struct Broker {
     pub(crate) further_nodes: Vec<(SocketAddrV4, u32)>,
 }
 
+impl From<&Broker> for Endpoint {
+    fn from(broker: &Broker) -> Self {
+        Self {
+            port: broker.port.clone(),
+            login: broker.login.clone(),
+        }
+    }
+}
+
 impl Ports {
     pub(crate) const fn address(&self, transport: Transport) -> SocketAddrV4 {
         match transport {
@@ -79,7 +95,7 @@ impl Ports {
 
     pub(crate) fn port(&self, transport: Transport) -> anyhow::Result<Port> {
         Ok(Port {
-            address: self.address(transport),
+            address: self.address(transport).into(),
             carrier: match transport {
                 Transport::Tcp => Carrier::Tcp,
                 Transport::WebSocket => Carrier::WebSocket,
@@ -102,7 +118,7 @@ impl Broker {
     pub(crate) fn nodes(&self) -> Vec<Self> {
         let further = self.further_nodes.iter().map(|&(address, pid)| Self {
             port: Port {
-                address,
+                address: address.into(),
                 carrier: Carrier::Tcp,
             },
             pid,

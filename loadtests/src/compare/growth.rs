@@ -8,10 +8,12 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::Serialize;
 
-use super::broker::Transport;
-use super::figure::Unit;
+use super::broker::{Broker, Transport};
+use super::figure::{Figure, Unit};
 use super::programs::Tessera;
-use super::rows::pairs::{self, Load};
+use super::rows::traffic::shapes::{self, Shape};
+use super::rows::traffic::{self, Placement};
+use super::rows::workload;
 use super::table::{Values, with_commas};
 use super::{raise_open_files, say, source};
 use crate::interruption;
@@ -22,7 +24,7 @@ const CONNECTIONS_OF_TENANTS: usize = 2_000;
 /// Each tenant has at least one pair of clients.
 const TENANTS_MAX: u64 = 1_000;
 const CONNECTIONS_MAX: u64 = 20_000;
-const LOADS: [Load; 2] = [pairs::QOS_0, pairs::QOS_1];
+const LOADS: [Shape; 2] = [shapes::PAIRS_QOS_0, shapes::PAIRS_QOS_1];
 
 /// Options of the scenario. It uses the running `tessera dev` of the ready file, if there is one.
 #[derive(Debug, Clone, Args)]
@@ -109,8 +111,11 @@ impl Growth {
                 for (values, load) in step.nanoseconds.iter_mut().zip(LOADS) {
                     let mut users = tessera.start(Transport::Tcp).await?.users();
                     users.truncate(step.tenants);
-                    let pairs = step.connections / 2;
-                    let measuring = move || pairs::run_many(load, pairs, &users, time);
+                    let shape = Shape {
+                        publishers: step.connections / 2,
+                        ..load
+                    };
+                    let measuring = move || throughput(shape, &users, time);
                     let figure = tokio::task::spawn_blocking(measuring).await??;
                     values.add(1e9 / figure.value);
                 }
@@ -125,6 +130,14 @@ impl Growth {
         say(&format!("\n{self}"));
         print_json(self);
     }
+}
+
+/// The pairs are divided equally among these users of one broker.
+fn throughput(shape: Shape, users: &[Broker], time: Duration) -> anyhow::Result<Figure> {
+    let broker = users.first().context("there is no user")?;
+    traffic::with_clients(shape, &Placement::among(users), |connections, exchange| {
+        workload::measure(shape.name, broker, connections, exchange, time)
+    })
 }
 
 impl Step {

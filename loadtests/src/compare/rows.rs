@@ -3,17 +3,14 @@
 //! A row checks that the broker did all the work. If not, it returns an error and no figure.
 
 mod connects;
-mod fan_out;
 mod handshakes;
 mod idle;
 mod latency;
 mod offline;
-pub(super) mod pairs;
 mod retain;
-mod shared;
 mod subscribe;
-mod traffic;
-mod workload;
+pub(super) mod traffic;
+pub(super) mod workload;
 
 use std::time::Duration;
 
@@ -94,10 +91,10 @@ impl Row {
     /// Measures the row once. The broker must have just started, and its port must have the row's transport.
     pub(crate) fn measure(self, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
         match self {
-            Self::PairsQos0 => pairs::run(pairs::QOS_0, broker, time),
-            Self::PairsQos1 => pairs::run(pairs::QOS_1, broker, time),
-            Self::FanOut => fan_out::run(broker, time),
-            Self::Shared => shared::run(broker, time),
+            Self::PairsQos0 => traffic::run(shapes::PAIRS_QOS_0, broker, time),
+            Self::PairsQos1 => traffic::run(shapes::PAIRS_QOS_1, broker, time),
+            Self::FanOut => traffic::run(shapes::FAN_OUT, broker, time),
+            Self::Shared => traffic::run(shapes::SHARED, broker, time),
             Self::Offline => offline::run(offline::Phase::Storing, broker, time),
             Self::Backlog => offline::run(offline::Phase::Delivering, broker, time),
             Self::Subscribe => subscribe::run(broker, time),
@@ -105,22 +102,10 @@ impl Row {
             Self::Connects => connects::run(broker, time),
             Self::Idle => idle::run(idle::TCP, broker),
             Self::Latency => latency::run(broker, time),
-            Self::WebsocketQos0 => {
-                let name = "Messages to one subscriber each over WebSocket, QoS 0, 64 B";
-                pairs::run(pairs::QOS_0.named(name), broker, time)
-            }
-            Self::WebsocketQos1 => {
-                let name = "Messages to one subscriber each over WebSocket, QoS 1, 256 B";
-                pairs::run(pairs::QOS_1.named(name), broker, time)
-            }
-            Self::TlsQos0 => {
-                let name = "Messages to one subscriber each over TLS, QoS 0, 64 B";
-                pairs::run(pairs::QOS_0.named(name), broker, time)
-            }
-            Self::TlsQos1 => {
-                let name = "Messages to one subscriber each over TLS, QoS 1, 256 B";
-                pairs::run(pairs::QOS_1.named(name), broker, time)
-            }
+            Self::WebsocketQos0 => traffic::run(shapes::WEBSOCKET_QOS_0, broker, time),
+            Self::WebsocketQos1 => traffic::run(shapes::WEBSOCKET_QOS_1, broker, time),
+            Self::TlsQos0 => traffic::run(shapes::TLS_QOS_0, broker, time),
+            Self::TlsQos1 => traffic::run(shapes::TLS_QOS_1, broker, time),
             Self::TlsFull => handshakes::run(Sessions::New, broker, time),
             Self::TlsResumed => handshakes::run(Sessions::Resumed, broker, time),
             Self::TlsIdle => idle::run(idle::TLS, broker),

@@ -1,7 +1,7 @@
 //! TLS for clients. All brokers get the same work: TLS 1.3 with one cipher suite and one kind of key exchange.
 
 use std::io::{Read, Write};
-use std::net::{IpAddr, SocketAddrV4};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -51,9 +51,9 @@ impl TlsClient {
     pub(crate) fn shake_hands<S: Read + Write>(
         &self,
         mut socket: S,
-        broker: SocketAddrV4,
+        broker: SocketAddr,
     ) -> anyhow::Result<StreamOwned<ClientConnection, S>> {
-        let name = ServerName::from(IpAddr::from(*broker.ip()));
+        let name = ServerName::from(broker.ip());
         let mut connection = ClientConnection::new(Arc::clone(&self.0), name)?;
         connection
             .complete_io(&mut socket)

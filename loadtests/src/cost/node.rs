@@ -58,7 +58,7 @@ impl CountedNode {
         let log = folder.join("counted-node.log");
         let mut process = Child::start(Path::new("env"), &arguments, log)?;
         wait_for_port(mqtt, Some(&mut process)).await?;
-        (broker.port.address, broker.pid) = (mqtt, process.pid);
+        (broker.port.address, broker.pid) = (mqtt.into(), process.pid);
         Ok(Self {
             counter: Counter {
                 pid: process.pid,

@@ -9,7 +9,7 @@ use tessera_mqtt::Qos;
 use super::connections::{Clients, Connections, Outboxes};
 use super::frames::{Frame, Kind};
 use super::packets::{self, Session};
-use crate::compare::broker::Broker;
+use crate::compare::broker::{Endpoint, Login};
 
 /// Clients that wait for an answer at the same time. More could overflow the queue of new connections.
 const UNANSWERED_MAX: usize = 50;
@@ -68,15 +68,16 @@ impl Clients for Leaving {
 /// Connects `count` clients. Their client identifiers are `role` with a number. Returns their numbers among all clients.
 pub(crate) fn connect(
     connections: &mut Connections,
-    broker: &Broker,
+    endpoint: impl Into<Endpoint>,
     session: Session,
     role: &str,
     count: usize,
 ) -> anyhow::Result<Range<usize>> {
     let mut acks = AckCounter::default();
+    let Endpoint { port, login } = endpoint.into();
     let first = connections.len();
-    for (sent, hello) in hellos(broker, session, role, count).enumerate() {
-        connections.open(&broker.port, &hello?)?;
+    for (sent, hello) in hellos(login.as_ref(), session, role, count).enumerate() {
+        connections.open(&port, &hello?)?;
         let enough = (sent + 1).saturating_sub(UNANSWERED_MAX);
         connections.serve_until(&mut acks, ANSWER_MAX, |acks| acks.0 >= enough)?;
     }
@@ -86,12 +87,11 @@ pub(crate) fn connect(
 
 /// The CONNECT packets of clients that have the same role.
 pub(crate) fn hellos(
-    broker: &Broker,
+    login: Option<&Login>,
     session: Session,
     role: &str,
     count: usize,
 ) -> impl Iterator<Item = anyhow::Result<Vec<u8>>> {
-    let login = broker.login.as_ref();
     (0..count).map(move |number| packets::connect(&format!("{role}-{number}"), session, login))
 }
 

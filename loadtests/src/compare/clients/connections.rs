@@ -15,7 +15,7 @@ use super::stream::Stream;
 use super::websocket::WebSocket;
 use crate::compare::broker::{Carrier, Port};
 
-/// Bytes that one read returns at most. No packet of a scenario is longer.
+/// Bytes that one read returns at most. A longer packet needs [`Connections::allow_payload`].
 const READ_BYTES_MAX: usize = 256 * 1024;
 /// Sockets that one turn serves at most.
 const EVENTS_MAX: usize = 256;
@@ -95,6 +95,11 @@ impl Connections {
             buffer: vec![0; READ_BYTES_MAX],
             opened: 0,
         })
+    }
+
+    /// Makes room for messages with a payload of this size.
+    pub(crate) fn allow_payload(&mut self, bytes: usize) {
+        self.buffer.resize(READ_BYTES_MAX + bytes, 0);
     }
 
     /// How many clients there are, with those whose connections have ended.
@@ -215,7 +220,7 @@ impl Connections {
             Err(error) => return Err(error).with_context(|| format!("reading of client {client}")),
         };
         let end = held + read;
-        let may_have_more = end == READ_BYTES_MAX || !stream.reads_all();
+        let may_have_more = end == self.buffer.len() || !stream.reads_all();
         let kept = match &mut connection.websocket {
             Some(websocket) => websocket.unwrap(&mut self.buffer[held..end])?,
             None => read,
@@ -231,7 +236,7 @@ impl Connections {
                 Split::Malformed => bail!("client {client} received a malformed packet"),
             }
         }
-        ensure!(rest.len() < READ_BYTES_MAX, "a packet is too long");
+        ensure!(rest.len() < self.buffer.len(), "a packet is too long");
         connection.partial.clear();
         connection.partial.extend_from_slice(rest);
         Ok(may_have_more)

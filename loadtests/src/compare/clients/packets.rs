@@ -34,7 +34,7 @@ pub(crate) fn connect(
     connect.keep_alive_seconds = KEEP_ALIVE_SECONDS;
     if let Some(login) = login {
         connect.username = Some(MqttString::try_from(login.username.as_str())?);
-        connect.password = Some(Password::new(login.password.clone()));
+        connect.password = login.password.clone().map(Password::new);
     }
     bytes_of(&Packet::Connect(Box::new(connect)))
 }
@@ -111,12 +111,17 @@ impl PublishTemplate {
 
     /// Appends the message with this number. The packet identifier follows from the number: see [`packet_id_of`].
     pub(crate) fn write(&self, number: u64, out: &mut Vec<u8>) {
+        self.write_with_id(number, packet_id_of(number), out);
+    }
+
+    /// The same with any packet identifier.
+    pub(crate) fn write_with_id(&self, number: u64, packet_id: u16, out: &mut Vec<u8>) {
         let start = out.len();
         out.extend_from_slice(&self.bytes);
         let payload = start + self.payload_at;
         out[payload..payload + NUMBER_BYTES].copy_from_slice(&number.to_be_bytes());
         if self.has_packet_id {
-            out[payload - 2..payload].copy_from_slice(&packet_id_of(number).to_be_bytes());
+            out[payload - 2..payload].copy_from_slice(&packet_id.to_be_bytes());
         }
     }
 }

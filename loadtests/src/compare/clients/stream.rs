@@ -1,7 +1,7 @@
 //! The socket of a client, with or without TLS.
 
 use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use mio::net::TcpStream;
@@ -78,13 +78,13 @@ impl Write for Stream {
     }
 }
 
-/// Connects from an address of this machine. The socket blocks.
-pub(crate) fn connect(source: Ipv4Addr, broker: SocketAddrV4) -> io::Result<std::net::TcpStream> {
-    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
-    if source != Ipv4Addr::LOCALHOST {
+/// Connects from an address of the loopback network, if the broker is in it. The socket blocks.
+pub(crate) fn connect(source: Ipv4Addr, broker: SocketAddr) -> io::Result<std::net::TcpStream> {
+    let socket = Socket::new(Domain::for_address(broker), Type::STREAM, None)?;
+    if source != Ipv4Addr::LOCALHOST && broker.is_ipv4() && broker.ip().is_loopback() {
         socket.bind(&SocketAddr::from((source, 0)).into())?;
     }
-    socket.connect(&SocketAddr::from(broker).into())?;
+    socket.connect(&broker.into())?;
     let stream = std::net::TcpStream::from(socket);
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(HANDSHAKE_MAX))?;

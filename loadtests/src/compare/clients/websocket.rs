@@ -4,7 +4,7 @@
 //! the broker as much as any other mask.
 
 use std::io::{self, Read, Write};
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use anyhow::{Context as _, bail, ensure};
 
@@ -19,10 +19,7 @@ const EIGHT_BYTES: u8 = 127;
 const MASK: [u8; 4] = [0; 4];
 
 /// Asks the broker for WebSocket, and waits for its answer.
-pub(crate) fn shake_hands(
-    mut stream: impl Read + Write,
-    broker: SocketAddrV4,
-) -> anyhow::Result<()> {
+pub(crate) fn shake_hands(mut stream: impl Read + Write, broker: SocketAddr) -> anyhow::Result<()> {
     let request = format!(
         "GET /mqtt HTTP/1.1\r\nHost: {broker}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
          Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\

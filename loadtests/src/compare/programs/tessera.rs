@@ -161,7 +161,7 @@ impl Tessera {
             .context("the ready file names no node")?;
         Ok(Broker {
             port: Port {
-                address,
+                address: address.into(),
                 carrier: Carrier::Tcp,
             },
             ca_file: ready.ca_file.clone(),
@@ -332,7 +332,7 @@ async fn create_tenant(api: &Client, slug: String, wait: Wait) -> anyhow::Result
     let created = tenant.create_credential(&create, wait).await?;
     let login = Login {
         username: created.credential.mqtt_username,
-        password: created.secret.expose().to_owned(),
+        password: Some(created.secret.expose().to_owned()),
     };
     Ok(Tenant { slug, login })
 }

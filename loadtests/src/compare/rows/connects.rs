@@ -40,7 +40,7 @@ struct Visitors {
 
 impl Visitors {
     fn new(broker: &Broker) -> anyhow::Result<Self> {
-        let hellos = hellos(broker, Session::Clean, "visitor", CLIENTS);
+        let hellos = hellos(broker.login.as_ref(), Session::Clean, "visitor", CLIENTS);
         Ok(Self {
             broker: broker.port.clone(),
             hellos: hellos.collect::<anyhow::Result<_>>()?,

@@ -1,7 +1,7 @@
 //! TLS connections that end after the handshake.
 
 use std::io::{self, ErrorKind, Write as _};
-use std::net::{Ipv4Addr, SocketAddrV4, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -57,7 +57,7 @@ fn repeat(clients: &mut [Client], time: Duration) -> anyhow::Result<u64> {
 struct Client {
     tls: TlsClient,
     source: Ipv4Addr,
-    broker: SocketAddrV4,
+    broker: SocketAddr,
     /// What the next handshake must be.
     expected: HandshakeKind,
 }
@@ -65,7 +65,7 @@ struct Client {
 impl Client {
     /// Connects once if later connections resume a session.
     fn new(
-        (broker, ca_file): (SocketAddrV4, &Path),
+        (broker, ca_file): (SocketAddr, &Path),
         source: Ipv4Addr,
         sessions: Sessions,
     ) -> anyhow::Result<Self> {
@@ -127,7 +127,7 @@ fn wait_for_end(mut socket: TcpStream) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::{SocketAddr, TcpListener};
+    use std::net::TcpListener;
     use std::sync::Arc;
 
     use tokio_rustls::rustls::crypto::aws_lc_rs::{Ticketer, default_provider};
@@ -165,9 +165,7 @@ mod tests {
         let ca_file = folder.path().join("ca.pem");
         let mut config = server(&ca_file)?;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        let SocketAddr::V4(address) = listener.local_addr()? else {
-            anyhow::bail!("the address is not of IPv4")
-        };
+        let address = listener.local_addr()?;
         // It is not joined: after an error of the client it would wait for ever.
         thread::spawn(move || {
             for _ in 0..times {

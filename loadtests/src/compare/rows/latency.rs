@@ -12,8 +12,8 @@ use hdrhistogram::Histogram;
 use rustix::thread::set_current_timer_slack;
 use tessera_mqtt::Qos;
 
-use super::pairs;
-use super::workload::WARM_UP;
+use super::traffic;
+use super::workload::{LATENCY_MAX_US, WARM_UP, wait_until};
 use crate::compare::broker::Broker;
 use crate::compare::clients::blocking::BlockingClient;
 use crate::compare::clients::packets::{PublishTemplate, number_of};
@@ -23,15 +23,13 @@ use crate::compare::figure::{Figure, Unit};
 const INTERVAL: Duration = Duration::from_millis(10);
 const PAYLOAD_BYTES: usize = 64;
 const TOPIC: &str = "compare/latency/data";
-/// The histogram counts longer latencies as this one.
-pub(super) const LATENCY_MAX_US: u64 = 60_000_000;
 
 pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
     let alone = measure(broker, time).context("alone")?;
     let neighbour = broker.neighbour();
     let is_over = AtomicBool::new(false);
     let (beside, flood) = std::thread::scope(|scope| {
-        let flood = scope.spawn(|| pairs::flood(&neighbour, &is_over));
+        let flood = scope.spawn(|| traffic::flood(&neighbour, &is_over));
         let beside = measure(broker, time);
         is_over.store(true, Ordering::Relaxed);
         (beside, flood.join())
@@ -102,14 +100,6 @@ fn send(mut publisher: BlockingClient, begin: Instant, messages: u32) -> anyhow:
         publisher.send(&out)?;
     }
     Ok(())
-}
-
-#[expect(
-    clippy::disallowed_methods,
-    reason = "this thread has nothing else to do, and timers of tokio are late by up to 1 ms"
-)]
-pub(super) fn wait_until(then: Instant) {
-    std::thread::sleep(then.saturating_duration_since(Instant::now()));
 }
 
 fn receive(

@@ -1,11 +1,12 @@
-//! The traffic of fleets: many devices with few messages each, mostly to persistent sessions that are connected.
+//! Messages from publishers to subscribers. All rows that count such messages use it, and so do `growth` and `pairs`.
 //!
 //! # Contents
-//! - [`shapes`]: who sends how much to whom in each row.
+//! - [`shapes`]: who sends how much to whom in each row. [`placement`]: where they connect.
 //! - [`exchange`]: the clients, which check that each message arrives once.
 
 mod exchange;
-pub(super) mod shapes;
+mod placement;
+pub(crate) mod shapes;
 
 use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,45 +16,67 @@ use anyhow::{anyhow, ensure};
 use mio::Waker;
 use rustix::thread::set_current_timer_slack;
 
-use super::latency::wait_until;
-use super::workload::{self, WARM_UP, Workload as _};
+use super::workload::{self, WARM_UP, Workload as _, wait_until};
 use crate::compare::broker::Broker;
-use crate::compare::clients::arrivals;
 use crate::compare::clients::connections::Connections;
-use crate::compare::clients::packets::Session;
 use crate::compare::figure::{CpuMeter, Figure, Unit};
 use crate::compare::footprint::Counters;
 use exchange::Exchange;
+pub(crate) use placement::Placement;
 use shapes::{Pace, Rate, Shape};
 
 pub(crate) fn run(shape: Shape, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
-    let figures = measure(shape, broker, time);
-    // Tessera keeps its data from row to row. So the sessions must end, also after a failure.
-    let ended = end_sessions(shape, broker);
-    figures.and_then(|figures| ended.map(|()| figures))
+    let placement = Placement::on_nodes(broker);
+    with_clients(shape, &placement, |connections, exchange| {
+        match shape.pace {
+            Pace::InFlight(_) => {
+                let figure = workload::measure(shape.name, broker, connections, exchange, time)?;
+                Ok(vec![figure])
+            }
+            Pace::Rate(rate) => with_timer(rate, &connections.waker()?, exchange.begin, || {
+                measure_at_rate((shape.name, rate), broker, connections, exchange, time)
+            }),
+        }
+    })
 }
 
-fn measure(shape: Shape, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
-    let mut connections = Connections::new()?;
-    for role in roles(shape) {
-        role.connect(&mut connections, broker)?;
-    }
-    let filters = (shape.publishers..).zip(shape.filters());
-    arrivals::subscribe(&mut connections, filters, shape.qos)?;
+/// Connects the clients of a shape, and lets `work` serve them. Then it ends their sessions.
+pub(crate) fn with_clients<T>(
+    shape: Shape,
+    placement: &Placement,
+    work: impl FnOnce(&mut Connections, &mut Exchange) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let done = placement.connect(shape).and_then(|mut connections| {
+        let mut exchange = Exchange::start(shape, &mut connections.out)?;
+        work(&mut connections, &mut exchange)
+    });
+    // Tessera keeps its data from row to row. So the sessions must end, also after a failure.
+    let ended = placement.end_sessions(shape);
+    done.and_then(|done| ended.map(|()| done))
+}
 
-    let mut exchange = Exchange::start(shape, &mut connections.out)?;
-    let rate = match shape.pace {
-        Pace::InFlight { name, .. } => {
-            let figure = workload::measure(name, broker, &mut connections, &mut exchange, time)?;
-            return Ok(vec![figure]);
+/// Sends as much as the broker takes, until `is_over`.
+pub(crate) fn flood(broker: &Broker, is_over: &AtomicBool) -> anyhow::Result<()> {
+    let placement = Placement::on_nodes(broker);
+    with_clients(shapes::PAIRS_QOS_0, &placement, |connections, exchange| {
+        while !is_over.load(Ordering::Relaxed) {
+            connections.turn(exchange)?;
         }
-        Pace::Rate(rate) => rate,
-    };
-    let (waker, begin) = (connections.waker()?, exchange.begin);
+        ensure!(exchange.done() > 0, "the flood has sent nothing");
+        Ok(())
+    })
+}
+
+fn with_timer(
+    rate: Rate,
+    waker: &Waker,
+    begin: Instant,
+    measure: impl FnOnce() -> anyhow::Result<Vec<Figure>>,
+) -> anyhow::Result<Vec<Figure>> {
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
-        let waking = scope.spawn(|| wake_when_due(&waker, begin, rate, &is_over));
-        let figures = measure_at_rate(rate, broker, &mut connections, &mut exchange, time);
+        let waking = scope.spawn(|| wake_when_due(waker, begin, rate, &is_over));
+        let figures = measure();
         is_over.store(true, Ordering::Relaxed);
         let woken = waking.join();
         woken.map_err(|_panic| anyhow!("the timer has panicked"))??;
@@ -78,7 +101,7 @@ fn wake_when_due(
 
 #[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
 fn measure_at_rate(
-    rate: Rate,
+    (name, rate): (&'static str, Rate),
     broker: &Broker,
     connections: &mut Connections,
     exchange: &mut Exchange,
@@ -93,7 +116,7 @@ fn measure_at_rate(
     ensure!(messages > 0, "no message has arrived within {time:?}");
     let used = Counters::read(&pids)?.since(&counters);
     let names = rate.names;
-    let throughput = names.throughput.map(|name| meter.figure(name, messages));
+    let throughput = rate.has_throughput.then(|| meter.figure(name, messages));
     let throughput = throughput.transpose()?;
     workload::finish(connections, exchange)?;
 
@@ -107,60 +130,4 @@ fn measure_at_rate(
     ];
     let figures = figures.map(|(name, unit, value)| Figure { name, unit, value });
     Ok(throughput.into_iter().chain(figures).collect())
-}
-
-/// Connects each persistent session once more, as one that ends with its connection.
-fn end_sessions(shape: Shape, broker: &Broker) -> anyhow::Result<()> {
-    let mut connections = Connections::new()?;
-    for mut role in roles(shape) {
-        if role.session == Session::Stored {
-            role.session = Session::Clean;
-            role.connect(&mut connections, broker)?;
-        }
-    }
-    let all = 0..connections.len();
-    arrivals::disconnect(&mut connections, all)
-}
-
-/// The publishers or the subscribers of a row.
-#[derive(Debug, Clone, Copy)]
-struct Role {
-    name: &'static str,
-    session: Session,
-    clients: usize,
-    /// The node of a cluster that its first clients use.
-    first_node: usize,
-}
-
-/// The publishers are the first clients. In a cluster, the two clients of a pair use different nodes.
-const fn roles(shape: Shape) -> [Role; 2] {
-    [
-        Role {
-            name: "sender",
-            session: shape.publisher_session,
-            clients: shape.publishers,
-            first_node: 0,
-        },
-        Role {
-            name: "receiver",
-            session: shape.subscriber_session,
-            clients: shape.subscribers(),
-            first_node: 1,
-        },
-    ]
-}
-
-impl Role {
-    /// Divides the clients equally among the nodes.
-    fn connect(self, connections: &mut Connections, broker: &Broker) -> anyhow::Result<()> {
-        let nodes = broker.nodes();
-        let clients_before = |part: usize| self.clients * part / nodes.len();
-        for part in 0..nodes.len() {
-            let node = &nodes[(self.first_node + part) % nodes.len()];
-            let count = clients_before(part + 1) - clients_before(part);
-            let name = format!("{}-{part}", self.name);
-            arrivals::connect(connections, node, self.session, &name, count)?;
-        }
-        Ok(())
-    }
 }

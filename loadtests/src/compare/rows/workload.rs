@@ -10,6 +10,8 @@ use crate::compare::figure::{CpuMeter, Figure};
 
 /// Load before a measurement begins.
 pub(crate) const WARM_UP: Duration = Duration::from_secs(1);
+/// Histograms count longer latencies as this one.
+pub(super) const LATENCY_MAX_US: u64 = 60_000_000;
 /// How long the clients may take to finish.
 const FINISH_MAX: Duration = Duration::from_secs(15);
 
@@ -53,7 +55,7 @@ pub(crate) fn measure(
 }
 
 /// Lets the clients finish what they have begun. Returns an error if they cannot.
-pub(super) fn finish(
+pub(crate) fn finish(
     connections: &mut Connections,
     workload: &mut impl Workload,
 ) -> anyhow::Result<()> {
@@ -63,7 +65,7 @@ pub(super) fn finish(
         .context("messages, acknowledgements or ends of connections are missing")
 }
 
-pub(super) fn work_for(
+pub(crate) fn work_for(
     connections: &mut Connections,
     workload: &mut impl Workload,
     time: Duration,
@@ -75,4 +77,12 @@ pub(super) fn work_for(
         connections.turn(workload)?;
     }
     Ok(())
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "this thread has nothing else to do, and timers of tokio are late by up to 1 ms"
+)]
+pub(super) fn wait_until(then: Instant) {
+    std::thread::sleep(then.saturating_duration_since(Instant::now()));
 }

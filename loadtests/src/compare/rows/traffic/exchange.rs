@@ -1,7 +1,7 @@
 //! The publishers and subscribers of a [`Shape`]. They check that each message arrives once, and is acknowledged.
 //!
 //! A message has a position among those of its publisher. Its number counts the messages of all publishers as if they took
-//! turns, so it tells the publisher, the position, and at a fixed rate when the message was due.
+//! turns, so it tells the publisher and the position.
 
 use std::collections::VecDeque;
 use std::time::Instant;
@@ -10,39 +10,52 @@ use anyhow::{Context as _, bail, ensure};
 use hdrhistogram::Histogram;
 use tessera_mqtt::Qos;
 
-use super::shapes::{Audience, Pace, Shape, topic};
+use super::shapes::{Audience, Pace, Shape};
+use crate::compare::clients::arrivals::check_connack;
 use crate::compare::clients::connections::{Clients, Outboxes};
 use crate::compare::clients::frames::{Frame, Kind};
-use crate::compare::clients::packets::{self, PublishTemplate, number_of};
-use crate::compare::rows::latency::LATENCY_MAX_US;
-use crate::compare::rows::workload::{WARM_UP, Workload};
+use crate::compare::clients::packets::{self, PublishTemplate, number_of, packet_id_of};
+use crate::compare::rows::workload::{LATENCY_MAX_US, WARM_UP, Workload};
+
+/// Messages that one publisher sends to an offline session at most. `flashmq` queues no more than 65,535 for a session.
+const OFFLINE_MESSAGES_MAX: u64 = 65_000;
+
+/// A message that has not reached everybody.
+#[derive(Debug)]
+struct Pending {
+    /// How many copies have not arrived.
+    missing: usize,
+    /// `None`: its latency is not measured.
+    due: Option<Instant>,
+}
 
 #[derive(Debug)]
 struct Publisher {
     message: PublishTemplate,
     /// The position of its first message that has not reached everybody.
     delivered: u64,
-    /// For that message and each later one: how many copies have not arrived.
-    missing: VecDeque<usize>,
+    /// That message and each later one.
+    pending: VecDeque<Pending>,
+    /// A message of QoS 0 counts when it is sent.
     acknowledged: u64,
 }
 
 impl Publisher {
     fn sent(&self) -> u64 {
-        self.delivered + self.missing.len() as u64
+        self.delivered + self.pending.len() as u64
     }
 
-    fn in_flight(&self) -> u64 {
-        self.sent() - self.delivered.min(self.acknowledged)
-    }
-
-    /// Notes that a copy has arrived. Returns `None` if none was missing.
-    fn deliver(&mut self, position: u64) -> Option<()> {
+    /// Notes that a copy has arrived, and how long it took. Returns `None` if none was missing.
+    fn deliver(&mut self, position: u64, latency: &mut Histogram<u64>) -> Option<()> {
         let at = usize::try_from(position.checked_sub(self.delivered)?).ok()?;
-        let missing = self.missing.get_mut(at)?;
-        *missing = missing.checked_sub(1)?;
-        while self.missing.front() == Some(&0) {
-            self.missing.pop_front();
+        let message = self.pending.get_mut(at)?;
+        message.missing = message.missing.checked_sub(1)?;
+        if let Some(due) = message.due {
+            let took = u64::try_from(due.elapsed().as_micros()).unwrap_or(u64::MAX);
+            latency.saturating_record(took.max(1));
+        }
+        while self.pending.front().is_some_and(|first| first.missing == 0) {
+            self.pending.pop_front();
             self.delivered += 1;
         }
         Some(())
@@ -51,7 +64,7 @@ impl Publisher {
 
 /// All clients. The publishers are the first ones, and the subscribers follow.
 #[derive(Debug)]
-pub(super) struct Exchange {
+pub(crate) struct Exchange {
     shape: Shape,
     publishers: Vec<Publisher>,
     /// How many messages each subscriber has received.
@@ -61,8 +74,10 @@ pub(super) struct Exchange {
     is_stopping: bool,
     /// When the first message was due.
     pub(super) begin: Instant,
-    /// Microseconds from when a message was due until it arrived. Only at a fixed rate, and without the warm-up.
-    pub(super) latency: Histogram<u64>,
+    /// Whether the latency of the next messages is measured. At a fixed rate, that of all after the warm-up is.
+    pub(crate) is_timed: bool,
+    /// Microseconds from when a message was due until it arrived.
+    pub(crate) latency: Histogram<u64>,
 }
 
 impl Exchange {
@@ -78,9 +93,14 @@ impl Exchange {
     fn new(shape: Shape) -> anyhow::Result<Self> {
         let publisher = |at| {
             Ok(Publisher {
-                message: PublishTemplate::new(&topic(at), shape.qos, false, shape.payload_bytes)?,
+                message: PublishTemplate::new(
+                    &shape.topic(at),
+                    shape.qos,
+                    false,
+                    shape.payload_bytes,
+                )?,
                 delivered: 0,
-                missing: VecDeque::new(),
+                pending: VecDeque::new(),
                 acknowledged: 0,
             })
         };
@@ -92,24 +112,62 @@ impl Exchange {
             sent: 0,
             deliveries: 0,
             is_stopping: false,
+            is_timed: false,
             latency: Histogram::new_with_bounds(1, LATENCY_MAX_US, 3)?,
             begin: Instant::now(),
         })
     }
 
+    /// Whether the subscribers have received everything.
+    pub(crate) fn is_delivered(&self) -> bool {
+        let mut publishers = self.publishers.iter();
+        publishers.all(|publisher| publisher.pending.is_empty())
+    }
+
+    /// For how many of its messages a publisher waits.
+    fn in_flight(&self, at: usize) -> u64 {
+        let publisher = &self.publishers[at];
+        let done = match self.shape.is_offline() {
+            true => publisher.acknowledged,
+            false => publisher.acknowledged.min(publisher.delivered),
+        };
+        publisher.sent() - done
+    }
+
+    fn may_send(&self, at: usize) -> bool {
+        let is_queue_full =
+            self.shape.is_offline() && self.publishers[at].sent() >= OFFLINE_MESSAGES_MAX;
+        let has_room =
+            matches!(self.shape.pace, Pace::InFlight(window) if self.in_flight(at) < window);
+        has_room && !is_queue_full && !self.is_stopping
+    }
+
     fn fill_window(&mut self, publisher: usize, out: &mut Outboxes) {
-        if let Pace::InFlight { messages, .. } = self.shape.pace {
-            while !self.is_stopping && self.publishers[publisher].in_flight() < messages {
-                self.publish(publisher, out.of(publisher));
-            }
+        while self.may_send(publisher) {
+            let due = self.is_timed.then(Instant::now);
+            self.publish(publisher, due, out.of(publisher));
         }
     }
 
-    fn publish(&mut self, at: usize, out: &mut Vec<u8>) {
+    fn acknowledge(&mut self, at: usize) -> anyhow::Result<()> {
+        let publisher = &mut self.publishers[at];
+        ensure!(
+            publisher.acknowledged < publisher.sent(),
+            "publisher {at} got too many acknowledgements"
+        );
+        publisher.acknowledged += 1;
+        Ok(())
+    }
+
+    fn publish(&mut self, at: usize, due: Option<Instant>, out: &mut Vec<u8>) {
         let publisher = &mut self.publishers[at];
         let number = publisher.sent() * self.shape.publishers as u64 + at as u64;
-        publisher.message.write(number, out);
-        publisher.missing.push_back(self.shape.copies());
+        // Identifiers from the number would repeat within a window, for some counts of publishers.
+        let packet_id = packet_id_of(publisher.sent());
+        publisher.message.write_with_id(number, packet_id, out);
+        let missing = self.shape.copies();
+        publisher.pending.push_back(Pending { missing, due });
+        publisher.acknowledged += u64::from(self.shape.qos == Qos::AtMostOnce);
         self.sent += 1;
     }
 
@@ -124,31 +182,30 @@ impl Exchange {
         let (publisher, position) = self.origin(number)?;
         let is_next = position == self.received[subscriber];
         let is_expected = match self.shape.audience {
-            Audience::Partner => is_next && publisher == subscriber,
+            Audience::Partner | Audience::OfflinePartner => is_next && publisher == subscriber,
             Audience::AllOf(_) => is_next,
             // The members read their sockets in any order.
             Audience::OneOf(_) => true,
         };
         ensure!(
-            is_expected && self.publishers[publisher].deliver(position).is_some(),
+            is_expected
+                && self.publishers[publisher]
+                    .deliver(position, &mut self.latency)
+                    .is_some(),
             "subscriber {subscriber} did not expect message {position} of publisher {publisher}"
         );
         self.received[subscriber] += 1;
         self.deliveries += 1;
-        if let Pace::Rate(rate) = self.shape.pace
-            && rate.due(number) >= WARM_UP
-        {
-            let took = self.begin.elapsed().saturating_sub(rate.due(number));
-            let took = u64::try_from(took.as_micros())?;
-            self.latency.saturating_record(took.max(1));
-        }
         Ok(publisher)
     }
 }
 
 impl Workload for Exchange {
     fn done(&self) -> u64 {
-        self.deliveries
+        match self.shape.is_offline() {
+            true => self.publishers.iter().map(|one| one.acknowledged).sum(),
+            false => self.deliveries,
+        }
     }
 
     fn stop(&mut self) {
@@ -156,8 +213,7 @@ impl Workload for Exchange {
     }
 
     fn is_finished(&self) -> bool {
-        let mut publishers = self.publishers.iter();
-        publishers.all(|publisher| publisher.in_flight() == 0)
+        (0..self.shape.publishers).all(|publisher| self.in_flight(publisher) == 0)
     }
 
     fn send_due(&mut self, out: &mut Outboxes) -> anyhow::Result<()> {
@@ -165,7 +221,9 @@ impl Workload for Exchange {
             let now = self.begin.elapsed();
             while rate.due(self.sent) <= now {
                 let (publisher, _) = self.origin(self.sent)?;
-                self.publish(publisher, out.of(publisher));
+                let after = rate.due(self.sent);
+                let due = (after >= WARM_UP).then(|| self.begin + after);
+                self.publish(publisher, due, out.of(publisher));
             }
         }
         Ok(())
@@ -181,11 +239,13 @@ impl Clients for Exchange {
     ) -> anyhow::Result<()> {
         let subscriber = client.checked_sub(self.shape.publishers);
         match (packet.kind(), packet.packet_id(), subscriber) {
-            (Kind::Publish, Some(id), Some(subscriber)) => {
-                out.of(client).extend(match self.shape.qos {
-                    Qos::AtMostOnce | Qos::AtLeastOnce => packets::puback(id),
-                    Qos::ExactlyOnce => packets::pubrec(id),
-                });
+            (Kind::Publish, id, Some(subscriber)) => {
+                match (self.shape.qos, id) {
+                    (Qos::AtMostOnce, None) => {}
+                    (Qos::AtLeastOnce, Some(id)) => out.of(client).extend(packets::puback(id)),
+                    (Qos::ExactlyOnce, Some(id)) => out.of(client).extend(packets::pubrec(id)),
+                    _ => bail!("subscriber {subscriber} received a message with another QoS"),
+                }
                 let number = packet.tail(self.shape.payload_bytes).and_then(number_of);
                 let number = number.context("a message has another length")?;
                 let publisher = self.receive(subscriber, number)?;
@@ -194,8 +254,11 @@ impl Clients for Exchange {
             (Kind::PubRel, Some(id), Some(_)) => out.of(client).extend(packets::pubcomp(id)),
             (Kind::PubRec, Some(id), None) => out.of(client).extend(packets::pubrel(id)),
             (Kind::PubAck | Kind::PubComp, Some(_), None) => {
-                self.publishers[client].acknowledged += 1;
+                self.acknowledge(client)?;
                 self.fill_window(client, out);
+            }
+            (Kind::ConnAck, _, Some(_)) if self.shape.is_offline() => {
+                check_connack(client, packet)?;
             }
             _ => bail!("client {client} received {packet:?}"),
         }
@@ -206,7 +269,7 @@ impl Clients for Exchange {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compare::rows::traffic::shapes::DEVICES;
+    use crate::compare::rows::traffic::shapes::{DEVICES, PAIRS_QOS_0};
 
     /// Each publisher has sent two messages, and the broker has acknowledged them.
     fn sent(publishers: usize, audience: Audience) -> Exchange {
@@ -217,8 +280,8 @@ mod tests {
         };
         let mut exchange = Exchange::new(shape).unwrap();
         for at in (0..publishers).chain(0..publishers) {
-            exchange.publish(at, &mut Vec::new());
-            exchange.publishers[at].acknowledged += 1;
+            exchange.publish(at, None, &mut Vec::new());
+            exchange.acknowledge(at).unwrap();
         }
         exchange
     }
@@ -234,6 +297,30 @@ mod tests {
         }
         assert!(exchange.is_finished());
         assert!(exchange.receive(0, 4).is_err(), "never sent");
+    }
+
+    #[test]
+    fn a_message_of_qos_0_must_arrive_and_gets_no_acknowledgement() {
+        let mut exchange = Exchange::new(PAIRS_QOS_0).unwrap();
+        exchange.publish(0, Some(Instant::now()), &mut Vec::new());
+        assert!(exchange.acknowledge(0).is_err());
+        assert!(!exchange.is_finished());
+        exchange.receive(0, 0).unwrap();
+        assert!(exchange.is_finished());
+        assert_eq!(exchange.latency.len(), 1);
+    }
+
+    #[test]
+    fn messages_for_an_offline_partner_count_when_acknowledged_and_must_arrive_later() {
+        let mut exchange = sent(1, Audience::OfflinePartner);
+        assert!(exchange.is_finished());
+        assert_eq!(exchange.done(), 2);
+        assert!(exchange.receive(0, 1).is_err(), "the first one is lost");
+        for number in [0, 1] {
+            assert!(!exchange.is_delivered());
+            exchange.receive(0, number).unwrap();
+        }
+        assert!(exchange.is_delivered());
     }
 
     #[test]
@@ -253,8 +340,8 @@ mod tests {
         exchange.receive(0, 0).unwrap();
         assert!(exchange.receive(0, 0).is_err());
         exchange.receive(0, 1).unwrap();
-        assert_eq!(exchange.publishers[0].in_flight(), 2);
+        assert_eq!(exchange.in_flight(0), 2);
         exchange.receive(1, 0).unwrap();
-        assert_eq!(exchange.publishers[0].in_flight(), 1);
+        assert_eq!(exchange.in_flight(0), 1);
     }
 }

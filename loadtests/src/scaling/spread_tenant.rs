@@ -3,23 +3,18 @@
 //! Devices connect to all nodes in turn, as a load balancer would have it. Afterwards every session and every retained
 //! message is read back.
 
-use std::time::Instant;
-
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use serde::Serialize;
 use tessera_mqtt::{Message, Qos, TopicName};
 use tokio::task::JoinSet;
-use tokio::time::sleep;
 
+use super::nodes::{Held, Nodes, PerNode, Topology};
+use super::{Load, PAYLOAD};
 use crate::client::Client;
-use crate::cluster_cost::{IDLE, PerNode, cpu_ms_during, disk_bytes};
 use crate::contract_rounds::tenants;
-use crate::machines::{self, Machines, Version, mqtt_address};
 use crate::target::Target;
-use crate::{memory, report};
 
-const PAYLOAD: &[u8] = &[0; 256];
 /// Clients that work at the same time. Each cluster size of the default divides it.
 const WORKERS: usize = 72;
 /// Messages that a publisher sends at once.
@@ -34,11 +29,11 @@ pub(crate) struct SpreadOptions {
     #[arg(long, value_delimiter = ',', default_value = "3,6,9", value_parser = clap::value_parser!(u16).range(3..=32))]
     nodes: Vec<u16>,
     #[command(flatten)]
-    load: Load,
+    contents: Contents,
 }
 
 #[derive(Debug, Clone, Copy, Args)]
-struct Load {
+struct Contents {
     /// Stored sessions, each with one subscription
     #[arg(long, default_value_t = 20_000, value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(1..))]
     sessions: usize,
@@ -56,11 +51,8 @@ struct Shares {
     fill_ms: u128,
     /// For filling.
     cpu_ms: PerNode,
-    /// Keys and values.
-    stored_bytes: PerNode,
-    /// Blocks of its database files.
-    disk_bytes: PerNode,
-    memory_bytes: PerNode,
+    #[serde(flatten)]
+    held: Held,
     /// Of the fullest node. 100: exactly the even share of what the fullest node of the first cluster stores.
     percent_of_share: u64,
 }
@@ -68,20 +60,10 @@ struct Shares {
 impl SpreadOptions {
     /// Prints one line of JSON for each size. Fails if a node stores too much.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
-        machines::enter_namespaces().await?;
-        let (mut first_total, mut percent_max) = (None, 0);
-        for nodes in self.nodes.iter().copied() {
-            let folder = tempfile::tempdir()?;
-            let mut machines = Machines::new(folder.path(), Version::current()?).await?;
-            let measured = self.load.measure(&mut machines, nodes.into()).await;
-            machines.end().await?;
-            let mut shares = measured?;
-            let total = shares.stored_bytes.max * u64::from(nodes);
-            let percent = (total * 100).checked_div(*first_total.get_or_insert(total));
-            shares.percent_of_share = percent.context("nothing is stored")?;
-            percent_max = shares.percent_of_share.max(percent_max);
-            report::print_json(&shares);
-        }
+        let topologies = self.nodes.iter().copied().map(Topology::permanent);
+        let all = super::run(topologies, &self.contents).await?;
+        let percents = all.iter().map(|shares| shares.percent_of_share);
+        let percent_max = percents.max().unwrap_or(0);
         ensure!(
             percent_max <= SHARE_PERCENT_MAX,
             "a node stores {percent_max} % of its share, and {SHARE_PERCENT_MAX} % are allowed"
@@ -90,47 +72,42 @@ impl SpreadOptions {
     }
 }
 
-impl Load {
-    async fn measure(self, machines: &mut Machines, nodes: usize) -> anyhow::Result<Shares> {
-        machines.start_up_to(nodes).await?;
-        let made =
-            tenants::make_with_spread(&machines.control_plane.ready_file(), "spread", 1, 1).await?;
-        let tenant = made.first().context("no tenant was made")?;
-        let targets = Vec::from_iter((0..nodes).map(|node| tenant.at(mqtt_address(node))));
-        // Meanwhile every node gets the tenant's routes.
-        sleep(IDLE).await;
-        machines.settled().await?;
+impl Load for Contents {
+    type Figures = Shares;
 
-        let pids = (0..nodes)
-            .map(|node| machines.pid(node))
-            .collect::<anyhow::Result<Vec<_>>>()?;
-        let begun = Instant::now();
+    async fn measure(
+        &self,
+        nodes: &mut Nodes<'_>,
+        first: Option<&Shares>,
+    ) -> anyhow::Result<Shares> {
+        let made = tenants::make_with_spread(&nodes.ready_file(), "spread", 1, 1).await?;
+        let tenant = made.first().context("no tenant was made")?;
+        let targets = Vec::from_iter((0..WORKERS).map(|worker| nodes.target(tenant, worker)));
+        // Meanwhile every node gets the tenant's routes.
+        nodes.rest().await?;
         let filling = async {
             on_all_workers(&targets, |target, worker| self.subscribe(target, worker)).await?;
             on_all_workers(&targets, |target, worker| self.publish(target, worker)).await
         };
-        let (cpu_ms, filled) = cpu_ms_during(&pids, filling).await?;
-        let fill_ms = filled.map(|()| begun.elapsed().as_millis())?;
-        sleep(IDLE).await;
-        let members = machines.settled().await?.members;
-        let shares = Shares {
-            nodes,
-            fill_ms,
-            cpu_ms: cpu_ms.into_iter().collect(),
-            stored_bytes: members.iter().map(|member| member.bytes).collect(),
-            disk_bytes: (0..nodes)
-                .map(|node| disk_bytes(&machines.data_folder(node)))
-                .collect::<Result<_, _>>()?,
-            memory_bytes: pids
-                .iter()
-                .map(|pid| memory::anonymous(*pid))
-                .collect::<anyhow::Result<_>>()?,
-            percent_of_share: 0,
-        };
+        let (spent, ()) = nodes.time(filling).await?;
+        let cluster = nodes.rest().await?;
+        let (held, count) = (nodes.held(&cluster)?, nodes.serving().len());
         on_all_workers(&targets, |target, worker| self.read_back(target, worker)).await?;
-        Ok(shares)
-    }
 
+        let total = held.stored_bytes.max * count as u64;
+        let first_total = first.map(|first| first.held.stored_bytes.max * first.nodes as u64);
+        let percent = (total * 100).checked_div(first_total.unwrap_or(total));
+        Ok(Shares {
+            nodes: count,
+            fill_ms: spent.took.as_millis(),
+            cpu_ms: spent.cpu_ms,
+            held,
+            percent_of_share: percent.context("nothing is stored")?,
+        })
+    }
+}
+
+impl Contents {
     async fn subscribe(self, target: Target, worker: usize) -> anyhow::Result<()> {
         for number in (worker..self.sessions).step_by(WORKERS) {
             let (mut device, _) = Client::resume(&target, &format!("device-{number}")).await?;
@@ -184,7 +161,7 @@ async fn on_all_workers<F>(
 where
     F: Future<Output = anyhow::Result<()>> + Send + 'static,
 {
-    let workers = targets.iter().cycle().zip(0..WORKERS);
+    let workers = targets.iter().zip(0..);
     let jobs: JoinSet<_> = workers
         .map(|(target, worker)| work(target.clone(), worker))
         .collect();
