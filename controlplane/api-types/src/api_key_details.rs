@@ -1,15 +1,12 @@
-//! API keys with their scopes and expiry. [`api_keys`](crate::api_keys) and [`whoami`](crate::whoami) have the same as
-//! programs of the first release know them.
+//! API keys: how a program says who it is to this API, and what it may do.
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::{ApiKeyId, KeyId, OrganizationId, TenantId};
+use tessera_tenancy::{ApiKeyId, KeyId, OrganizationId, TenantId, TenantSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::api_keys::{ApiKey, ApiKeyCreate, Role};
 use crate::named::DisplayName;
 use crate::secret::Secret;
-use crate::whoami::{Whoami, WhoamiTenant};
 
 /// An API key without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -129,25 +126,29 @@ pub struct WhoamiOrganization {
     pub slug: String,
 }
 
-impl From<ApiKey> for ApiKeyDetails {
-    /// With all scopes of its role, for ever.
-    fn from(key: ApiKey) -> Self {
-        Self {
-            id: key.id,
-            name: key.name,
-            role: key.role,
-            scopes: None,
-            key_id: key.key_id,
-            tenant: key.tenant,
-            organization: None,
-            revision: key.revision,
-            created_at: key.created_at,
-            created_by: None,
-            expires_at: None,
-            last_used_at: None,
-            config_revision: key.config_revision,
-        }
-    }
+/// What an API key may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// Everything.
+    PlatformAdmin,
+    /// Reads everything that is not a tenant's payload.
+    PlatformViewer,
+    /// Everything inside its tenant but its plan, its quotas and its existence.
+    TenantAdmin,
+    /// Reads inside its tenant.
+    TenantViewer,
+}
+
+/// The tenant of a tenant's key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WhoamiTenant {
+    /// `ten_…`
+    #[schema(value_type = String)]
+    pub id: TenantId,
+    /// Its slug.
+    #[schema(value_type = String)]
+    pub slug: TenantSlug,
 }
 
 impl CreatedApiKey {
@@ -164,27 +165,6 @@ impl NewApiKey {
             name: name.into(),
             role,
             scopes: None,
-            expires_at: None,
-        }
-    }
-}
-
-impl From<ApiKeyCreate> for NewApiKey {
-    fn from(create: ApiKeyCreate) -> Self {
-        Self::new(create.name, create.role)
-    }
-}
-
-impl From<Whoami> for WhoamiDetails {
-    /// Without an organization and an expiry.
-    fn from(whoami: Whoami) -> Self {
-        Self {
-            api_key: whoami.api_key,
-            name: whoami.name,
-            role: whoami.role,
-            scopes: whoami.scopes,
-            tenant: whoami.tenant,
-            organization: None,
             expires_at: None,
         }
     }

@@ -179,7 +179,7 @@ pub struct RangeLeaderPut {
 /// The level that a cluster is to have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(examples(json!({"level": 2})))]
+#[schema(examples(json!({"level": 5})))]
 pub struct ClusterLevelPut {
     /// At most the `level_max` of every member.
     #[schema(maximum = 65535)]

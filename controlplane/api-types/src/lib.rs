@@ -4,11 +4,10 @@
 //! # Contents
 //! - [`problem`]: [`Problem`] (RFC 9457) and [`ErrorCode`], the fixed code of each refusal.
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
-//! - [`organizations`], [`plans`], [`tenants`], [`api_keys`], [`quotas`]: resources.
-//! - [`tenant_details`]: tenants with their protection against deletion. [`reserved_slugs`]: the slugs of deleted ones.
-//! - [`organization_details`]: the address and limits of organizations. [`api_key_details`]: scopes and expiry of keys.
-//! - [`quota_details`]: usage of quotas, and versions of plans.
-//! - [`logins`]: credentials; [`credentials`]: the same as programs of the first release know them.
+//! - [`tenant_details`]: tenants. [`reserved_slugs`]: the slugs of deleted ones.
+//! - [`organization_details`]: organizations. [`api_key_details`]: API keys, and who the caller is.
+//! - [`quota_details`]: quotas and plans.
+//! - [`logins`]: the credentials of devices.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
 //! - [`clients`]: devices that are connected or have a stored session.
 //! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
@@ -25,9 +24,10 @@
 //! - [`audit`]: who changed what.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
-//! - [`whoami`], [`health`]: about the caller, about the process.
+//! - [`health`]: about the process.
 //! - [`headers`]: the names of headers and parameters that the API gives a meaning to.
 //! - [`named`]: names of schemas that the API document fills in.
+//! - `compat`: older types that released programs use, such as those of [`tenants`] and [`credentials`].
 //! - `context`: the file in which `tessera dev` leaves its addresses and keys for the client commands. Not part of the SDK.
 //!
 //! # Invariants
@@ -55,15 +55,14 @@
 extern crate tessera_no_schema as utoipa;
 
 pub mod api_key_details;
-pub mod api_keys;
 pub mod audit;
 pub mod clients;
 pub mod cluster;
+mod compat;
 pub mod connect_attempts;
 #[doc(hidden)]
 #[allow(missing_docs, reason = "only the program `tessera` uses it")]
 pub mod context;
-pub mod credentials;
 pub mod endpoints;
 pub mod events;
 pub mod explanations;
@@ -77,12 +76,11 @@ pub mod logins;
 pub mod members;
 pub mod messages;
 pub mod named;
+mod nulls;
 pub mod objects;
 pub mod operations;
 pub mod organization_details;
-pub mod organizations;
 pub mod page;
-pub mod plans;
 pub mod platform;
 pub mod policies;
 pub mod policy_previews;
@@ -90,19 +88,16 @@ pub mod policy_tests;
 pub mod prices;
 pub mod problem;
 pub mod quota_details;
-pub mod quotas;
 pub mod reserved_slugs;
 pub mod secret;
 pub mod sign_up;
 pub mod spend_limits;
 pub mod stored;
 pub mod tenant_details;
-pub mod tenants;
 pub mod tokens;
 pub mod traces;
 pub mod usage;
 pub mod users;
-pub mod whoami;
 
 pub use api_key_details::{
     ApiKeyDetails, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
@@ -114,6 +109,7 @@ pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
     RangeLeaderPut, RelayedMember, TenantNode, TenantPlacement,
 };
+pub use compat::{api_keys, credentials, organizations, plans, quotas, tenants, whoami};
 pub use connect_attempts::ConnectAttempt;
 pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,

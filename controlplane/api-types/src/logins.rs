@@ -3,17 +3,16 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::{CertificateFingerprint, CredentialId, DeviceUsername, ObjectName};
+use tessera_tenancy::{CertificateFingerprint, CredentialId, DeviceUsername, KeyId, ObjectName};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::credentials::{Credential, LiveSecret, present};
 use crate::named::{Labels, LabelsPatch, Password, Username};
+use crate::nulls::{null_is_default, present};
 use crate::page::Applied;
 use crate::policies::{DeviceAction, PolicyEffect, PolicyRule, PolicyRules};
 use crate::problem::FieldError;
 use crate::secret::Secret;
-use crate::tenants::null_is_default;
 
 /// A credential without its secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -70,27 +69,15 @@ pub struct CredentialDetails {
     pub applied: Option<Applied>,
 }
 
-impl From<Credential> for CredentialDetails {
-    /// Its policy is left out: the server has more to say about it.
-    fn from(credential: Credential) -> Self {
-        Self {
-            id: credential.id,
-            username: credential.username,
-            mqtt_username: credential.mqtt_username,
-            policy: None,
-            policy_name: None,
-            secrets: credential.secrets,
-            passwords: Vec::new(),
-            certificates: Vec::new(),
-            labels: BTreeMap::new(),
-            last_used_at: None,
-            revision: credential.revision,
-            config_revision: credential.config_revision,
-            created_at: credential.created_at,
-            updated_at: credential.updated_at,
-            applied: credential.applied,
-        }
-    }
+/// A valid secret, without its secret part.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LiveSecret {
+    /// The public part of its text: `tsd_<key id>_…`.
+    #[schema(value_type = String)]
+    pub key_id: KeyId,
+    /// When it was generated.
+    #[serde(with = "time::serde::rfc3339")]
+    pub created_at: OffsetDateTime,
 }
 
 /// A valid password, without anything that it could be found by.

@@ -5,7 +5,7 @@ use tessera_tenancy::UserId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::tenants::not_null;
+use crate::nulls::not_null;
 
 /// A user as a member of one organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

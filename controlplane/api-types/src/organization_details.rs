@@ -1,14 +1,12 @@
-//! Organizations with their address and limits. [`organizations`](crate::organizations) has them as programs of the
-//! first release know them.
+//! Organizations: the customers that own tenants.
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{OrganizationId, PlanSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{DisplayName, OrganizationName, PlanName, PostalAddress};
-use crate::organizations::Organization;
-use crate::tenants::not_null;
+use crate::named::{DisplayName, OrganizationName, PlanName, PostalAddress, Slug};
+use crate::nulls::not_null;
 
 /// An organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -126,17 +124,16 @@ pub struct TenantOrganizationPut {
     pub organization: Option<String>,
 }
 
-impl From<Organization> for OrganizationDetails {
-    /// Without an address.
-    fn from(organization: Organization) -> Self {
-        Self {
-            id: organization.id,
-            slug: organization.slug,
-            name: organization.name,
-            billing_address: None,
-            revision: organization.revision,
-            created_at: organization.created_at,
-            config_revision: organization.config_revision,
-        }
-    }
+/// `POST /v1/organizations`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"slug": "acme-corp", "name": "Acme Corporation"})))]
+pub struct OrganizationCreate {
+    /// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
+    #[schema(value_type = Slug)]
+    pub slug: String,
+    /// For people; the slug unless given. 1 to 128 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<DisplayName>)]
+    pub name: Option<String>,
 }

@@ -1,27 +1,14 @@
 //! What the platform's operators see: nodes, the head of the configuration, data of unknown tenants.
 
+mod compat;
+
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::TenantId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+pub use self::compat::{ConfigHead, Node};
 use crate::named::{PlanName, Slug};
-
-/// A data node, as the control plane knows it. [`NodeStatus`] tells more.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Node {
-    /// A number of 64 bits, as text, since JSON readers round such numbers.
-    pub id: String,
-    /// Larger at each start of its process.
-    pub incarnation: u64,
-    /// The newest configuration revision that it reported; null if none yet.
-    pub applied_revision: Option<u64>,
-    /// Whether it was heard from in the last ten seconds.
-    pub live: bool,
-    /// When it was last heard from.
-    #[serde(with = "time::serde::rfc3339")]
-    pub last_seen_at: OffsetDateTime,
-}
 
 /// A data node, as the control plane knows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -57,34 +44,6 @@ pub struct NodeStatus {
     pub last_seen_at: OffsetDateTime,
 }
 
-impl From<Node> for NodeStatus {
-    fn from(node: Node) -> Self {
-        Self {
-            id: node.id,
-            incarnation: node.incarnation,
-            applied_revision: node.applied_revision,
-            problem: None,
-            cluster: None,
-            server_key_fingerprints: Vec::new(),
-            push_key_fingerprints: Vec::new(),
-            gone: false,
-            live: node.live,
-            last_seen_at: node.last_seen_at,
-        }
-    }
-}
-
-/// The head of the configuration. [`ConfigStatus`] tells more.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ConfigHead {
-    /// The database that the revision belongs to. A restored copy and a standby have the same one.
-    pub timeline: String,
-    /// The newest committed revision.
-    pub revision: u64,
-    /// The oldest change that is kept; a node that is further behind gets a snapshot.
-    pub oldest_change: Option<u64>,
-}
-
 /// The head of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ConfigHead)]
@@ -100,17 +59,6 @@ pub struct ConfigStatus {
     /// allowed it, and nothing was changed since.
     #[serde(default)]
     pub empty_allowed: bool,
-}
-
-impl From<ConfigHead> for ConfigStatus {
-    fn from(head: ConfigHead) -> Self {
-        Self {
-            timeline: head.timeline,
-            revision: head.revision,
-            oldest_change: head.oldest_change,
-            empty_allowed: false,
-        }
-    }
 }
 
 /// Valid secrets that were created before a moment.

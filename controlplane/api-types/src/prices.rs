@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use tessera_tenancy::PlanSlug;
 use utoipa::ToSchema;
 
 use crate::named::PlanQuotas;
-use crate::quotas::QuotaOverride;
+use crate::nulls::present;
 
 /// What a tenant pays in a month. What has no price is free.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -84,10 +85,6 @@ const fn one() -> u64 {
     1
 }
 
-fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<Prices>>, D::Error> {
-    Option::deserialize(from).map(Some)
-}
-
 impl Price {
     /// `price` millionths for each `per` units beyond the `included` ones.
     pub const fn new(included: u64, price: u64, per: u64) -> Self {
@@ -113,6 +110,30 @@ impl PlanPrices {
             plan,
             version,
             prices,
+        }
+    }
+}
+
+/// What overrides the plan for one quota.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuotaOverride {
+    /// At least 1 and at most the platform's maximum; null is unlimited. Never absent.
+    #[schema(required = true)]
+    pub limit: Option<u64>,
+}
+
+// Written out, since a derived one takes `[5]` for `{"limit": 5}`, and an absent limit for null,
+// which is unlimited.
+impl<'de> Deserialize<'de> for QuotaOverride {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let mut members = BTreeMap::<String, Option<u64>>::deserialize(from)?;
+        let limit = members
+            .remove("limit")
+            .ok_or_else(|| D::Error::missing_field("limit"))?;
+        match members.keys().next() {
+            None => Ok(Self { limit }),
+            Some(unknown) => Err(D::Error::unknown_field(unknown, &["limit"])),
         }
     }
 }

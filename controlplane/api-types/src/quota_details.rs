@@ -1,5 +1,7 @@
-//! Quotas with their usage, overrides that end or only observe, and versions of plans. [`quotas`](crate::quotas) and
-//! [`plans`](crate::plans) have the same as programs of the first release know them.
+//! Quotas with their usage, overrides, and versions of plans. A tenant's limit is its override if it has one, and otherwise
+//! that of its plan.
+
+mod compat;
 
 use std::collections::BTreeMap;
 
@@ -8,11 +10,10 @@ use tessera_tenancy::{PlanSlug, TenantSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{PlanQuotas, QuotaOverrides, QuotaOverridesPatch, Reason};
+pub use self::compat::PlanChange;
+use crate::named::{QuotaOverrides, QuotaOverridesPatch, Reason};
 use crate::page::Applied;
-use crate::plans::{Plan, PlanLimit};
 use crate::prices::Prices;
-use crate::quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas};
 
 /// Every quota of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -162,16 +163,6 @@ pub struct PlanVersion {
     pub prices: Option<Prices>,
 }
 
-/// `POST /v1/platform/plans/{plan}/versions`. [`NewPlanVersion`](crate::NewPlanVersion) can also set prices.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({"quotas": {"connections": {"limit": 25000}}})))]
-pub struct PlanChange {
-    /// What differs from the newest version, by name of the quota.
-    #[schema(value_type = PlanQuotas)]
-    pub quotas: BTreeMap<String, QuotaOverride>,
-}
-
 /// `PUT /v1/platform/tenants/{tenant}/plan-version`
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -182,8 +173,38 @@ pub struct PlanMove {
     pub version: Option<u16>,
 }
 
-const fn first_version() -> u64 {
+pub(crate) const fn first_version() -> u64 {
     1
+}
+
+/// Where the effective value of a quota comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum QuotaSource {
+    /// The tenant's plan.
+    Plan,
+    /// An override of this tenant's.
+    Override,
+}
+
+/// What a device sees at the limit.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AtLimit {
+    /// A device that speaks MQTT 5.
+    pub v5: String,
+    /// A device that speaks MQTT 3.1 or 3.1.1.
+    pub v3: String,
+}
+
+/// What a plan grants of one quota.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PlanLimit {
+    /// The quota's name.
+    pub name: String,
+    /// How much; null is unlimited.
+    pub limit: Option<u64>,
+    /// What it counts.
+    pub unit: String,
 }
 
 impl NewOverride {
@@ -205,53 +226,6 @@ impl NearLimit {
             name,
             usage,
             percent,
-        }
-    }
-}
-
-impl From<Plan> for PlanVersion {
-    fn from(plan: Plan) -> Self {
-        Self {
-            slug: plan.slug,
-            version: first_version(),
-            limits: plan.limits,
-            prices: None,
-        }
-    }
-}
-
-impl From<Quotas> for TenantQuotas {
-    fn from(quotas: Quotas) -> Self {
-        Self {
-            data: quotas.data.into_iter().map(QuotaDetails::from).collect(),
-            dropped: BTreeMap::new(),
-            plan: quotas.plan,
-            plan_version: first_version(),
-            revision: quotas.revision,
-            config_revision: quotas.config_revision,
-            applied: quotas.applied,
-        }
-    }
-}
-
-impl From<Quota> for QuotaDetails {
-    fn from(quota: Quota) -> Self {
-        Self {
-            name: quota.name,
-            limit: quota.limit,
-            unit: quota.unit,
-            scope: quota.scope,
-            source: quota.source,
-            plan_limit: quota.plan_limit,
-            reason: quota.reason,
-            at_limit: quota.at_limit,
-            description: quota.description,
-            observe: false,
-            ends_at: None,
-            usage: None,
-            peak: None,
-            exceeded: None,
-            reported_at: None,
         }
     }
 }

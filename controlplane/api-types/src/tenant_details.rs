@@ -1,5 +1,4 @@
-//! Tenants with their protection against deletion. [`tenants`](crate::tenants) has the same as programs of the first
-//! release know them.
+//! Tenants: MQTT namespaces.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +8,8 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::named::{Labels, LabelsPatch, OrganizationName, PlanName, Slug, TenantSettingsPatch};
+use crate::nulls::{not_null, null_is_default};
 use crate::page::Applied;
-use crate::tenants::{Tenant, TenantCreate, TenantStatus, not_null, null_is_default};
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -190,6 +189,16 @@ pub struct TenantChange {
     pub deletion_protection: Option<bool>,
 }
 
+/// Whether a tenant serves devices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TenantStatus {
+    /// It does.
+    Active,
+    /// Devices are refused and disconnected; what it stored is kept.
+    Suspended,
+}
+
 impl TenantChange {
     /// Also changes this setting.
     #[must_use]
@@ -198,43 +207,6 @@ impl TenantChange {
             .get_or_insert_default()
             .insert(name.into(), Some(value.into()));
         self
-    }
-}
-
-impl From<Tenant> for TenantDetails {
-    /// Without protection.
-    fn from(tenant: Tenant) -> Self {
-        Self {
-            id: tenant.id,
-            slug: tenant.slug,
-            status: tenant.status,
-            suspended_for: None,
-            plan: tenant.plan,
-            organization: tenant.organization,
-            labels: tenant.labels,
-            settings: tenant.settings,
-            deletion_protection: false,
-            spread: tenant.id.is_spread(),
-            revision: tenant.revision,
-            config_revision: tenant.config_revision,
-            created_at: tenant.created_at,
-            updated_at: tenant.updated_at,
-            applied: tenant.applied,
-        }
-    }
-}
-
-impl From<TenantCreate> for NewTenant {
-    /// Without protection.
-    fn from(create: TenantCreate) -> Self {
-        Self {
-            slug: create.slug,
-            plan: create.plan,
-            organization: create.organization,
-            labels: create.labels,
-            deletion_protection: false,
-            spread: false,
-        }
     }
 }
 

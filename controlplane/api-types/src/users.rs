@@ -5,11 +5,10 @@ use tessera_tenancy::{OrganizationId, UserId, UserSessionId};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::credentials::present;
 use crate::members::MemberRole;
 use crate::named::{DisplayName, EmailAddress, UserPassword};
+use crate::nulls::{not_null, present};
 use crate::secret::Secret;
-use crate::tenants::not_null;
 
 /// A user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,11 +1,12 @@
-//! Organizations: the customers that own tenants.
+//! Organizations, for programs that were written for 0.1.0. New programs use [`organization_details`](crate::organization_details).
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::OrganizationId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{DisplayName, Slug};
+pub use crate::organization_details::OrganizationCreate;
+use crate::organization_details::OrganizationDetails;
 
 /// An organization.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -32,16 +33,17 @@ pub struct Organization {
     pub config_revision: Option<u64>,
 }
 
-/// `POST /v1/organizations`
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({"slug": "acme-corp", "name": "Acme Corporation"})))]
-pub struct OrganizationCreate {
-    /// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
-    #[schema(value_type = Slug)]
-    pub slug: String,
-    /// For people; the slug unless given. 1 to 128 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<DisplayName>)]
-    pub name: Option<String>,
+impl From<Organization> for OrganizationDetails {
+    /// Without an address.
+    fn from(organization: Organization) -> Self {
+        Self {
+            id: organization.id,
+            slug: organization.slug,
+            name: organization.name,
+            billing_address: None,
+            revision: organization.revision,
+            created_at: organization.created_at,
+            config_revision: organization.config_revision,
+        }
+    }
 }

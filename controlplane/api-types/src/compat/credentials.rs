@@ -1,12 +1,16 @@
-//! Credentials as programs of the first release know them. [`CredentialDetails`](crate::CredentialDetails) and what
-//! stands beside it tell and take more.
+//! Credentials, for programs that were written for 0.1.0. New programs use [`logins`](crate::logins).
 
-use serde::{Deserialize, Deserializer, Serialize};
-use tessera_tenancy::{CredentialId, DeviceUsername, KeyId};
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{CredentialId, DeviceUsername};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+use crate::logins::CredentialDetails;
+pub use crate::logins::LiveSecret;
 use crate::named::Username;
+use crate::nulls::present;
 use crate::page::Applied;
 use crate::policies::Policy;
 use crate::secret::Secret;
@@ -45,17 +49,6 @@ pub struct Credential {
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
-}
-
-/// A valid secret, without its secret part.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct LiveSecret {
-    /// The public part of its text: `tsd_<key id>_…`.
-    #[schema(value_type = String)]
-    pub key_id: KeyId,
-    /// When it was generated.
-    #[serde(with = "time::serde::rfc3339")]
-    pub created_at: OffsetDateTime,
 }
 
 /// A credential with its newest secret: the answer to creating and to rotating. Shown once.
@@ -97,11 +90,27 @@ pub struct CredentialPatch {
     pub policy: Option<Option<Policy>>,
 }
 
-/// A member that is there, null or not.
-pub(crate) fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
-    from: D,
-) -> Result<Option<Option<T>>, D::Error> {
-    Option::deserialize(from).map(Some)
+impl From<Credential> for CredentialDetails {
+    /// Its policy is left out: the server has more to say about it.
+    fn from(credential: Credential) -> Self {
+        Self {
+            id: credential.id,
+            username: credential.username,
+            mqtt_username: credential.mqtt_username,
+            policy: None,
+            policy_name: None,
+            secrets: credential.secrets,
+            passwords: Vec::new(),
+            certificates: Vec::new(),
+            labels: BTreeMap::new(),
+            last_used_at: None,
+            revision: credential.revision,
+            config_revision: credential.config_revision,
+            created_at: credential.created_at,
+            updated_at: credential.updated_at,
+            applied: credential.applied,
+        }
+    }
 }
 
 #[cfg(test)]

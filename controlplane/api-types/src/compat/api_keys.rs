@@ -1,10 +1,12 @@
-//! API keys: how a program says who it is to this API.
+//! API keys, for programs that were written for 0.1.0. New programs use [`api_key_details`](crate::api_key_details).
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{ApiKeyId, KeyId, TenantId};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+pub use crate::api_key_details::Role;
+use crate::api_key_details::{ApiKeyDetails, NewApiKey};
 use crate::named::DisplayName;
 use crate::secret::Secret;
 
@@ -45,20 +47,6 @@ pub struct ApiKeyWithSecret {
     pub secret: Secret,
 }
 
-/// What an API key may do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Role {
-    /// Everything.
-    PlatformAdmin,
-    /// Reads everything that is not a tenant's payload.
-    PlatformViewer,
-    /// Everything inside its tenant but its plan, its quotas and its existence.
-    TenantAdmin,
-    /// Reads inside its tenant.
-    TenantViewer,
-}
-
 /// `POST /v1/tenants/{tenant}/api-keys` and `POST /v1/platform/api-keys`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -70,4 +58,31 @@ pub struct ApiKeyCreate {
     /// `tenant-admin` or `tenant-viewer` under a tenant, `platform-admin` or `platform-viewer` under
     /// the platform.
     pub role: Role,
+}
+
+impl From<ApiKey> for ApiKeyDetails {
+    /// With all scopes of its role, for ever.
+    fn from(key: ApiKey) -> Self {
+        Self {
+            id: key.id,
+            name: key.name,
+            role: key.role,
+            scopes: None,
+            key_id: key.key_id,
+            tenant: key.tenant,
+            organization: None,
+            revision: key.revision,
+            created_at: key.created_at,
+            created_by: None,
+            expires_at: None,
+            last_used_at: None,
+            config_revision: key.config_revision,
+        }
+    }
+}
+
+impl From<ApiKeyCreate> for NewApiKey {
+    fn from(create: ApiKeyCreate) -> Self {
+        Self::new(create.name, create.role)
+    }
 }

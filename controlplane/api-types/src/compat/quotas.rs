@@ -1,15 +1,16 @@
-//! Quotas: ceilings on a tenant's totals. Effective is the override where there is one, else the
-//! plan's.
+//! Quotas, for programs that were written for 0.1.0. New programs use [`quota_details`](crate::quota_details).
 
 use std::collections::BTreeMap;
 
-use serde::de::Error as _;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use tessera_tenancy::PlanSlug;
 use utoipa::ToSchema;
 
 use crate::named::{QuotaOverrides, QuotaOverridesPatch, Reason};
 use crate::page::Applied;
+pub use crate::prices::QuotaOverride;
+pub use crate::quota_details::{AtLimit, QuotaSource};
+use crate::quota_details::{QuotaDetails, TenantQuotas, first_version};
 
 /// Every quota of a tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -52,49 +53,6 @@ pub struct Quota {
     pub description: String,
 }
 
-/// Where the effective value of a quota comes from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum QuotaSource {
-    /// The tenant's plan.
-    Plan,
-    /// An override of this tenant's.
-    Override,
-}
-
-/// What a device sees at the limit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct AtLimit {
-    /// A device that speaks MQTT 5.
-    pub v5: String,
-    /// A device that speaks MQTT 3.1 or 3.1.1.
-    pub v3: String,
-}
-
-/// What overrides the plan for one quota.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct QuotaOverride {
-    /// At least 1 and at most the platform's maximum; null is unlimited. Never absent.
-    #[schema(required = true)]
-    pub limit: Option<u64>,
-}
-
-// Written out, since a derived one takes `[5]` for `{"limit": 5}`, and an absent limit for null,
-// which is unlimited.
-impl<'de> Deserialize<'de> for QuotaOverride {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let mut members = BTreeMap::<String, Option<u64>>::deserialize(from)?;
-        let limit = members
-            .remove("limit")
-            .ok_or_else(|| D::Error::missing_field("limit"))?;
-        match members.keys().next() {
-            None => Ok(Self { limit }),
-            Some(unknown) => Err(D::Error::unknown_field(unknown, &["limit"])),
-        }
-    }
-}
-
 /// `PUT /v1/platform/tenants/{tenant}/quotas`: these are all the overrides. A quota that is not
 /// named falls back to the plan.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -124,6 +82,42 @@ pub struct QuotasPatch {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Reason>)]
     pub reason: Option<String>,
+}
+
+impl From<Quotas> for TenantQuotas {
+    fn from(quotas: Quotas) -> Self {
+        Self {
+            data: quotas.data.into_iter().map(QuotaDetails::from).collect(),
+            dropped: BTreeMap::new(),
+            plan: quotas.plan,
+            plan_version: first_version(),
+            revision: quotas.revision,
+            config_revision: quotas.config_revision,
+            applied: quotas.applied,
+        }
+    }
+}
+
+impl From<Quota> for QuotaDetails {
+    fn from(quota: Quota) -> Self {
+        Self {
+            name: quota.name,
+            limit: quota.limit,
+            unit: quota.unit,
+            scope: quota.scope,
+            source: quota.source,
+            plan_limit: quota.plan_limit,
+            reason: quota.reason,
+            at_limit: quota.at_limit,
+            description: quota.description,
+            observe: false,
+            ends_at: None,
+            usage: None,
+            peak: None,
+            exceeded: None,
+            reported_at: None,
+        }
+    }
 }
 
 #[cfg(test)]

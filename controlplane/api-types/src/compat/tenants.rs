@@ -1,14 +1,17 @@
-//! Tenants: MQTT namespaces.
+//! Tenants, for programs that were written for 0.1.0. New programs use [`tenant_details`](crate::tenant_details).
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSettings, TenantSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::named::{Labels, LabelsPatch, OrganizationName, PlanName, Slug, TenantSettingsPatch};
+use crate::nulls::{not_null, null_is_default};
 use crate::page::Applied;
+pub use crate::tenant_details::TenantStatus;
+use crate::tenant_details::{NewTenant, TenantDetails};
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -52,16 +55,6 @@ pub struct Tenant {
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
-}
-
-/// Whether a tenant serves devices.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum TenantStatus {
-    /// It does.
-    Active,
-    /// Devices are refused and disconnected; what it stored is kept.
-    Suspended,
 }
 
 /// `POST /v1/tenants`
@@ -143,18 +136,41 @@ pub struct TenantPatch {
     pub settings: Option<BTreeMap<String, Option<String>>>,
 }
 
-/// A member that may be absent or null, which says the same.
-pub(crate) fn null_is_default<'de, T: Default + Deserialize<'de>, D: Deserializer<'de>>(
-    from: D,
-) -> Result<T, D::Error> {
-    Option::deserialize(from).map(Option::unwrap_or_default)
+impl From<Tenant> for TenantDetails {
+    /// Without protection.
+    fn from(tenant: Tenant) -> Self {
+        Self {
+            id: tenant.id,
+            slug: tenant.slug,
+            status: tenant.status,
+            suspended_for: None,
+            plan: tenant.plan,
+            organization: tenant.organization,
+            labels: tenant.labels,
+            settings: tenant.settings,
+            deletion_protection: false,
+            spread: tenant.id.is_spread(),
+            revision: tenant.revision,
+            config_revision: tenant.config_revision,
+            created_at: tenant.created_at,
+            updated_at: tenant.updated_at,
+            applied: tenant.applied,
+        }
+    }
 }
 
-/// A member that may be absent, and is null only if `T` itself can be.
-pub(crate) fn not_null<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
-    from: D,
-) -> Result<Option<T>, D::Error> {
-    T::deserialize(from).map(Some)
+impl From<TenantCreate> for NewTenant {
+    /// Without protection.
+    fn from(create: TenantCreate) -> Self {
+        Self {
+            slug: create.slug,
+            plan: create.plan,
+            organization: create.organization,
+            labels: create.labels,
+            deletion_protection: false,
+            spread: false,
+        }
+    }
 }
 
 #[cfg(test)]
