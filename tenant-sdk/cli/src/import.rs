@@ -115,7 +115,7 @@ impl CredentialFileArgs {
         } else {
             format!(
                 "created: {}",
-                credentials::create(&client.tenant(self.tenant), &mut file, wait).await?
+                credentials::create(client, &self.tenant, &mut file, wait).await?
             )
         };
         credentials::print_result(&outcome, file.refusals, format)
@@ -126,12 +126,12 @@ impl ImportArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (tenant, files, mut found) = self.source.read()?;
         if !self.dry_run {
-            let tenant = self.api.client()?.tenant(tenant);
+            let client = self.api.client()?;
             if files.acl.is_some() {
-                upload::filter_wide_subscriptions(&tenant, &mut found).await?;
+                upload::filter_wide_subscriptions(&client, tenant, &mut found).await?;
             }
-            upload::create_policies(&tenant, &mut found).await?;
-            upload::create_credentials(&tenant, &mut found).await?;
+            upload::create_policies(&client, tenant, &mut found).await?;
+            upload::create_credentials(&client, tenant, &mut found).await?;
         } else if files.acl.is_some() {
             note("the tenant would get the setting wide_subscriptions=filter");
         }

@@ -14,8 +14,8 @@
 //! - Every queue is bounded, and every wait ends by a deadline or with the connection.
 //!
 //! # Decisions
-//! - `tenant-sdk/generate` writes the methods of [`rest::Api`] for all operations, also for those that have a method by hand:
-//!   a released method cannot take a new parameter, and a generated one can. No further methods are written by hand.
+//! - `tenant-sdk/generate` writes the methods of [`rest::Api`] for all operations. A generated method can take a new parameter,
+//!   and one that was written by hand cannot. Those stay in `rest::compat` for released programs, and get no additions.
 //! - What all SDKs must do alike is in `tenant-sdk/scenarios`, which the test `scenarios` runs.
 //! - The MQTT client does not reconnect by itself: who lost what in between is the caller's to say.
 //! - TLS is the feature `tls`, which is on by default. The system's authorities are trusted, or only those that

@@ -150,7 +150,7 @@ async fn find_tenants(
 ) -> anyhow::Result<(Vec<TenantId>, Option<NodeId>, String)> {
     match source {
         Source::Tenant(name) => {
-            let found = calls.client.tenant(name).get().await;
+            let found = calls.client.api().get_tenant(name).await;
             let id = found
                 .with_context(|| format!("finding tenant {name}"))?
                 .value
@@ -161,7 +161,12 @@ async fn find_tenants(
             if let Some(node) = node {
                 expect_live(calls, *node).await?;
             }
-            let found = calls.client.tenants().collect(TENANTS_MAX + 1).await;
+            let found = calls
+                .client
+                .api()
+                .list_tenants()
+                .collect(TENANTS_MAX + 1)
+                .await;
             let found = found.context("listing the tenants")?;
             ensure!(
                 found.len() <= TENANTS_MAX,
@@ -176,7 +181,8 @@ async fn find_tenants(
 async fn expect_live(calls: &Calls, node: NodeId) -> anyhow::Result<()> {
     let known = calls
         .client
-        .nodes()
+        .api()
+        .list_nodes()
         .collect(usize::MAX)
         .await
         .context("listing the nodes")?;

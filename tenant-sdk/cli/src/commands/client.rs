@@ -2,9 +2,11 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{ClientStatus, ClientSubscription, SubscriptionPut};
-use tessera_sdk::rest::Client;
+use tessera_sdk::rest::untyped::is_safe_segment;
+use tessera_sdk::rest::{Api, Client};
 use time::OffsetDateTime;
 
+use super::path_or_query::path_or_query;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print, yes_or_no};
 
@@ -98,37 +100,35 @@ struct ListArgs {
 impl ClientArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
-        let format = self.api.output;
+        let (api, format) = (client.api(), self.api.output);
         match self.action {
             Action::List(wanted) => list(&client, format, wanted).await,
             Action::Get {
                 tenant,
                 client: client_id,
             } => {
-                let found = client.tenant(tenant).client(&client_id).await;
+                let found = path_or_query!(
+                    is_safe_segment(&client_id),
+                    api.[get_client | get_client_by_query](&tenant, &client_id).await
+                );
                 let found = found.with_context(|| format!("reading client {client_id}"))?;
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
             Action::Subscriptions {
                 tenant,
                 client: client_id,
-            } => {
-                let tenant = client.tenant(tenant);
-                let found = tenant.client_subscriptions(&client_id);
-                let found = found.collect(SUBSCRIPTIONS_MAX).await;
-                let found =
-                    found.with_context(|| format!("listing subscriptions of {client_id}"))?;
-                print(format, &found, || subscription_table(&found))
-            }
+            } => subscriptions(api, format, &tenant, &client_id).await,
             Action::Subscribe {
                 tenant,
                 client: client_id,
                 filter,
                 qos,
             } => {
-                let tenant = client.tenant(tenant);
                 let to = SubscriptionPut { qos };
-                let added = tenant.subscribe_client(&client_id, &filter, &to).await;
+                let added = path_or_query!(
+                    is_safe_segment(&client_id) && is_safe_segment(&filter),
+                    api.[put_subscription | put_subscription_by_query](&tenant, &client_id, &filter, &to).await
+                );
                 added.with_context(|| format!("subscribing {client_id} to {filter}"))?;
                 note("subscribed");
                 Ok(())
@@ -138,8 +138,10 @@ impl ClientArgs {
                 client: client_id,
                 filter,
             } => {
-                let tenant = client.tenant(tenant);
-                let removed = tenant.unsubscribe_client(&client_id, &filter).await;
+                let removed = path_or_query!(
+                    is_safe_segment(&client_id) && is_safe_segment(&filter),
+                    api.[delete_subscription | delete_subscription_by_query](&tenant, &client_id, &filter).await
+                );
                 removed.with_context(|| format!("unsubscribing {client_id} from {filter}"))?;
                 note("unsubscribed");
                 Ok(())
@@ -148,7 +150,10 @@ impl ClientArgs {
                 tenant,
                 client: client_id,
             } => {
-                let ended = client.tenant(tenant).disconnect_client(&client_id).await;
+                let ended = path_or_query!(
+                    is_safe_segment(&client_id),
+                    api.[disconnect_client | disconnect_client_by_query](&tenant, &client_id).await
+                );
                 ended.with_context(|| format!("disconnecting {client_id}"))?;
                 note("disconnected");
                 Ok(())
@@ -157,13 +162,31 @@ impl ClientArgs {
                 tenant,
                 client: client_id,
             } => {
-                let deleted = client.tenant(tenant).delete_client(&client_id).await;
+                let deleted = path_or_query!(
+                    is_safe_segment(&client_id),
+                    api.[delete_client | delete_client_by_query](&tenant, &client_id).await
+                );
                 deleted.with_context(|| format!("deleting the session of {client_id}"))?;
                 note("deleted");
                 Ok(())
             }
         }
     }
+}
+
+async fn subscriptions(
+    api: Api<'_>,
+    format: Format,
+    tenant: &str,
+    client_id: &str,
+) -> anyhow::Result<()> {
+    let found = path_or_query!(
+        is_safe_segment(client_id),
+        api.[list_subscriptions | list_subscriptions_by_query](tenant, client_id)
+            .collect(SUBSCRIPTIONS_MAX).await
+    );
+    let found = found.with_context(|| format!("listing subscriptions of {client_id}"))?;
+    print(format, &found, || subscription_table(&found))
 }
 
 async fn list(client: &Client, format: Format, wanted: ListArgs) -> anyhow::Result<()> {

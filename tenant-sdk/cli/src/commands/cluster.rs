@@ -8,8 +8,10 @@ use std::num::ParseIntError;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use tessera_api_types::{Cluster, MemberState, TenantPlacement};
-use tessera_sdk::rest::{Client, Error};
+use tessera_api_types::{
+    Cluster, ClusterLevelPut, MemberState, MemberStatePut, RangeLeaderPut, TenantPlacement,
+};
+use tessera_sdk::rest::{Api, Call};
 use tessera_tenancy::{ClusterRequest, NodeId};
 
 use crate::access::ApiArgs;
@@ -127,17 +129,18 @@ impl ClusterArgs {
                     node: NodeId(node),
                 };
                 let (range, node) = (format!("{range:016x}"), node.to_string());
-                self.ask(order, async |api| api.move_leader(&range, &node).await)
+                let leader = RangeLeaderPut { node };
+                self.ask(order, |api| api.put_range_leader(&range, &leader))
                     .await
             }
             Action::RaiseLevel { level, yes: _ } => {
-                self.ask(ClusterRequest::RaiseLevel { level }, async |api| {
-                    api.raise_cluster_level(level).await
+                self.ask(ClusterRequest::RaiseLevel { level }, |api| {
+                    api.put_cluster_level(&ClusterLevelPut { level })
                 })
                 .await
             }
             Action::RotateKey => {
-                self.ask(ClusterRequest::RotateKey, Client::replace_cluster_key)
+                self.ask(ClusterRequest::RotateKey, |api| api.replace_cluster_key())
                     .await
             }
             #[cfg(feature = "server")]
@@ -171,7 +174,8 @@ impl ClusterArgs {
     }
 
     async fn status(&self) -> anyhow::Result<Cluster> {
-        self.ask(ClusterRequest::Status, Client::cluster).await
+        self.ask(ClusterRequest::Status, |api| api.get_cluster())
+            .await
     }
 
     async fn placement(&self, tenant: &str) -> anyhow::Result<TenantPlacement> {
@@ -196,19 +200,21 @@ impl ClusterArgs {
     }
 
     async fn set_state(&self, node: NodeId, state: MemberState) -> anyhow::Result<()> {
-        let by_api = async |api: &Client| api.set_member_state(&node.to_string(), state).await;
-        self.ask(state.order_for(node), by_api).await
+        self.ask(state.order_for(node), |api| {
+            api.put_member_state(&node.to_string(), &MemberStatePut { state })
+        })
+        .await
     }
 
     /// Gives the order to the nodes directly if a data folder was named. Otherwise makes the same request of the API.
-    async fn ask<T: serde::de::DeserializeOwned>(
+    async fn ask<T: serde::de::DeserializeOwned + 'static, O>(
         &self,
         #[cfg_attr(
             not(feature = "server"),
             expect(unused_variables, reason = "only the API can be asked")
         )]
         order: ClusterRequest,
-        by_api: impl AsyncFnOnce(&Client) -> Result<T, Error>,
+        by_api: impl FnOnce(Api<'_>) -> Call<T, O>,
     ) -> anyhow::Result<T> {
         #[cfg(feature = "server")]
         if let Some(data_dir) = &self.data_dir {
@@ -216,7 +222,7 @@ impl ClusterArgs {
                 tessera_node::request_cluster(data_dir, order).await?,
             )?);
         }
-        Ok(by_api(&self.api.client()?).await?)
+        Ok(by_api(self.api.client()?.api()).await?)
     }
 }
 

@@ -21,7 +21,7 @@ impl ConnectAttemptsArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
         let tenant = &self.tenant;
-        let attempts = client.tenant(tenant).connect_attempts();
+        let attempts = client.api().list_connect_attempts(tenant);
         let attempts = attempts.collect(ATTEMPTS_MAX).await;
         let attempts =
             attempts.with_context(|| format!("listing refused connections of {tenant}"))?;

@@ -2,13 +2,15 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{
-    CreatedCredential, CredentialChange, CredentialDetails, NewCredential, Secret,
+    CreatedCredential, CredentialChange, CredentialDetails, NewCredential, Secret, SecretForm,
 };
-use tessera_sdk::rest::{Client, TenantClient};
+use tessera_sdk::rest::untyped::is_safe_credential_segment;
+use tessera_sdk::rest::{Api, Client, Error, Versioned};
 use tessera_tenancy::ObjectName;
 
 use super::client::time_text;
 use super::login_args::{LoginArgs, SecretFormArgs};
+use super::path_or_query::path_or_query;
 use super::policy_args::{PolicyArgs, policy_text};
 use super::tenant::key_value;
 use super::{WaitArgs, note_applied};
@@ -176,14 +178,14 @@ struct LabelArgs {
 impl CredentialArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
-        let format = self.api.output;
+        let (api, format) = (client.api(), self.api.output);
         match self.action {
             Action::List(list) => list.run(&client, format).await,
             Action::Get { tenant, credential } => {
-                let found = client
-                    .tenant(tenant)
-                    .credential_in_detail(&credential)
-                    .await;
+                let found = path_or_query!(
+                    is_safe_credential_segment(&credential),
+                    api.[get_credential | get_credential_by_query](&tenant, &credential).await
+                );
                 let found = found.with_context(|| format!("reading credential {credential}"))?;
                 let found = found.value;
                 print(format, &found, || table(std::slice::from_ref(&found)))
@@ -201,8 +203,7 @@ impl CredentialArgs {
                     (policy, None) => to.policy = Some(policy),
                     (_, name) => to.policy_name = name,
                 }
-                let tenant = client.tenant(tenant);
-                change(&tenant, format, &credential, &to, wait).await
+                change(api, &tenant, format, &credential, &to, wait).await
             }
             Action::Login(login) => login.run(&client, format).await,
             Action::Label(label) => label.run(&client, format).await,
@@ -213,10 +214,7 @@ impl CredentialArgs {
                 secret_form,
                 wait,
             } => {
-                let made = client
-                    .tenant(tenant)
-                    .renew_secret(&credential, secret_form.form(), wait.wait())
-                    .await;
+                let made = rotate(api, &tenant, &credential, secret_form.form(), wait).await;
                 let made = made.with_context(|| format!("rotating credential {credential}"))?;
                 show_secret(format, "rotated", &made)
             }
@@ -225,10 +223,7 @@ impl CredentialArgs {
                 credential,
                 purge_messages,
                 wait,
-            } => {
-                let tenant = client.tenant(tenant);
-                delete(&tenant, &credential, purge_messages, wait).await
-            }
+            } => delete(api, &tenant, &credential, purge_messages, wait).await,
         }
     }
 }
@@ -264,8 +259,8 @@ impl CreateArgs {
         new.secret_form = self.secret_form.form();
         new.secret = self.with_secret.then_some(true);
         new.labels = self.labels.into_iter().collect();
-        let tenant = client.tenant(&self.tenant);
-        let made = tenant.add_credential(&new, self.wait.wait()).await;
+        let call = client.api().create_credential(&self.tenant, &new);
+        let made = call.wait(self.wait.wait()).await;
         let made = made.with_context(|| format!("creating credential {username}"))?;
         show_secret(format, "created", &made)
     }
@@ -286,8 +281,15 @@ impl ChangeLoginArgs {
             to.certificates = Some(Vec::new());
         }
         to.secret = self.end_secrets.then_some(false);
-        let tenant = client.tenant(&self.tenant);
-        change(&tenant, format, &self.credential, &to, self.wait).await
+        change(
+            client.api(),
+            &self.tenant,
+            format,
+            &self.credential,
+            &to,
+            self.wait,
+        )
+        .await
     }
 }
 
@@ -303,7 +305,8 @@ impl LabelArgs {
         // Nodes do not know labels, so there is nothing to wait for.
         let wait = WaitArgs { no_wait: true };
         change(
-            &client.tenant(self.tenant),
+            client.api(),
+            &self.tenant,
             format,
             &self.credential,
             &to,
@@ -313,16 +316,45 @@ impl LabelArgs {
     }
 }
 
+async fn rotate(
+    api: Api<'_>,
+    tenant: &str,
+    credential: &str,
+    form: SecretForm,
+    wait: WaitArgs,
+) -> Result<Versioned<CreatedCredential>, Error> {
+    if form == SecretForm::Short {
+        path_or_query!(
+            is_safe_credential_segment(credential),
+            api.[rotate_credential | rotate_credential_by_query](tenant, credential)
+                .secret_form("short").wait(wait.wait()).await
+        )
+    } else {
+        path_or_query!(
+            is_safe_credential_segment(credential),
+            api.[rotate_credential | rotate_credential_by_query](tenant, credential).wait(wait.wait()).await
+        )
+    }
+}
+
 async fn delete(
-    tenant: &TenantClient,
+    api: Api<'_>,
+    tenant: &str,
     credential: &str,
     purge_messages: bool,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
     let done = if purge_messages {
-        tenant.purge_credential(credential, wait.wait()).await
+        path_or_query!(
+            is_safe_credential_segment(credential),
+            api.[delete_credential | delete_credential_by_query](tenant, credential)
+                .purge("messages").wait(wait.wait()).await
+        )
     } else {
-        tenant.delete_credential(credential, wait.wait()).await
+        path_or_query!(
+            is_safe_credential_segment(credential),
+            api.[delete_credential | delete_credential_by_query](tenant, credential).wait(wait.wait()).await
+        )
     };
     let done = done.with_context(|| format!("deleting credential {credential}"))?;
     note_applied("deleted", done.map(|accepted| accepted.applied));
@@ -330,15 +362,17 @@ async fn delete(
 }
 
 async fn change(
-    tenant: &TenantClient,
+    api: Api<'_>,
+    tenant: &str,
     format: Format,
     credential: &str,
     to: &CredentialChange,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
-    let changed = tenant
-        .change_credential(credential, to, None, wait.wait())
-        .await;
+    let changed = path_or_query!(
+        is_safe_credential_segment(credential),
+        api.[patch_credential | patch_credential_by_query](tenant, credential, to).wait(wait.wait()).await
+    );
     let changed = changed
         .with_context(|| format!("changing credential {credential}"))?
         .value;

@@ -143,7 +143,7 @@ impl CertificateAuthorityArgs {
                 action.run::<CertificateAuthority>(&client, format).await
             }
             AuthorityAction::Code { tenant } => {
-                let code = client.tenant(tenant).verification_code().await;
+                let code = client.api().create_verification_code(&tenant).await;
                 let code = code.context("asking for a verification code")?;
                 print(format, &code, || {
                     let mut table = Table::new(&["common name", "expires at"]);

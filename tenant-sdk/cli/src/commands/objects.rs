@@ -3,8 +3,9 @@
 use anyhow::Context as _;
 use serde::Serialize;
 use tessera_api_types::ObjectInfo;
-use tessera_sdk::rest::{Client, TenantObject, Versioned};
+use tessera_sdk::rest::{Client, Versioned};
 
+use super::object_calls::ObjectCalls;
 use super::{WaitArgs, note_applied};
 use crate::output::{Format, Table, note, print};
 
@@ -12,7 +13,7 @@ use crate::output::{Format, Table, note, print};
 const OBJECTS_MAX: usize = 256;
 
 /// An object that commands print.
-pub(crate) trait Printed: TenantObject + Serialize {
+pub(crate) trait Printed: ObjectCalls + Serialize {
     /// What messages call it.
     const WORD: &'static str;
 
@@ -79,20 +80,20 @@ impl ObjectAction {
         let word = T::WORD;
         match self {
             Self::List { tenant } => {
-                let listing = client.tenant(&tenant).objects::<T>().list();
+                let listing = T::list(client.api(), &tenant);
                 let found = listing.collect(OBJECTS_MAX).await;
                 let found = found.with_context(|| format!("listing each {word} of {tenant}"))?;
                 print(format, &found, || T::table(&found))
             }
             Self::Get { tenant, name } => {
-                let found = client.tenant(tenant).objects::<T>().get(&name).await;
+                let found = T::get(client.api(), &tenant, &name).await;
                 let found = found.with_context(|| format!("reading {word} {name}"))?;
                 let found = found.value;
                 print(format, &found, || T::table(std::slice::from_ref(&found)))
             }
             Self::Delete { tenant, name, wait } => {
-                let objects = client.tenant(tenant).objects::<T>();
-                let done = objects.delete(&name, wait.wait()).await;
+                let call = T::delete(client.api(), &tenant, &name);
+                let done = call.wait(wait.wait()).await;
                 let done = done.with_context(|| format!("deleting {word} {name}"))?;
                 note_applied("deleted", done.map(|accepted| accepted.applied));
                 Ok(())
@@ -109,8 +110,8 @@ impl SetArgs {
         format: Format,
         put: &T::Put,
     ) -> anyhow::Result<()> {
-        let objects = client.tenant(&self.tenant).objects::<T>();
-        let written = objects.put(&self.name, put, None, self.wait.wait()).await;
+        let call = T::put(client.api(), &self.tenant, &self.name, put);
+        let written = call.wait(self.wait.wait()).await;
         let written = written.with_context(|| format!("writing {} {}", T::WORD, self.name))?;
         show_written(format, written)
     }

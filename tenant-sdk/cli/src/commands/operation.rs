@@ -41,7 +41,7 @@ impl OperationArgs {
         if wait {
             return finished(&client, self.api.output, operation).await;
         }
-        let found = client.operation(operation).await;
+        let found = client.api().get_operation(&operation.to_string()).await;
         show(
             self.api.output,
             &found.with_context(|| format!("reading operation {operation}"))?,

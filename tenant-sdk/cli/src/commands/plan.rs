@@ -1,7 +1,7 @@
 //! `tessera plan`: plans and their quotas.
 
 use anyhow::Context as _;
-use tessera_api_types::{Plan, PlanChange, PlanLimit, PlanMove, PlanVersion, QuotaOverride};
+use tessera_api_types::{NewPlanVersion, PlanLimit, PlanMove, PlanVersion, QuotaOverride};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::LIMITS;
 
@@ -76,24 +76,25 @@ impl PlanArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             Action::List => {
-                let listing = client.plans().collect(PLANS_MAX).await;
+                let listing = client.api().list_plans().collect(PLANS_MAX).await;
                 let found = listing.context("listing plans")?;
                 print(format, &found, || table(&found))
             }
             Action::Get { plan } => {
-                let found = client.plan(&plan).await;
+                let found = client.api().get_plan(&plan).await;
                 let found = found.with_context(|| format!("reading plan {plan}"))?;
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
             Action::Versions { plan } => {
-                let found = client.plan_versions(&plan).collect(PLANS_MAX).await;
+                let listing = client.api().list_plan_versions(&plan);
+                let found = listing.collect(PLANS_MAX).await;
                 let found = found.with_context(|| format!("listing versions of plan {plan}"))?;
                 print(format, &found, || versions_table(&found))
             }
             Action::Set { plan, quotas, like } => {
                 let mut others = Vec::new();
                 if let Some(like) = like {
-                    let found = client.plan(&like).await;
+                    let found = client.api().get_plan(&like).await;
                     others = found
                         .with_context(|| format!("reading plan {like}"))?
                         .limits;
@@ -115,7 +116,8 @@ impl PlanArgs {
             }
             Action::Move { tenant, to, wait } => {
                 let to = PlanMove { version: to };
-                let moved = client.move_to_plan_version(&tenant, to, wait.wait()).await;
+                let call = client.api().put_plan_version(&tenant, &to);
+                let moved = call.wait(wait.wait()).await;
                 let quotas = moved.with_context(|| format!("moving {tenant}"))?.value;
                 show(format, &quotas)?;
                 note_applied("moved", quotas.applied);
@@ -131,10 +133,11 @@ async fn change(
     plan: &str,
     quotas: impl Iterator<Item = (String, Option<u64>)>,
 ) -> anyhow::Result<()> {
-    let quotas = quotas
+    let mut version = NewPlanVersion::default();
+    version.quotas = quotas
         .map(|(name, limit)| (name, QuotaOverride { limit }))
         .collect();
-    let newest = client.change_plan(plan, &PlanChange { quotas }).await;
+    let newest = client.api().create_plan_version(plan, &version).await;
     let newest = newest.with_context(|| format!("changing plan {plan}"))?;
     print(format, &newest, || {
         versions_table(std::slice::from_ref(&newest))
@@ -149,7 +152,7 @@ fn versions_table(versions: &[PlanVersion]) -> Table {
     table
 }
 
-fn table(plans: &[Plan]) -> Table {
+fn table(plans: &[PlanVersion]) -> Table {
     let mut table = Table::new(&["plan", "quota", "limit", "unit"]);
     for plan in plans {
         add_rows(&mut table, plan.slug.as_str(), &plan.limits);

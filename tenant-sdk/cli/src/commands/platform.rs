@@ -2,6 +2,8 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{ConfigStatus, Me, NodeStatus, WhoamiDetails};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use super::owner::Identity;
 use crate::access::ApiArgs;
@@ -54,20 +56,24 @@ impl PlatformArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             Action::Nodes => {
-                let found = client.node_statuses().collect(NODES_MAX).await;
+                let found = client.api().list_nodes().collect(NODES_MAX).await;
                 let found = found.context("listing nodes")?;
                 print(format, &found, || nodes(&found))
             }
             Action::Revision => {
-                let head = client.config_head().await;
+                let head = client.api().get_config_head().await;
                 revision(format, &head.context("reading the revision")?)
             }
             Action::Metrics => {
-                let page = client.platform_metrics().await;
+                let page = client.api().get_platform_metrics().text().await;
                 print_text(&page.context("reading the metrics")?)
             }
             Action::OlderSecrets { created_before } => {
-                let older = client.older_secrets(&created_before).await;
+                let time = OffsetDateTime::parse(&created_before, &Rfc3339)
+                    .ok()
+                    .context("--created-before needs a time such as 2027-01-01T00:00:00Z")?;
+                let call = client.api().count_older_secrets();
+                let older = call.created_before(time).await;
                 let older = older.context("counting older secrets")?;
                 print(format, &older, || {
                     let mut table = Table::new(&["credential secrets", "api keys"]);
@@ -78,7 +84,7 @@ impl PlatformArgs {
                 })
             }
             Action::AllowEmpty { yes: _ } => {
-                let head = client.allow_empty_config().await;
+                let head = client.api().allow_empty_config().await;
                 let head = head.context("allowing a configuration without tenants")?;
                 revision(format, &head)?;
                 note("allowed: the nodes accept it within seconds");

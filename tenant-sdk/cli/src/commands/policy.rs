@@ -115,11 +115,9 @@ impl PolicyCommandArgs {
                 new_name,
                 wait,
             } => {
-                let (policies, rename) = (
-                    client.tenant(tenant).policies(),
-                    PolicyRename::new(new_name),
-                );
-                let renamed = policies.rename(&name, &rename, wait.wait()).await;
+                let rename = PolicyRename::new(new_name);
+                let call = client.api().rename_policy(&tenant, &name, &rename);
+                let renamed = call.wait(wait.wait()).await;
                 show_written(
                     format,
                     renamed.with_context(|| format!("renaming policy {name}"))?,
@@ -181,7 +179,7 @@ impl TestArgs {
         test.credential = self.credential;
         test.policy_name = self.policy;
         test.client_id = self.client_id;
-        let decision = client.tenant(self.tenant).test_policy(&test).await;
+        let decision = client.api().test_policy(&self.tenant, &test).await;
         let decision = decision.context("asking what the policy says")?;
         print(format, &decision, || {
             let mut table = Table::new(&["allowed", "reason", "statement"]);

@@ -78,7 +78,7 @@ impl QuotaArgs {
         let format = self.api.output;
         match self.action {
             Action::Get { tenant } => {
-                let found = client.tenant(&tenant).quota_details().await;
+                let found = client.api().get_quotas(&tenant).await;
                 show(
                     format,
                     &found
@@ -130,7 +130,7 @@ impl QuotaArgs {
 }
 
 async fn near(client: &Client, format: Format) -> anyhow::Result<()> {
-    let found = client.near_limits().collect(NEAR_MAX).await;
+    let found = client.api().list_near_limits().collect(NEAR_MAX).await;
     let found = found.context("listing quotas near their limit")?;
     print(format, &found, || {
         let mut table = Table::new(&["tenant", "quota", "usage", "percent"]);
@@ -167,17 +167,14 @@ impl Change {
         tenant: &str,
         wait: WaitArgs,
     ) -> anyhow::Result<()> {
-        let read = client.tenant(tenant).quotas().await;
+        let (api, wait) = (client.api(), wait.wait());
+        let read = api.get_quotas(tenant).await;
         let etag = read
             .with_context(|| format!("reading quotas of {tenant}"))?
             .etag;
         let written = match &self {
-            Self::Named(patch) => {
-                client
-                    .patch_overrides(tenant, patch, &etag, wait.wait())
-                    .await
-            }
-            Self::All(put) => client.put_overrides(tenant, put, &etag, wait.wait()).await,
+            Self::Named(patch) => api.patch_quotas(tenant, &etag, patch).wait(wait).await,
+            Self::All(put) => api.put_quotas(tenant, &etag, put).wait(wait).await,
         };
         let quotas = written
             .with_context(|| format!("changing quotas of {tenant}"))?

@@ -3,9 +3,7 @@
 use anyhow::Context as _;
 use std::collections::BTreeMap;
 
-use tessera_api_types::{
-    NewTenant, TenantChange, TenantCreate, TenantDetails, TenantSettings, TenantStatus,
-};
+use tessera_api_types::{NewTenant, TenantChange, TenantDetails, TenantSettings, TenantStatus};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{SETTINGS, SettingRow};
 
@@ -200,18 +198,12 @@ impl TenantArgs {
                 update(&client, format, &tenant, &patch, wait).await
             }
             Action::Suspend { tenant, wait } => {
-                let done = client
-                    .tenant(&tenant)
-                    .set_status(TenantStatus::Suspended, wait.wait())
-                    .await;
+                let done = client.api().suspend_tenant(&tenant).wait(wait.wait()).await;
                 let done = done.with_context(|| format!("suspending tenant {tenant}"))?;
                 changed(format, "suspended", &done.value)
             }
             Action::Resume { tenant, wait } => {
-                let done = client
-                    .tenant(&tenant)
-                    .set_status(TenantStatus::Active, wait.wait())
-                    .await;
+                let done = client.api().resume_tenant(&tenant).wait(wait.wait()).await;
                 let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
                 if done.value.status == TenantStatus::Suspended {
                     note("a spend limit keeps the tenant suspended: raise or remove that limit");
@@ -230,7 +222,8 @@ impl TenantArgs {
                 until_removed,
                 wait,
             } => {
-                let done = client.tenant(&tenant).begin_delete(wait.wait()).await;
+                let call = client.api().delete_tenant(&tenant).wait(wait.wait());
+                let done = call.with_operation().await;
                 let done = done.with_context(|| format!("deleting tenant {tenant}"))?;
                 deleted(&client, format, done, until_removed).await
             }
@@ -239,13 +232,13 @@ impl TenantArgs {
 }
 
 async fn get(client: &Client, format: Format, tenant: &str) -> anyhow::Result<()> {
-    let found = client.tenant(tenant).details().await;
+    let found = client.api().get_tenant(tenant).await;
     let found = found.with_context(|| format!("reading tenant {tenant}"))?;
     show(format, &found.value)
 }
 
 async fn endpoints(client: &Client, format: Format, tenant: &str) -> anyhow::Result<()> {
-    let found = client.tenant(tenant).endpoints().await;
+    let found = client.api().get_endpoints(tenant).await;
     let found = found.with_context(|| format!("reading the endpoints of tenant {tenant}"))?;
     if found.data.is_empty() {
         note("there are none: the operator names them with `tessera control --device-url`");
@@ -260,7 +253,7 @@ async fn endpoints(client: &Client, format: Format, tenant: &str) -> anyhow::Res
 }
 
 async fn metrics(client: &Client, tenant: &str) -> anyhow::Result<()> {
-    let page = client.tenant(tenant).metrics().await;
+    let page = client.api().get_tenant_metrics(tenant).text().await;
     print_text(&page.with_context(|| format!("reading the metrics of tenant {tenant}"))?)
 }
 
@@ -302,22 +295,17 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
             Owner::Platform | Owner::Tenant(_) => None,
         },
     };
-    let mut new = NewTenant::from(TenantCreate {
-        slug: args.slug.clone(),
-        plan: args.plan,
-        organization,
-        labels: args.labels.into_iter().collect(),
-    });
+    let mut new = NewTenant::new(&args.slug, args.plan);
+    new.organization = organization;
+    new.labels = args.labels.into_iter().collect();
     new.deletion_protection = args.deletion_protection;
     new.spread = args.spread;
+    let (api, wait) = (client.api(), args.wait.wait());
     let made = if args.if_missing {
         let (slug, definition) = new.into_parts();
-        client
-            .tenant(slug)
-            .ensure(&definition, args.wait.wait())
-            .await
+        api.ensure_tenant(&slug, &definition).wait(wait).await
     } else {
-        client.add_tenant(&new, args.wait.wait()).await
+        api.create_tenant(&new).wait(wait).await
     };
     let made = made.with_context(|| format!("creating tenant {}", args.slug))?;
     changed(format, "created", &made.value)
@@ -345,7 +333,8 @@ async fn update(
     patch: &TenantChange,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
-    let updated = client.tenant(tenant).change(patch, None, wait.wait()).await;
+    let call = client.api().patch_tenant(tenant, patch);
+    let updated = call.wait(wait.wait()).await;
     let updated = updated.with_context(|| format!("changing tenant {tenant}"))?;
     changed(format, "changed", &updated.value)
 }

@@ -54,10 +54,10 @@ enum Action {
 impl UnknownTenantArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
-        let format = self.api.output;
+        let (api, format) = (client.api(), self.api.output);
         match self.action {
             Action::List => {
-                let found = client.unknown_tenants().collect(TENANTS_MAX).await;
+                let found = api.list_unknown_tenants().collect(TENANTS_MAX).await;
                 let found = found.context("listing unknown tenants")?;
                 print(format, &found, || table(&found))
             }
@@ -67,7 +67,8 @@ impl UnknownTenantArgs {
                 until_removed,
                 wait,
             } => {
-                let done = client.delete_unknown_tenant(&tenant, wait.wait()).await;
+                let call = api.delete_unknown_tenant(&tenant).wait(wait.wait());
+                let done = call.with_operation().await;
                 let done = done.with_context(|| format!("deleting unknown tenant {tenant}"))?;
                 deleted(&client, format, done, until_removed).await
             }
@@ -78,10 +79,10 @@ impl UnknownTenantArgs {
                 wait,
             } => {
                 let adopt = UnknownTenantAdopt { slug, plan };
-                let made = client.adopt_unknown_tenant(&tenant, &adopt, wait.wait());
+                let made = api.adopt_unknown_tenant(&tenant, &adopt).wait(wait.wait());
                 let made = made.await;
                 let made = made.with_context(|| format!("adopting unknown tenant {tenant}"))?;
-                changed(format, "adopted", &made.value.into())
+                changed(format, "adopted", &made.value)
             }
         }
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use tessera_api_types::{
@@ -133,15 +132,11 @@ impl LoginWebhookArgs {
                 overlap_seconds,
                 wait,
             }) => {
-                let webhooks = client.tenant(tenant).login_webhooks();
-                let rotated = match overlap_seconds.map(Duration::from_secs) {
-                    Some(overlap) => {
-                        webhooks
-                            .rotate_with_overlap(&name, overlap, wait.wait())
-                            .await
-                    }
-                    None => webhooks.rotate(&name, wait.wait()).await,
-                };
+                let mut call = client.api().rotate_login_webhook(&tenant, &name);
+                if let Some(seconds) = overlap_seconds {
+                    call = call.overlap_seconds(seconds);
+                }
+                let rotated = call.wait(wait.wait()).await;
                 let rotated = rotated.with_context(|| format!("rotating {name}"))?;
                 note_former_secret(rotated.former_secret_expires_at);
                 show_written(format, rotated)
@@ -176,15 +171,11 @@ impl EventWebhookArgs {
                 overlap_seconds,
                 wait,
             }) => {
-                let webhooks = client.tenant(tenant).event_webhooks();
-                let rotated = match overlap_seconds.map(Duration::from_secs) {
-                    Some(overlap) => {
-                        webhooks
-                            .rotate_with_overlap(&name, overlap, wait.wait())
-                            .await
-                    }
-                    None => webhooks.rotate(&name, wait.wait()).await,
-                };
+                let mut call = client.api().rotate_event_webhook(&tenant, &name);
+                if let Some(seconds) = overlap_seconds {
+                    call = call.overlap_seconds(seconds);
+                }
+                let rotated = call.wait(wait.wait()).await;
                 let rotated = rotated.with_context(|| format!("rotating {name}"))?;
                 note_former_secret(rotated.former_secret_expires_at);
                 show_written(format, rotated)

@@ -7,7 +7,7 @@ use std::thread;
 use anyhow::{Context as _, anyhow, ensure};
 use tessera_api_types::{CredentialImport, ImportedCredential};
 use tessera_domain::login::IMPORT_MAX;
-use tessera_sdk::rest::{Client, TenantClient, Wait};
+use tessera_sdk::rest::{Client, Wait};
 use tessera_tenancy::TenantObject;
 
 use super::credential_file::{CredentialFile, Entry, Refusal};
@@ -20,7 +20,8 @@ const HASHING_THREADS_MAX: usize = 16;
 
 /// Returns how many entries were created, and adds the others to the file's refusals.
 pub(super) async fn create(
-    tenant: &TenantClient,
+    client: &Client,
+    tenant: &str,
     file: &mut CredentialFile,
     wait: Wait,
 ) -> anyhow::Result<u64> {
@@ -32,8 +33,10 @@ pub(super) async fn create(
         };
         // Only the last batch is waited for: nodes apply changes in their order.
         let is_last = batches.peek().is_none();
-        let done = tenant
-            .import_credentials(&import, if is_last { wait } else { Wait::Committed })
+        let done = client
+            .api()
+            .import_credentials(tenant, &import)
+            .wait(if is_last { wait } else { Wait::Committed })
             .await;
         let done = done
             .with_context(|| format!("importing credentials; {created} of {count} are created"))?;
@@ -64,10 +67,10 @@ pub(super) async fn check(
     while let Some(credential) = listing.next().await.context("listing credentials")? {
         taken.insert(credential.username.to_string());
     }
-    let (tenant, existing) = (client.tenant(tenant), taken.len());
-    let policies = tenant
-        .policies()
-        .list()
+    let existing = taken.len();
+    let policies = client
+        .api()
+        .list_policies(tenant)
         .collect(TenantObject::COUNT_MAX)
         .await
         .context("listing policies")?;
@@ -94,7 +97,7 @@ pub(super) async fn check(
         file.refusals.push(refusal);
     }
     let new = taken.len() - existing;
-    check_quota(&tenant, existing, new).await?;
+    check_quota(client, tenant, existing, new).await?;
     Ok(new)
 }
 
@@ -132,8 +135,13 @@ pub(super) fn print_result(
     printed
 }
 
-async fn check_quota(tenant: &TenantClient, existing: usize, new: usize) -> anyhow::Result<()> {
-    let quotas = match tenant.quotas().await {
+async fn check_quota(
+    client: &Client,
+    tenant: &str,
+    existing: usize,
+    new: usize,
+) -> anyhow::Result<()> {
+    let quotas = match client.api().get_quotas(tenant).await {
         Err(error) if error.status() == Some(403) => {
             note("the quota `credentials` is not checked, because this key may not read quotas");
             return Ok(());

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Context as _;
 use tessera_api_types::{
     CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule,
-    PolicyRules, Secret, TenantPatch,
+    PolicyRules, Secret, TenantChange,
 };
 use tessera_login_methods::password::hash_password;
-use tessera_sdk::rest::{TenantClient, Wait};
+use tessera_sdk::rest::{Client, Wait};
 use tessera_tenancy::Statements;
 
 use super::found::{Device, Found, Location, Password, Remark, Rights};
@@ -19,15 +19,13 @@ const BATCH_LEN: usize = 1_000;
 
 /// Lets devices subscribe to more than they may read, as mosquitto does.
 pub(super) async fn filter_wide_subscriptions(
-    tenant: &TenantClient,
+    client: &Client,
+    tenant: &str,
     found: &mut Found,
 ) -> anyhow::Result<()> {
-    let setting = ("wide_subscriptions".to_owned(), Some("filter".to_owned()));
-    let patch = TenantPatch {
-        settings: Some([setting].into()),
-        ..TenantPatch::default()
-    };
-    match tenant.update(&patch, None, Wait::Applied).await {
+    let change = TenantChange::default().with_setting("wide_subscriptions", "filter");
+    let call = client.api().patch_tenant(tenant, &change);
+    match call.wait(Wait::Applied).await {
         Ok(_) => note("the tenant has the setting wide_subscriptions=filter now"),
         // The installation is older than the setting.
         Err(error)
@@ -49,7 +47,8 @@ pub(super) async fn filter_wide_subscriptions(
 
 /// Creates the shared policies. The users of one that cannot be created get policies of their own.
 pub(super) async fn create_policies(
-    tenant: &TenantClient,
+    client: &Client,
+    tenant: &str,
     found: &mut Found,
 ) -> anyhow::Result<()> {
     let mut policies = BTreeMap::new();
@@ -60,7 +59,7 @@ pub(super) async fn create_policies(
     }
     let mut refused = BTreeSet::new();
     for (name, statements) in policies {
-        let ensured = ensure_policy(tenant, name, statements).await;
+        let ensured = ensure_policy(client, tenant, name, statements).await;
         if let Err(reason) = ensured.with_context(|| format!("creating the policy {name}"))? {
             let text = format!("the users of {name} get policies of their own: {reason}");
             found
@@ -81,12 +80,13 @@ pub(super) async fn create_policies(
 
 /// The inner error says why the tenant cannot have this policy.
 async fn ensure_policy(
-    tenant: &TenantClient,
+    client: &Client,
+    tenant: &str,
     name: &str,
     statements: &Statements,
 ) -> anyhow::Result<Result<(), String>> {
     let rules = rules_of(statements);
-    match tenant.policies().get(name).await {
+    match client.api().get_policy(tenant, name).await {
         Ok(existing) if existing.value.statements == rules => return Ok(Ok(())),
         Ok(_) => return Ok(Err("it was changed since an earlier import".to_owned())),
         Err(error) if error.code() == Some(ErrorCode::NotFound) => {}
@@ -94,11 +94,7 @@ async fn ensure_policy(
     }
     let mut put = PolicyPut::default();
     put.statements = rules;
-    match tenant
-        .policies()
-        .put(name, &put, None, Wait::Committed)
-        .await
-    {
+    match client.api().put_policy(tenant, name, &put).await {
         Ok(_) => Ok(Ok(())),
         Err(error) if error.code() == Some(ErrorCode::QuotaExceeded) => Ok(Err(error.to_string())),
         Err(error) => Err(error.into()),
@@ -107,7 +103,8 @@ async fn ensure_policy(
 
 /// Creates them in batches. Those that the server refuses become remarks, and are taken out of `found`.
 pub(super) async fn create_credentials(
-    tenant: &TenantClient,
+    client: &Client,
+    tenant: &str,
     found: &mut Found,
 ) -> anyhow::Result<()> {
     let mut devices = std::mem::take(&mut found.devices);
@@ -128,7 +125,8 @@ pub(super) async fn create_credentials(
             None => Wait::Applied,
         };
         let import = CredentialImport { credentials };
-        let done = tenant.import_credentials(&import, wait).await;
+        let call = client.api().import_credentials(tenant, &import);
+        let done = call.wait(wait).await;
         let so_far = created.len();
         let done = done.with_context(|| format!("importing; {so_far} of {count} are done"))?;
         for (device, result) in batch.into_iter().zip(&done.results) {

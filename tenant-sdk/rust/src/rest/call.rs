@@ -85,6 +85,10 @@ impl<T, O> Call<T, O> {
         }
     }
 
+    pub(super) async fn response(self) -> Result<Response, Error> {
+        self.client.send(self.request?).await
+    }
+
     pub(super) fn body(self, body: &impl Serialize) -> Self {
         self.change(|request| request.json(body))
     }

@@ -54,6 +54,11 @@ impl<T: DeserializeOwned, O> Listing<T, O> {
         }
     }
 
+    /// The same list from its start, in a type that names no operation.
+    pub(super) fn without_operation(self) -> Listing<T> {
+        Listing::new(&self.client, self.path)
+    }
+
     pub(super) fn with(mut self, name: &str, value: &str) -> Self {
         self.path = self.path.with(name, value);
         self

@@ -10,10 +10,10 @@ use tessera_api_types::{
     BatchResults, ErrorCode, MessageBatch, NewMessage, NewRequest, PublishResult, ReceivedMessage,
 };
 
-use super::client::{Client, ClientBuilder, DEADLINE_DEFAULT, Request, Response, with_retries};
+use super::client::{Client, ClientBuilder, DEADLINE_DEFAULT, Request, Response};
 use super::error::Error;
 use super::path::PathAndQuery;
-use super::retry::{Repeat, RetryPolicy};
+use super::retry::{Repeat, RetryPolicy, with_retries};
 
 /// The longest time for which a node waits for a device's response.
 const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tessera_api_types::ErrorCode;
+use tokio::time::Instant;
 
 use super::error::Error;
 
@@ -108,6 +109,34 @@ fn asked_for(error: &Error) -> Option<Duration> {
 /// A random pause ("full jitter"), so that clients that failed together do not all return at once.
 fn part(ceiling: Duration, random: u32) -> Duration {
     ceiling.mul_f64(f64::from(random) / f64::from(u32::MAX))
+}
+
+/// `attempt` is given the time that is left of the deadline.
+pub(super) async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
+    retry: RetryPolicy,
+    deadline: Duration,
+    repeat: Repeat,
+    attempt: impl Fn(Duration) -> F,
+) -> Result<T, Error> {
+    let start = Instant::now();
+    let left = || deadline.saturating_sub(start.elapsed());
+    let mut attempts = 1;
+    loop {
+        let error = match attempt(left()).await {
+            Ok(response) => return Ok(response),
+            Err(error) => error,
+        };
+        let Some(pause) = retry.pause((attempts, repeat), &error, jitter(), left()) else {
+            return Err(error);
+        };
+        tokio::time::sleep(pause).await;
+        attempts += 1;
+    }
+}
+
+pub(super) fn jitter() -> u32 {
+    // Without random bytes all clients pause equally long, which is still correct.
+    getrandom::u32().unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]

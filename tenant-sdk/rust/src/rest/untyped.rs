@@ -10,6 +10,7 @@ use super::download::Download;
 use super::error::Error;
 use super::event_stream::EventStream;
 use super::path::PathAndQuery;
+pub use super::path::{is_safe_credential_segment, is_safe_segment};
 
 /// A request of any operation.
 #[derive(Clone, Default)]
@@ -83,5 +84,18 @@ impl UntypedRequest {
         parameters.fold(PathAndQuery::new(&segments), |path, (name, value)| {
             path.with(name, value)
         })
+    }
+}
+
+impl Client {
+    /// `POST /internal/v1/backups`: one step of a backup or a restore. Only for the command line: the steps may change with
+    /// each version.
+    #[doc(hidden)]
+    pub async fn backup_call<T: serde::de::DeserializeOwned>(
+        &self,
+        call: &impl serde::Serialize,
+    ) -> Result<T, Error> {
+        let request = Request::post(PathAndQuery::new(&["internal", "v1", "backups"]))?;
+        self.send(request.json(call)?).await?.json()
     }
 }

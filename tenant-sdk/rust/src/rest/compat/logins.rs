@@ -6,17 +6,17 @@ use tessera_api_types::{
     NewCredential, PolicyDecision, PolicyTest, SecretForm,
 };
 
-use super::client::Request;
-use super::error::Error;
-use super::listing::Listing;
-use super::path::Wait;
 use super::resources::TenantClient;
-use super::versioned::Versioned;
+use crate::rest::client::Request;
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::path::Wait;
+use crate::rest::versioned::Versioned;
 
 impl TenantClient {
     /// `GET …/credentials`
     pub fn credentials_in_detail(&self) -> Listing<CredentialDetails> {
-        Listing::new(&self.client, self.path(&["credentials"]))
+        self.api().list_credentials(&self.name).without_operation()
     }
 
     /// `GET …/credentials/{credential}`, by id or user name
@@ -79,15 +79,14 @@ impl TenantClient {
         import: &CredentialImport,
         wait: Wait,
     ) -> Result<ImportedCredentials, Error> {
-        let path = self.path(&["credentials", "import"]).waiting(wait);
-        let request = Request::post(path)?.json(import)?;
-        self.client.send(request).await?.json()
+        self.api()
+            .import_credentials(&self.name, import)
+            .wait(wait)
+            .await
     }
 
     /// `POST …/policies/test`: whether a device may do something, and by which statement.
     pub async fn test_policy(&self, test: &PolicyTest) -> Result<PolicyDecision, Error> {
-        let path = self.path(&["policies", "test"]);
-        let request = Request::post(path)?.json(test)?;
-        self.client.send(request).await?.json()
+        self.api().test_policy(&self.name, test).await
     }
 }

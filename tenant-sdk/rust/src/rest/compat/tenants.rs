@@ -2,23 +2,24 @@
 
 use tessera_api_types::{NewTenant, TenantChange, TenantDefinition, TenantDetails, TenantStatus};
 
-use super::client::{Client, Request};
-use super::error::Error;
-use super::listing::Listing;
-use super::path::{PathAndQuery, Wait};
 use super::resources::TenantClient;
-use super::versioned::Versioned;
+use crate::rest::client::Client;
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::path::Wait;
+use crate::rest::versioned::Versioned;
 
+/// Older methods. New programs use [`Client::api`].
 impl Client {
     /// `GET /v1/tenants`: all of them, or those with one status.
     pub fn tenants_in_detail(&self, status: Option<TenantStatus>) -> Listing<TenantDetails> {
-        let path = PathAndQuery::new(&["v1", "tenants"]);
-        let path = match status {
-            None => path,
-            Some(TenantStatus::Active) => path.with("status", "active"),
-            Some(TenantStatus::Suspended) => path.with("status", "suspended"),
+        let all = self.api().list_tenants();
+        let wanted = match status {
+            None => all,
+            Some(TenantStatus::Active) => all.status("active"),
+            Some(TenantStatus::Suspended) => all.status("suspended"),
         };
-        Listing::new(self, path)
+        wanted.without_operation()
     }
 
     /// `POST /v1/tenants`
@@ -27,18 +28,14 @@ impl Client {
         new: &NewTenant,
         wait: Wait,
     ) -> Result<Versioned<TenantDetails>, Error> {
-        let path = PathAndQuery::new(&["v1", "tenants"]).waiting(wait);
-        self.send(Request::post(path)?.json(new)?)
-            .await?
-            .versioned()
+        self.api().create_tenant(new).wait(wait).await
     }
 }
 
 impl TenantClient {
     /// `GET`: the tenant.
     pub async fn details(&self) -> Result<Versioned<TenantDetails>, Error> {
-        let request = Request::get(self.path(&[]));
-        self.client.send(request).await?.versioned()
+        self.api().get_tenant(&self.name).await
     }
 
     /// `PUT`: creates the tenant, or returns the one that has the slug, unchanged.
@@ -47,8 +44,10 @@ impl TenantClient {
         definition: &TenantDefinition,
         wait: Wait,
     ) -> Result<Versioned<TenantDetails>, Error> {
-        let request = Request::put(self.path(&[]).waiting(wait)).json(definition)?;
-        self.client.send(request).await?.versioned()
+        self.api()
+            .ensure_tenant(&self.name, definition)
+            .wait(wait)
+            .await
     }
 
     /// `PATCH`: changes the plan, the labels, the settings or the protection against deletion. With an `etag` only that
@@ -59,9 +58,8 @@ impl TenantClient {
         etag: Option<&str>,
         wait: Wait,
     ) -> Result<Versioned<TenantDetails>, Error> {
-        let path = self.path(&[]).waiting(wait);
-        let request = Request::patch(path).json(change)?.if_match(etag)?;
-        self.client.send(request).await?.versioned()
+        let call = self.api().patch_tenant(&self.name, change).wait(wait);
+        call.change(|request| request.if_match(etag)).await
     }
 
     /// `POST …/resume` or `POST …/suspend`
@@ -70,11 +68,9 @@ impl TenantClient {
         status: TenantStatus,
         wait: Wait,
     ) -> Result<Versioned<TenantDetails>, Error> {
-        let action = match status {
-            TenantStatus::Active => "resume",
-            TenantStatus::Suspended => "suspend",
-        };
-        let request = Request::post(self.path(&[action]).waiting(wait))?;
-        self.client.send(request).await?.versioned()
+        match status {
+            TenantStatus::Active => self.api().resume_tenant(&self.name).wait(wait).await,
+            TenantStatus::Suspended => self.api().suspend_tenant(&self.name).wait(wait).await,
+        }
     }
 }

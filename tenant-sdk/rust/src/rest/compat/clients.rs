@@ -2,17 +2,17 @@
 
 use tessera_api_types::{ClientStatus, ClientSubscription, SubscriptionPut};
 
-use super::client::Request;
-use super::error::Error;
-use super::listing::Listing;
-use super::path::{PathAndQuery, is_safe_segment};
 use super::resources::TenantClient;
+use crate::rest::client::Request;
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::path::{PathAndQuery, is_safe_segment};
 
 impl TenantClient {
     /// `GET …/clients`: the clients that are connected or have a stored session. Ask
     /// [`Listing::nodes_missing`] at the end whether it is complete.
     pub fn clients(&self) -> Listing<ClientStatus> {
-        Listing::new(&self.client, self.path(&["clients"]))
+        self.api().list_clients(&self.name).without_operation()
     }
 
     /// `GET …/clients/{client_id}`: whether a client is connected, and what is stored for it.

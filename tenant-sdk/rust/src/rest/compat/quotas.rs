@@ -1,24 +1,25 @@
 //! Usage of quotas, overrides that end or only observe, and versions of plans.
 
 use tessera_api_types::{
-    NearLimit, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion, TenantQuotas,
+    NearLimit, NewPlanVersion, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion,
+    TenantQuotas,
 };
 
-use super::client::{Client, Request};
-use super::error::Error;
-use super::listing::Listing;
-use super::path::{PathAndQuery, Wait};
 use super::resources::TenantClient;
-use super::versioned::Versioned;
+use crate::rest::client::Client;
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::path::Wait;
+use crate::rest::versioned::Versioned;
 
 impl TenantClient {
     /// `GET …/quotas`, with what is used of each.
     pub async fn quota_details(&self) -> Result<Versioned<TenantQuotas>, Error> {
-        let request = Request::get(self.path(&["quotas"]));
-        self.client.send(request).await?.versioned()
+        self.api().get_quotas(&self.name).await
     }
 }
 
+/// Older methods. New programs use [`Client::api`].
 impl Client {
     /// As [`patch_quotas`](Self::patch_quotas), with overrides that may end or only observe.
     pub async fn patch_overrides(
@@ -28,9 +29,10 @@ impl Client {
         etag: &str,
         wait: Wait,
     ) -> Result<Versioned<TenantQuotas>, Error> {
-        let path = platform(&["tenants", tenant, "quotas"]).waiting(wait);
-        let request = Request::patch(path).json(patch)?.if_match(Some(etag))?;
-        self.send(request).await?.versioned()
+        self.api()
+            .patch_quotas(tenant, etag, patch)
+            .wait(wait)
+            .await
     }
 
     /// The same for [`put_quotas`](Self::put_quotas).
@@ -41,25 +43,24 @@ impl Client {
         etag: &str,
         wait: Wait,
     ) -> Result<Versioned<TenantQuotas>, Error> {
-        let path = platform(&["tenants", tenant, "quotas"]).waiting(wait);
-        let request = Request::put(path).json(put)?.if_match(Some(etag))?;
-        self.send(request).await?.versioned()
+        self.api().put_quotas(tenant, etag, put).wait(wait).await
     }
 
     /// `GET /v1/platform/near-limits`: quotas of which tenants use 80 percent or more.
     pub fn near_limits(&self) -> Listing<NearLimit> {
-        Listing::new(self, platform(&["near-limits"]))
+        self.api().list_near_limits().without_operation()
     }
 
     /// `GET /v1/platform/plans/{plan}/versions`
     pub fn plan_versions(&self, plan: &str) -> Listing<PlanVersion> {
-        Listing::new(self, platform(&["plans", plan, "versions"]))
+        self.api().list_plan_versions(plan).without_operation()
     }
 
     /// `POST /v1/platform/plans/{plan}/versions`: adds a version, or creates the plan. No tenant is changed.
     pub async fn change_plan(&self, plan: &str, change: &PlanChange) -> Result<PlanVersion, Error> {
-        let request = Request::post(platform(&["plans", plan, "versions"]))?;
-        self.send(request.json(change)?).await?.json()
+        let mut version = NewPlanVersion::default();
+        version.quotas.clone_from(&change.quotas);
+        self.api().create_plan_version(plan, &version).await
     }
 
     /// `PUT /v1/platform/tenants/{tenant}/plan-version`
@@ -69,11 +70,6 @@ impl Client {
         to: PlanMove,
         wait: Wait,
     ) -> Result<Versioned<TenantQuotas>, Error> {
-        let path = platform(&["tenants", tenant, "plan-version"]).waiting(wait);
-        self.send(Request::put(path).json(&to)?).await?.versioned()
+        self.api().put_plan_version(tenant, &to).wait(wait).await
     }
-}
-
-fn platform(below: &[&str]) -> PathAndQuery {
-    PathAndQuery::new(&[&["v1", "platform"], below].concat())
 }

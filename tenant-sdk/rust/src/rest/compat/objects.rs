@@ -11,12 +11,12 @@ use tessera_api_types::{
     TokenIssuerPut, VerificationCode, WriteAccepted,
 };
 
-use super::client::Request;
-use super::error::Error;
-use super::listing::Listing;
-use super::path::{PathAndQuery, Wait};
 use super::resources::TenantClient;
-use super::versioned::Versioned;
+use crate::rest::client::Request;
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::path::{PathAndQuery, Wait};
+use crate::rest::versioned::Versioned;
 
 /// A type of object that tenants have.
 pub trait TenantObject: DeserializeOwned {
@@ -101,8 +101,7 @@ impl TenantClient {
     /// `POST …/certificate-authorities/verification-code`: let the authority issue a certificate with this code as its
     /// common name, and register the authority with that certificate.
     pub async fn verification_code(&self) -> Result<VerificationCode, Error> {
-        let path = self.path(&["certificate-authorities", "verification-code"]);
-        self.client.send(Request::post(path)?).await?.json()
+        self.api().create_verification_code(&self.name).await
     }
 }
 
@@ -149,21 +148,6 @@ impl<T: TenantObject> Objects<T> {
         self.tenant.client.send(request).await?.optional_json()
     }
 
-    /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. Only webhooks have one.
-    async fn rotated(
-        &self,
-        name: &str,
-        overlap: Option<Duration>,
-        wait: Wait,
-    ) -> Result<Versioned<T>, Error> {
-        let mut path = self.tenant.path(&[T::PATH, name, "rotate"]).waiting(wait);
-        if let Some(overlap) = overlap {
-            path = path.with("overlap_seconds", &overlap.as_secs().to_string());
-        }
-        let request = Request::post(path)?;
-        self.tenant.client.send(request).await?.versioned()
-    }
-
     fn path(&self, name: &str) -> PathAndQuery {
         self.tenant.path(&[T::PATH, name])
     }
@@ -177,9 +161,11 @@ impl Objects<SharedPolicy> {
         rename: &PolicyRename,
         wait: Wait,
     ) -> Result<Versioned<SharedPolicy>, Error> {
-        let path = self.tenant.path(&[SharedPolicy::PATH, name, "rename"]);
-        let request = Request::post(path.waiting(wait))?.json(rename)?;
-        self.tenant.client.send(request).await?.versioned()
+        let call = self
+            .tenant
+            .api()
+            .rename_policy(&self.tenant.name, name, rename);
+        call.wait(wait).await
     }
 }
 
@@ -187,7 +173,8 @@ impl Objects<LoginWebhook> {
     /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. The former one also signs, until
     /// `former_secret_expires_at`.
     pub async fn rotate(&self, name: &str, wait: Wait) -> Result<Versioned<LoginWebhook>, Error> {
-        self.rotated(name, None, wait).await
+        let (api, tenant) = (self.tenant.api(), &self.tenant.name);
+        api.rotate_login_webhook(tenant, name).wait(wait).await
     }
 
     /// The same, with the time for which the former secret also signs. Zero ends it at once.
@@ -197,7 +184,9 @@ impl Objects<LoginWebhook> {
         overlap: Duration,
         wait: Wait,
     ) -> Result<Versioned<LoginWebhook>, Error> {
-        self.rotated(name, Some(overlap), wait).await
+        let (api, tenant) = (self.tenant.api(), &self.tenant.name);
+        let call = api.rotate_login_webhook(tenant, name).wait(wait);
+        call.overlap_seconds(overlap.as_secs()).await
     }
 }
 
@@ -205,7 +194,8 @@ impl Objects<EventWebhook> {
     /// `POST …/{name}/rotate`: a new secret, which is in the answer and never again. The former one also signs, until
     /// `former_secret_expires_at`.
     pub async fn rotate(&self, name: &str, wait: Wait) -> Result<Versioned<EventWebhook>, Error> {
-        self.rotated(name, None, wait).await
+        let (api, tenant) = (self.tenant.api(), &self.tenant.name);
+        api.rotate_event_webhook(tenant, name).wait(wait).await
     }
 
     /// The same, with the time for which the former secret also signs. Zero ends it at once.
@@ -215,6 +205,8 @@ impl Objects<EventWebhook> {
         overlap: Duration,
         wait: Wait,
     ) -> Result<Versioned<EventWebhook>, Error> {
-        self.rotated(name, Some(overlap), wait).await
+        let (api, tenant) = (self.tenant.api(), &self.tenant.name);
+        let call = api.rotate_event_webhook(tenant, name).wait(wait);
+        call.overlap_seconds(overlap.as_secs()).await
     }
 }

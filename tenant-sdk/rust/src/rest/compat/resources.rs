@@ -1,4 +1,4 @@
-//! The resources of the API: one method for each operation.
+//! Organizations, plans, keys, tenants, credentials and quotas, in the types of 0.1.0.
 
 use tessera_api_types::{
     ApiKey, ApiKeyCreate, ApiKeyWithSecret, ConfigStatus, ConnectAttempt, Credential,
@@ -7,33 +7,21 @@ use tessera_api_types::{
     TenantEnsure, TenantPatch, Whoami, WriteAccepted,
 };
 
-use super::client::{Client, Request};
-use super::error::Error;
-use super::listing::Listing;
-use super::operations::Deletion;
-use super::path::{PathAndQuery, Wait, is_safe_segment};
-use super::versioned::Versioned;
+use crate::rest::api::Api;
+use crate::rest::client::{Client, Request};
+use crate::rest::error::Error;
+use crate::rest::listing::Listing;
+use crate::rest::operations::Deletion;
+use crate::rest::path::{PathAndQuery, Wait, is_safe_credential_segment};
+use crate::rest::versioned::Versioned;
 
+/// Older methods. New programs use [`Client::api`].
 impl Client {
     /// `GET /v1/whoami`: the caller's key and what it may do.
     pub async fn whoami(&self) -> Result<Whoami, Error> {
         self.send(Request::get(PathAndQuery::new(&["v1", "whoami"])))
             .await?
             .json()
-    }
-
-    /// `GET /readyz`: fails if the process cannot serve now. Any process of the product answers it.
-    pub async fn is_ready(&self) -> Result<(), Error> {
-        self.send(Request::get(PathAndQuery::new(&["readyz"])))
-            .await
-            .map(|_| ())
-    }
-
-    /// The server's clock, as in `Tue, 22 Dec 2026 19:46:45 GMT`: the `Date` of its answer to `GET /healthz`.
-    /// `None` if the answer has none.
-    pub async fn server_date(&self) -> Result<Option<String>, Error> {
-        let answer = self.send(Request::get(PathAndQuery::new(&["healthz"])));
-        Ok(answer.await?.date())
     }
 
     /// `GET /v1/organizations`
@@ -89,14 +77,12 @@ impl Client {
 
     /// `DELETE /v1/platform/api-keys/{key}`
     pub async fn delete_platform_api_key(&self, key: &str) -> Result<(), Error> {
-        let request = Request::delete(platform_api_keys(&[key]));
-        self.send(request).await.map(|_| ())
+        self.api().delete_platform_api_key(key).await
     }
 
     /// `GET /v1/platform/config-revisions`: the newest revision of the configuration.
     pub async fn config_head(&self) -> Result<ConfigStatus, Error> {
-        let path = PathAndQuery::new(&["v1", "platform", "config-revisions"]);
-        self.send(Request::get(path)).await?.json()
+        self.api().get_config_head().await
     }
 
     /// `GET /v1/platform/older-secrets`: how many secrets were created before a moment, and may need a former server key.
@@ -151,14 +137,13 @@ impl Client {
 
     /// `GET /v1/platform/nodes`, with all that is known of each node.
     pub fn node_statuses(&self) -> Listing<NodeStatus> {
-        Listing::new(self, PathAndQuery::new(&["v1", "platform", "nodes"]))
+        self.api().list_nodes().without_operation()
     }
 
     /// `POST /v1/platform/config-revisions/allow-empty`: nodes that serve tenants take the configuration
     /// although it has none.
     pub async fn allow_empty_config(&self) -> Result<ConfigStatus, Error> {
-        let path = PathAndQuery::new(&["v1", "platform", "config-revisions", "allow-empty"]);
-        self.send(Request::post(path)?).await?.json()
+        self.api().allow_empty_config().await
     }
 
     /// `PATCH /v1/platform/tenants/{tenant}/quotas`: overrides some quotas. `etag` is that of
@@ -197,11 +182,11 @@ fn platform_quotas(tenant: &str) -> PathAndQuery {
     PathAndQuery::new(&["v1", "platform", "tenants", tenant, "quotas"])
 }
 
-/// One tenant's resources: `/v1/tenants/{tenant}/…`.
+/// One tenant's resources: `/v1/tenants/{tenant}/…`. New programs use [`Client::api`].
 #[derive(Debug, Clone)]
 pub struct TenantClient {
     pub(super) client: Client,
-    name: String,
+    pub(super) name: String,
 }
 
 impl TenantClient {
@@ -227,18 +212,17 @@ impl TenantClient {
 
     /// `DELETE`: the tenant with all it holds. `Some` if some live node had not applied it in time.
     pub async fn delete(&self, wait: Wait) -> Result<Option<WriteAccepted>, Error> {
-        let path = self.path(&[]).waiting(wait);
-        self.client
-            .send(Request::delete(path))
-            .await?
-            .optional_json()
+        self.api().delete_tenant(&self.name).wait(wait).await
     }
 
     /// `DELETE`, and which operation tells when the nodes have removed its data: see
     /// [`Client::operation`].
     pub async fn begin_delete(&self, wait: Wait) -> Result<Deletion, Error> {
-        let path = self.path(&[]).waiting(wait);
-        Deletion::of(self.client.send(Request::delete(path)).await?)
+        self.api()
+            .delete_tenant(&self.name)
+            .wait(wait)
+            .with_operation()
+            .await
     }
 
     /// `POST …/suspend`: devices are refused and disconnected; what it stored is kept.
@@ -255,7 +239,9 @@ impl TenantClient {
 
     /// `GET …/connect-attempts`: devices that could not connect in the last 24 hours, and why.
     pub fn connect_attempts(&self) -> Listing<ConnectAttempt> {
-        Listing::new(&self.client, self.path(&["connect-attempts"]))
+        self.api()
+            .list_connect_attempts(&self.name)
+            .without_operation()
     }
 
     /// `GET …/credentials`
@@ -356,10 +342,7 @@ impl TenantClient {
 
     /// `DELETE …/api-keys/{key}`
     pub async fn delete_api_key(&self, key: &str) -> Result<(), Error> {
-        self.client
-            .send(Request::delete(self.path(&["api-keys", key])))
-            .await
-            .map(|_| ())
+        self.api().delete_api_key(&self.name, key).await
     }
 
     /// `GET …/quotas`
@@ -372,12 +355,15 @@ impl TenantClient {
 
     /// The name goes into the query only if it must: older servers know only the path.
     pub(super) fn credential_path(&self, name: &str, below: &[&str]) -> PathAndQuery {
-        // `credentials/import` is another route.
-        if is_safe_segment(name) && name != "import" {
+        if is_safe_credential_segment(name) {
             return self.path(&[&["credentials", name], below].concat());
         }
         self.path(&[&["credential"], below].concat())
             .with("username", name)
+    }
+
+    pub(super) const fn api(&self) -> Api<'_> {
+        self.client.api()
     }
 
     pub(super) fn path(&self, below: &[&str]) -> PathAndQuery {

@@ -2,14 +2,12 @@
 
 use tessera_api_types::Endpoints;
 
-use super::client::Request;
-use super::error::Error;
 use super::resources::TenantClient;
+use crate::rest::error::Error;
 
 impl TenantClient {
     /// `GET …/endpoints`
     pub async fn endpoints(&self) -> Result<Endpoints, Error> {
-        let request = Request::get(self.path(&["endpoints"]));
-        self.client.send(request).await?.json()
+        self.api().get_endpoints(&self.name).await
     }
 }
