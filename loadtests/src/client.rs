@@ -1,13 +1,14 @@
 //! A small MQTT client for load tests. It connects and subscribes; scenarios can also send raw packets.
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use bytes::BytesMut;
 use tessera_mqtt::{
-    Ack, ClientId, Connect, DecodeLimits, Decoder, Disconnect, Message, MqttString, Packet,
-    PacketId, Password, ProtocolVersion, Publish, Qos, ReasonCode, Subscribe, SubscribeFilter,
-    SubscriptionOptions, TopicName, Unsubscribe, UnsubscribeFilter, encode,
+    Ack, ClientId, Connect, Disconnect, Message, MqttString, Packet, PacketId, Password,
+    ProtocolVersion, Publish, Qos, ReasonCode, Subscribe, SubscribeFilter, SubscriptionOptions,
+    TopicName, Unsubscribe, UnsubscribeFilter, encode,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tessera_test_support::client::PacketClient;
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
@@ -20,35 +21,7 @@ pub(crate) const VERSION: ProtocolVersion = ProtocolVersion::V311;
 pub(crate) const KEEPER: &str = "keeper";
 
 /// Packets from the broker.
-#[derive(Debug)]
-pub(crate) struct Receiver {
-    stream: OwnedReadHalf,
-    decoder: Decoder,
-    buffer: BytesMut,
-}
-
-impl Receiver {
-    /// The next packet that has arrived already, without waiting.
-    pub(crate) fn buffered(&mut self) -> anyhow::Result<Option<Packet>> {
-        Ok(self.decoder.decode(&mut self.buffer)?)
-    }
-
-    /// Waits for more bytes. `false` at the end of the connection.
-    pub(crate) async fn fill(&mut self) -> anyhow::Result<bool> {
-        Ok(self.stream.read_buf(&mut self.buffer).await? > 0)
-    }
-
-    async fn packet(&mut self) -> anyhow::Result<Packet> {
-        loop {
-            if let Some(packet) = self.buffered()? {
-                return Ok(packet);
-            }
-            if !self.fill().await? {
-                bail!("the broker closed the connection");
-            }
-        }
-    }
-}
+pub(crate) type Receiver = PacketClient<OwnedReadHalf>;
 
 /// The result of [`Client::ping`].
 #[derive(Debug)]
@@ -97,12 +70,8 @@ impl Client {
             .with_context(|| format!("connecting to {}", target.address))?;
         stream.set_nodelay(true)?;
         let (read, sender) = stream.into_split();
-        let decoder = Decoder::client(VERSION, DecodeLimits::default());
-        let receiver = Receiver {
-            stream: read,
-            decoder,
-            buffer: BytesMut::with_capacity(65_536),
-        };
+        let mut receiver = Receiver::new(read, VERSION);
+        receiver.unread.reserve(65_536);
         let mut client = Self { receiver, sender };
         let mut connect = Connect::new(VERSION, Some(ClientId::try_from(client_id)?));
         connect.clean_start = true;
@@ -114,13 +83,10 @@ impl Client {
             .transpose()?;
         connect.password = target.password.clone().map(Password::new);
         client.send(&Packet::Connect(Box::new(connect))).await?;
-        let answer = client.receiver.packet().await?;
-        let Packet::ConnAck(connack) = &answer else {
-            bail!("CONNECT was answered with {answer:?}")
-        };
+        let connack = client.receiver.connack().await?;
         ensure!(
             connack.reason == ReasonCode::Success,
-            "CONNECT was answered with {answer:?}"
+            "CONNECT was answered with {connack:?}"
         );
         Ok((client, connack.session_present))
     }
@@ -132,7 +98,7 @@ impl Client {
             SubscribeFilter::new(MqttString::try_from(filter)?, SubscriptionOptions::new(qos));
         self.send(&Packet::Subscribe(Subscribe::new(id, vec![filter])))
             .await?;
-        let answer = self.receiver.packet().await?;
+        let answer = self.receiver.next().await?;
         let granted = matches!(&answer, Packet::SubAck(suback)
             if suback.codes.iter().all(|code| !code.is_failure()));
         ensure!(granted, "SUBSCRIBE was answered with {answer:?}");
@@ -146,7 +112,7 @@ impl Client {
         message.qos = Qos::AtLeastOnce;
         self.send(&Packet::Publish(Publish::new(message, PacketId::new(1))))
             .await?;
-        let answer = self.receiver.packet().await?;
+        let answer = self.receiver.next().await?;
         ensure!(
             matches!(answer, Packet::PubAck(_)),
             "PUBLISH was answered with {answer:?}"
@@ -161,7 +127,7 @@ impl Client {
         self.send(&Packet::Unsubscribe(Unsubscribe::new(id, vec![filter])))
             .await?;
         loop {
-            if let Packet::UnsubAck(_) = self.receiver.packet().await? {
+            if let Packet::UnsubAck(_) = self.receiver.next().await? {
                 return Ok(());
             }
         }
@@ -212,7 +178,7 @@ impl Client {
         }
         self.sender.write_all(&out).await?;
         for _ in 0..count {
-            let answer = self.receiver.packet().await?;
+            let answer = self.receiver.next().await?;
             ensure!(
                 matches!(answer, Packet::PubAck(_)),
                 "PUBLISH was answered with {answer:?}"
@@ -231,7 +197,7 @@ impl Client {
     /// Sends a PINGREQ. Returns the message that comes before the PINGRESP, if there is one.
     pub(crate) async fn ping(&mut self) -> anyhow::Result<PingResult> {
         self.send(&Packet::PingReq).await?;
-        let answer = self.receiver.packet().await?;
+        let answer = self.receiver.next().await?;
         if let Packet::Publish(publish) = answer {
             return Ok(PingResult::Message(publish));
         }
@@ -253,7 +219,7 @@ impl Client {
     /// Waits for the next message, and ignores other packets.
     pub(crate) async fn next_publish(&mut self) -> anyhow::Result<Publish> {
         loop {
-            if let Packet::Publish(publish) = self.receiver.packet().await? {
+            if let Packet::Publish(publish) = self.receiver.next().await? {
                 return Ok(publish);
             }
         }

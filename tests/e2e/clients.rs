@@ -63,9 +63,7 @@ fn network_options() -> NetworkOptions {
 
 /// A client of MQTT 3.1.1.
 pub(crate) mod v311 {
-    use rumqttc::{
-        AsyncClient, Event, EventLoop, LastWill, MqttOptions, Packet, Publish, QoS, SubscribeFilter,
-    };
+    use rumqttc::{AsyncClient, Event, EventLoop, LastWill, MqttOptions, Packet, Publish, QoS};
 
     use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, open, timeout};
 
@@ -151,14 +149,6 @@ pub(crate) mod v311 {
                         .await;
                 }
             }
-        }
-
-        /// Subscribes to all filters with one packet, at `QoS` 0.
-        pub(crate) async fn subscribe_all(&mut self, filters: impl Iterator<Item = String>) {
-            let filters = filters.map(|filter| SubscribeFilter::new(filter, QoS::AtMostOnce));
-            self.client.subscribe_many(filters).await.unwrap();
-            self.until(|packet| matches!(packet, Packet::SubAck(_)).then_some(()))
-                .await;
         }
 
         /// Publishes a retained message to each topic and waits for all acknowledgements.

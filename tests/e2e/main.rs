@@ -34,7 +34,6 @@ mod listeners;
 #[path = "../servers/mailbox.rs"]
 mod mailbox;
 mod monitoring;
-mod neighbours;
 mod outage;
 mod pages;
 mod people;

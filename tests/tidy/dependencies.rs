@@ -31,7 +31,7 @@ const ROWS: [&[&str]; 10] = [
         "events", "login", "settings", "dist", "inbox", "retain", "push", "store",
     ],
     &["frontend", "sdk"],
-    &["listeners"],
+    &["listeners", "test-support"],
     &["http"],
     &["node", "sim", "api"],
     &["server", "loadtests", "example"],
@@ -40,7 +40,7 @@ const ROWS: [&[&str]; 10] = [
 
 /// For the crates in each folder, the other folders whose crates they may use, also in tests. All crates may use
 /// `libs`, and all tests may use `tests`.
-const FOLDERS: [(&str, &[&str]); 9] = [
+const FOLDERS: [(&str, &[&str]); 10] = [
     ("libs", &[]),
     ("dataplane", &[]),
     ("controlplane", &[]),
@@ -67,6 +67,7 @@ const FOLDERS: [(&str, &[&str]); 9] = [
     ),
     ("loadtests", &["dataplane", "tenant-sdk/rust"]),
     ("examples", &["tenant-sdk/rust"]),
+    ("tests/support", &["dataplane"]),
     ("tests", &[]),
 ];
 

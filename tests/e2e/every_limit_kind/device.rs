@@ -1,42 +1,28 @@
 //! A device that sends also what CONNACK has forbidden. Real clients do not.
 
-use bytes::BytesMut;
 use tessera_mqtt::{
-    Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId, ProtocolVersion,
-    Publish, Qos, Subscribe, SubscribeFilter, SubscriptionOptions, TopicName, UserProperties,
-    encode,
+    Connect, Message, MqttString, Packet, PacketId, Publish, Qos, Subscribe, SubscribeFilter,
+    SubscriptionOptions, TopicName,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tessera_test_support::client::PacketClient;
+use tessera_test_support::refusal::{Refusal, refusal_in};
 
 use crate::dev::TIMEOUT;
 
 pub(super) type Outcome = Result<(), Stopped>;
 
 /// Something did not pass. By default, without a word.
-#[derive(Debug, Default, PartialEq)]
-pub(super) struct Stopped {
-    pub(super) code: u8,
-    pub(super) text: Option<MqttString>,
-    pub(super) properties: UserProperties,
-}
+pub(super) type Stopped = Refusal;
 
 pub(super) struct Device {
-    stream: TcpStream,
-    decoder: Decoder,
-    unread: BytesMut,
-    version: ProtocolVersion,
+    packets: PacketClient,
 }
 
 impl Device {
     pub(super) async fn connect(port: u16, connect: Connect) -> Result<Self, Stopped> {
-        let mut device = Self {
-            stream: TcpStream::connect(("127.0.0.1", port)).await.unwrap(),
-            decoder: Decoder::client(connect.version, DecodeLimits::default()),
-            unread: BytesMut::new(),
-            version: connect.version,
-        };
-        device.stream.set_nodelay(true).unwrap();
+        let opened = PacketClient::open(([127, 0, 0, 1], port).into(), connect.version).await;
+        let packets = opened.unwrap().with_read_timeout(TIMEOUT);
+        let mut device = Self { packets };
         device.send([Packet::Connect(Box::new(connect))]).await;
         let first = device.next().await?;
         assert!(matches!(first, Packet::ConnAck(_)), "{first:?}");
@@ -44,22 +30,15 @@ impl Device {
     }
 
     pub(super) async fn send(&mut self, packets: impl IntoIterator<Item = Packet>) {
-        let mut out = BytesMut::new();
-        for packet in packets {
-            encode(&packet, self.version, &mut out).unwrap();
-        }
-        self.stream.write_all(&out).await.unwrap();
+        let packets = Vec::from_iter(packets);
+        self.packets.send_all(&packets).await.unwrap();
     }
 
     /// The next packet, unless it is a refusal or the connection has ended.
     pub(super) async fn next(&mut self) -> Result<Packet, Stopped> {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.unread).unwrap() {
-                return refusal_in(packet.clone()).map_or(Ok(packet), Err);
-            }
-            let read = tokio::time::timeout(TIMEOUT, self.stream.read_buf(&mut self.unread));
-            passes(matches!(read.await.unwrap(), Ok(1..)))?;
-        }
+        let packet = self.packets.next_or_end().await.unwrap();
+        let packet = packet.ok_or_else(Stopped::default)?;
+        refusal_in(packet.clone()).map_or(Ok(packet), Err)
     }
 
     /// Sends a packet and waits for its answer.
@@ -119,19 +98,4 @@ pub(super) fn subscribe<'a>(filters: impl IntoIterator<Item = &'a str>, qos: Qos
 
 pub(super) fn text(text: &str) -> MqttString {
     MqttString::try_from(text).unwrap()
-}
-
-fn refusal_in(packet: Packet) -> Option<Stopped> {
-    let (reason, text, properties) = match packet {
-        Packet::ConnAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
-        Packet::PubAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
-        Packet::SubAck(ack) => (*ack.codes.last()?, ack.reason_string, ack.user_properties),
-        Packet::Disconnect(end) => (end.reason, end.reason_string, end.user_properties),
-        _ => return None,
-    };
-    reason.is_failure().then(|| Stopped {
-        code: reason.as_u8(),
-        text,
-        properties,
-    })
 }

@@ -4,15 +4,14 @@ use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::time::Duration;
 
-use bytes::BytesMut;
 use tessera_mqtt::{
-    Ack, ClientId, ConnAck, Connect, DecodeLimits, Decoder, Disconnect, Message, MqttString,
-    Packet, PacketId, Password, ProtocolVersion, Publish, Qos, ReasonCode, SubAck, Subscribe,
+    Ack, ClientId, ConnAck, Connect, DecodeLimits, Disconnect, Message, MqttString, Packet,
+    PacketId, Password, ProtocolVersion, Publish, Qos, ReasonCode, SubAck, Subscribe,
     SubscribeFilter, SubscriptionId, SubscriptionOptions, TopicName, Unsubscribe,
-    UnsubscribeFilter, Will, encode,
+    UnsubscribeFilter, Will,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tessera_test_support::client::PacketClient;
+use tokio::io::AsyncWriteExt as _;
 
 use crate::harness::{password, username};
 
@@ -24,10 +23,7 @@ const LEFT: &str = "left";
 
 /// The device's end of a connection.
 pub(crate) struct Device {
-    stream: TcpStream,
-    decoder: Decoder,
-    buffer: BytesMut,
-    version: ProtocolVersion,
+    packets: PacketClient,
 }
 
 /// How a device connects. All other properties have their default values.
@@ -128,14 +124,9 @@ impl Hello {
 
 impl Device {
     pub(crate) async fn open(address: SocketAddr) -> Self {
-        let stream = TcpStream::connect(address).await.unwrap();
-        // With Nagle's algorithm, a packet that follows a PUBACK waits 40 ms for a delayed acknowledgement of TCP.
-        stream.set_nodelay(true).unwrap();
+        let opened = PacketClient::open(address, ProtocolVersion::V5).await;
         Self {
-            stream,
-            decoder: Decoder::client(ProtocolVersion::V5, DecodeLimits::default()),
-            buffer: BytesMut::new(),
-            version: ProtocolVersion::V5,
+            packets: opened.unwrap().with_read_timeout(TIMEOUT),
         }
     }
 
@@ -153,49 +144,27 @@ impl Device {
         self.speak(hello.version);
         let mut connect = hello.packet();
         change(&mut connect);
-        self.send(&Packet::Connect(Box::new(connect))).await;
-        let Packet::ConnAck(answer) = self.next().await else {
-            panic!("CONNACK comes first")
-        };
-        *answer
+        self.packets.connect(connect).await.unwrap()
     }
 
     /// Sends CONNECT with this password and returns the CONNACK.
     pub(crate) async fn hello_with_password(&mut self, hello: &Hello, password: &str) -> ConnAck {
-        self.speak(hello.version);
-        let mut connect = hello.packet();
-        connect.password = Some(Password::new(password.to_owned()));
-        self.send(&Packet::Connect(Box::new(connect))).await;
-        let Packet::ConnAck(answer) = self.next().await else {
-            panic!("CONNACK comes first")
-        };
-        *answer
+        let password = Some(Password::new(password.to_owned()));
+        self.hello_with(hello, |connect| connect.password = password)
+            .await
     }
 
     /// Sends CONNECT and other packets with one write.
     pub(crate) async fn hello_and(&mut self, hello: &Hello, then: &[Packet]) -> ConnAck {
         self.speak(hello.version);
-        let mut out = BytesMut::new();
-        encode(
-            &Packet::Connect(Box::new(hello.packet())),
-            self.version,
-            &mut out,
-        )
-        .unwrap();
-        for packet in then {
-            encode(packet, self.version, &mut out).unwrap();
-        }
-        self.stream.write_all(&out).await.unwrap();
-        let Packet::ConnAck(answer) = self.next().await else {
-            panic!("CONNACK comes first")
-        };
-        *answer
+        let mut all = vec![Packet::Connect(Box::new(hello.packet()))];
+        all.extend_from_slice(then);
+        self.packets.send_all(&all).await.unwrap();
+        self.packets.connack().await.unwrap()
     }
 
     pub(crate) async fn send(&mut self, packet: &Packet) {
-        let mut out = BytesMut::new();
-        encode(packet, self.version, &mut out).unwrap();
-        self.stream.write_all(&out).await.unwrap();
+        self.packets.send(packet).await.unwrap();
     }
 
     /// Sends CONNECT and returns whether it was accepted. The connection may be closed already.
@@ -210,9 +179,7 @@ impl Device {
 
     /// Whether the server still answers on this connection.
     pub(crate) async fn is_served(&mut self) -> bool {
-        let mut out = BytesMut::new();
-        encode(&Packet::PingReq, self.version, &mut out).unwrap();
-        if self.stream.write_all(&out).await.is_err() {
+        if self.packets.send(&Packet::PingReq).await.is_err() {
             return false;
         }
         loop {
@@ -233,23 +200,12 @@ impl Device {
 
     /// The next packet.
     pub(crate) async fn next(&mut self) -> Packet {
-        self.next_or_end()
-            .await
-            .expect("a packet, not the end of the connection")
+        self.packets.next().await.unwrap()
     }
 
     /// The next packet; `None` when the server has closed.
     pub(crate) async fn next_or_end(&mut self) -> Option<Packet> {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.buffer).unwrap() {
-                return Some(packet);
-            }
-            let read = tokio::time::timeout(TIMEOUT, self.stream.read_buf(&mut self.buffer));
-            match read.await.expect("an answer in time") {
-                Ok(0) | Err(_) => return None,
-                Ok(_) => {}
-            }
-        }
+        self.packets.next_or_end().await.unwrap()
     }
 
     pub(crate) async fn subscribe(&mut self, filter: &str, qos: Qos) -> Vec<ReasonCode> {
@@ -358,14 +314,16 @@ impl Device {
 
     /// Sets the protocol version for everything that follows.
     pub(crate) fn speak(&mut self, version: ProtocolVersion) {
-        self.version = version;
-        self.decoder = Decoder::client(version, DecodeLimits::default());
-        self.decoder.limits_mut().packet_bytes_max = u32::MAX;
+        let limits = DecodeLimits {
+            packet_bytes_max: u32::MAX,
+            ..DecodeLimits::default()
+        };
+        self.packets.speak(version, limits);
     }
 
     /// Sends bytes unchanged.
     pub(crate) async fn send_bytes(&mut self, bytes: &[u8]) {
-        self.stream.write_all(bytes).await.unwrap();
+        self.packets.stream.write_all(bytes).await.unwrap();
     }
 
     /// Sends a message without waiting for an answer.
@@ -445,7 +403,7 @@ impl Device {
 
     /// Closes the connection without DISCONNECT and waits until the server has closed it too.
     pub(crate) async fn hang_up(mut self) {
-        self.stream.shutdown().await.unwrap();
+        self.packets.stream.shutdown().await.unwrap();
         while self.next_or_end().await.is_some() {}
     }
 

@@ -1,25 +1,26 @@
 //! A front end with its stores in a temporary folder, and tenants pushed to it.
 
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use tempfile::TempDir;
-use tessera_config::{Config, Disk, MemoryDisk, PushStream};
+use tessera_config::MemoryDisk;
 use tessera_dist::Dist;
-use tessera_frontend::{Background, Environment, Events, Frontend, LoginOptions, Services, Stores};
+use tessera_frontend::{Background, Events, Frontend, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_retain::Retain;
-use tessera_shard::{Engine, EngineOptions};
+use tessera_shard::Engine;
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
-    Action, Change, ChangeBody, ClusterId, CredentialId, CredentialRecord, CredentialSecret,
-    Effect, Frame, FrameKey, GeneratedSecret, Incarnation, LimitCode, LimitValues, NodeId, Policy,
-    PushEnvelope, Revision, SecretKind, ServerKey, Statement, TenantId, TenantRecord,
-    TenantSettings, TenantStatus, TimelineId,
+    Action, ChangeBody, CredentialId, CredentialRecord, Effect, GeneratedSecret, Incarnation,
+    LimitCode, LimitValues, NodeId, Policy, SecretKind, Statement, TenantId, TenantRecord,
+    TenantSettings, TenantStatus,
 };
+pub(crate) use tessera_test_support::frontend::unix_ms;
+use tessera_test_support::frontend::{engine_options, start_frontend};
+pub(crate) use tessera_test_support::push::server_key;
+use tessera_test_support::push::{Push, credential_record, tenant_record};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -27,12 +28,6 @@ use tokio_util::sync::CancellationToken;
 use crate::client::{Device, Hello};
 use crate::config_disk::ConfigDisk;
 use crate::events::Told;
-
-const NONCE: &str = "0123456789abcdef0123456789abcdef";
-const TIMELINE: TimelineId = TimelineId::from_bytes([9; 16]);
-pub(crate) fn server_key() -> ServerKey {
-    ServerKey::from_bytes([1; 32])
-}
 
 /// A tenant's number in a test.
 pub(crate) const ACME: u8 = 1;
@@ -44,7 +39,7 @@ pub(crate) const WIDE: u8 = 3;
 pub(crate) struct Harness {
     pub(crate) frontend: Frontend,
     pub(crate) port: Port,
-    engine: Engine,
+    pub(crate) engine: Engine,
     pub(crate) dist: Dist,
     pub(crate) inbox: Inbox,
     pub(crate) retain: Retain,
@@ -85,14 +80,6 @@ impl Port {
         // Aborted: it ends with an error.
         self.accepting.await.unwrap_or_default();
     }
-}
-
-/// The stream of configuration that a node gets.
-pub(crate) struct Push {
-    stream: PushStream,
-    key: FrameKey,
-    number: AtomicU64,
-    revision: u64,
 }
 
 impl Harness {
@@ -193,29 +180,16 @@ impl Harness {
         incarnation: u64,
         stores: Option<Arc<dyn tessera_shard::Disk>>,
     ) -> Self {
-        let mut options = EngineOptions::new(
-            folder.path(),
-            NodeId(7),
-            ClusterId::from_bytes([3; 16]),
-            Incarnation(incarnation),
-            Arc::new(unix_ms),
-        );
+        let mut options = engine_options(folder.path(), NodeId(7), Incarnation(incarnation));
         options.environment.disk = stores;
         let engine = Engine::open(options).unwrap();
         let stores = Stores::open(&engine, 2).await.unwrap();
-        let held = Arc::new(ConfigDisk::new(disk.clone()));
-        let config = Config::open(Arc::clone(&held) as Arc<dyn Disk>).unwrap();
-        let held = Arc::downgrade(&held);
+        let config_disk = Arc::new(ConfigDisk::new(disk.clone()));
+        let held = Arc::downgrade(&config_disk);
         let told = Arc::<Told>::default();
-        let services = Services {
-            config: config.clone(),
-            stores: stores.clone(),
-            server_key: server_key(),
-            login: LoginOptions::default(),
-            events: Events::new(vec![Arc::<Told>::clone(&told)]),
-        };
-        let frontend = Frontend::start(services, Environment::default());
-        let push = parking_lot::Mutex::new(Push::begin(&config));
+        let events = Events::new(vec![Arc::<Told>::clone(&told)]);
+        let (frontend, push) = start_frontend(stores.clone(), config_disk, events);
+        let push = parking_lot::Mutex::new(push);
         let Stores {
             dist,
             inbox,
@@ -240,7 +214,7 @@ impl Harness {
     }
 
     fn snapshot(&self) {
-        self.push.lock().snapshot();
+        self.push.lock().snapshot(first_tenants());
     }
 
     /// One more change, in force when this returns.
@@ -276,74 +250,12 @@ impl Harness {
     }
 }
 
-impl Push {
-    pub(crate) fn begin(config: &Config) -> Self {
-        let key = FrameKey::from_bytes([2; 32]);
-        Self {
-            stream: PushStream::new(config, key.clone(), NONCE),
-            key,
-            number: AtomicU64::new(0),
-            revision: 10,
-        }
-    }
-
-    /// Tenants `acme` and `beta`, each with credentials `one` and `two`, on plan `free`.
-    pub(crate) fn snapshot(&mut self) {
-        let changes = [ACME, BETA].into_iter().flat_map(|tenant| {
-            let credentials = ["one", "two"].map(|name| credential(tenant, name, Policy::AllowAll));
-            std::iter::once(set_tenant(tenant, free())).chain(credentials)
-        });
-        let revision = Revision(10);
-        let changes = changes
-            .map(|(tenant, body)| Change {
-                revision,
-                tenant,
-                body,
-            })
-            .collect();
-        self.send(Frame::Hello {
-            timeline: TIMELINE,
-            head: revision,
-        });
-        self.send(Frame::SnapshotBegin {
-            revision,
-            other_history: false,
-            empty_allowed: false,
-        });
-        self.send(Frame::Changes {
-            changes,
-            last: None,
-        });
-        self.send(Frame::SnapshotEnd {
-            revision,
-            last: None,
-        });
-    }
-
-    /// One more change.
-    pub(crate) fn change(&mut self, (tenant, body): (TenantId, ChangeBody)) {
-        self.revision += 1;
-        let change = Change {
-            revision: Revision(self.revision),
-            tenant,
-            body,
-        };
-        self.send(Frame::Changes {
-            changes: vec![change],
-            last: None,
-        });
-    }
-
-    fn send(&mut self, frame: Frame) {
-        let number = self.number.fetch_add(1, Ordering::Relaxed);
-        let envelope = PushEnvelope {
-            nonce: NONCE.to_owned(),
-            number,
-            frame,
-        };
-        let line = self.key.seal(&envelope);
-        self.stream.handle_line(line.as_line()).unwrap();
-    }
+/// Tenants `acme` and `beta`, each with credentials `one` and `two`, on plan `free`.
+pub(crate) fn first_tenants() -> impl Iterator<Item = (TenantId, ChangeBody)> {
+    [ACME, BETA].into_iter().flat_map(|tenant| {
+        let credentials = ["one", "two"].map(|name| credential(tenant, name, Policy::AllowAll));
+        std::iter::once(set_tenant(tenant, free())).chain(credentials)
+    })
 }
 
 /// A part of the background work that a node does.
@@ -375,13 +287,8 @@ pub(crate) fn set_tenant_with(
     limits: LimitValues,
     settings: TenantSettings,
 ) -> (TenantId, ChangeBody) {
-    let record = TenantRecord {
-        slug: slug(tenant).parse().unwrap(),
-        status: TenantStatus::Active,
-        plan: "free".parse().unwrap(),
-        limits,
-        settings: settings.into(),
-    };
+    let mut record = tenant_record(slug(tenant), "free", limits);
+    record.settings = settings.into();
     (tenant_id(tenant), ChangeBody::Tenant(record))
 }
 
@@ -455,14 +362,7 @@ pub(crate) fn password(tenant: u8, name: &str) -> String {
 
 /// The change that gives a credential this policy.
 pub(crate) fn credential(tenant: u8, name: &str, policy: Policy) -> (TenantId, ChangeBody) {
-    let secret = secret(tenant, name);
-    let digest = server_key().digest(secret.expose().as_bytes());
-    let mut record = CredentialRecord::new(name.parse().unwrap(), policy);
-    record.secrets.push(CredentialSecret {
-        key_id: secret.key_id(),
-        digest,
-        scram: None,
-    });
+    let record = credential_record(name, &secret(tenant, name), policy);
     let id = credential_id(tenant, name);
     (tenant_id(tenant), ChangeBody::Credential { id, record })
 }
@@ -490,9 +390,4 @@ fn slug(tenant: u8) -> &'static str {
         WIDE => "wide",
         _ => "beta",
     }
-}
-
-pub(crate) fn unix_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    u64::try_from(since.as_millis()).unwrap()
 }

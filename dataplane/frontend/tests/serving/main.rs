@@ -34,6 +34,7 @@ mod management;
 mod many_subscriptions;
 mod messages;
 mod meters;
+mod neighbours;
 mod once;
 mod policies;
 mod presence;

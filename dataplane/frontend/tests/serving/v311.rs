@@ -13,11 +13,10 @@ mod wills;
 
 use bytes::{Buf as _, BytesMut};
 use tessera_mqtt::{
-    Ack, ClientId, Connect, DecodeLimits, Decoder, Message, Packet, Password, ProtocolVersion,
-    Publish, Qos, Will, encode,
+    Ack, ClientId, Connect, Message, Packet, Password, ProtocolVersion, Publish, Qos, Will, encode,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tessera_test_support::client::{ClientError, PacketClient};
+use tokio::io::AsyncWriteExt as _;
 
 use crate::client::{TIMEOUT, id, message, text};
 use crate::harness::{ACME, Harness, password, username};
@@ -74,23 +73,15 @@ fn bytes_of(packet: &Packet, version: ProtocolVersion) -> BytesMut {
 
 /// The client's end of a connection.
 struct Client {
-    stream: TcpStream,
-    decoder: Decoder,
-    received: BytesMut,
-    version: ProtocolVersion,
+    packets: PacketClient,
 }
 
 impl Client {
     /// Connects without sending anything.
     async fn open(harness: &Harness, version: ProtocolVersion) -> Self {
-        let stream = TcpStream::connect(harness.port.address).await;
-        let stream = stream.unwrap();
-        stream.set_nodelay(true).unwrap();
+        let opened = PacketClient::open(harness.port.address, version).await;
         Self {
-            stream,
-            decoder: Decoder::client(version, DecodeLimits::default()),
-            received: BytesMut::new(),
-            version,
+            packets: opened.unwrap().with_read_timeout(TIMEOUT),
         }
     }
 
@@ -111,28 +102,31 @@ impl Client {
     }
 
     async fn send_bytes(&mut self, bytes: &[u8]) {
-        self.stream.write_all(bytes).await.unwrap();
+        self.packets.stream.write_all(bytes).await.unwrap();
     }
 
     async fn send(&mut self, packet: &Packet) {
-        let bytes = bytes_of(packet, self.version);
-        self.send_bytes(&bytes).await;
+        self.packets.send(packet).await.unwrap();
     }
 
     /// Checks that exactly these bytes come next.
     async fn expect(&mut self, bytes: &[u8]) {
-        while self.received.len() < bytes.len() {
+        while self.packets.unread.len() < bytes.len() {
             let came = self.read().await;
-            assert!(came, "{:02X?} of {bytes:02X?}, then the end", self.received);
+            assert!(
+                came,
+                "{:02X?} of {bytes:02X?}, then the end",
+                self.packets.unread
+            );
         }
-        assert_eq!(&self.received[..bytes.len()], bytes);
-        self.received.advance(bytes.len());
+        assert_eq!(&self.packets.unread[..bytes.len()], bytes);
+        self.packets.unread.advance(bytes.len());
     }
 
     /// Checks that the server closes the connection without sending anything.
     async fn expect_end(&mut self) {
-        while self.received.is_empty() && self.read().await {}
-        let word = &self.received;
+        while self.packets.unread.is_empty() && self.read().await {}
+        let word = &self.packets.unread;
         assert!(word.is_empty(), "a word before the end: {word:02X?}");
     }
 
@@ -143,12 +137,7 @@ impl Client {
     }
 
     async fn next(&mut self) -> Packet {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.received).unwrap() {
-                return packet;
-            }
-            assert!(self.read().await, "a packet, not the end");
-        }
+        self.packets.next().await.unwrap()
     }
 
     /// Receives a PUBLISH.
@@ -175,7 +164,8 @@ impl Client {
             }
             (Qos::ExactlyOnce, Some(packet_id)) => {
                 self.send(&Packet::PubRec(Ack::new(packet_id))).await;
-                let expected = bytes_of(&Packet::PubRel(Ack::new(packet_id)), self.version);
+                let expected =
+                    bytes_of(&Packet::PubRel(Ack::new(packet_id)), self.packets.version());
                 self.expect(&expected).await;
                 self.send(&Packet::PubComp(Ack::new(packet_id))).await;
             }
@@ -190,10 +180,10 @@ impl Client {
         body.push(qos.as_u8());
         self.send_bytes(&framed(0x82, &body)).await;
         self.expect(&[0x90, 3, 0, 10]).await;
-        while self.received.is_empty() {
+        while self.packets.unread.is_empty() {
             assert!(self.read().await, "a return code, not the end");
         }
-        self.received.get_u8()
+        self.packets.unread.get_u8()
     }
 
     async fn unsubscribe(&mut self, filters: &[&str]) {
@@ -239,15 +229,16 @@ impl Client {
 
     /// Closes the connection without DISCONNECT and waits until the server has closed it too.
     async fn vanish(mut self) {
-        self.stream.shutdown().await.unwrap();
+        self.packets.stream.shutdown().await.unwrap();
         while self.read().await {}
     }
 
     /// `false`: the server has closed the connection.
     async fn read(&mut self) -> bool {
-        let read = self.stream.read_buf(&mut self.received);
-        let read = tokio::time::timeout(TIMEOUT, read).await;
-        matches!(read.expect("in time"), Ok(1..))
+        match self.packets.fill().await {
+            Err(ClientError::Broken(_)) => false,
+            other => other.unwrap(),
+        }
     }
 }
 

@@ -3,31 +3,29 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use bytes::BytesMut;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tempfile::TempDir;
-use tessera_config::{Config, MemoryDisk, PushStream};
 use tessera_events::{EventCollector, Occurrence};
-use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, Stores};
+use tessera_frontend::{Events, Frontend};
 use tessera_listeners::{Listener, ListenerOptions};
 use tessera_mqtt::{
-    ClientId, Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId, Password,
+    ClientId, Connect, DecodeLimits, Message, MqttString, Packet, PacketId, Password,
     ProtocolVersion, Publish, Qos, ReasonCode, Subscribe, SubscribeFilter, SubscriptionOptions,
-    TopicName, encode,
+    TopicName,
 };
-use tessera_shard::{Engine, EngineOptions, Workers};
+use tessera_shard::Engine;
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
-    Action, Change, ChangeBody, ClusterId, CredentialId, CredentialRecord, CredentialSecret,
-    Effect, Frame, FrameKey, GeneratedSecret, Incarnation, LimitCode, LimitValues, NodeId, Policy,
-    PushEnvelope, Revision, SecretKind, ServerKey, Statement, TenantId, TenantRecord,
-    TenantSettings, TenantStatus, TimelineId,
+    Action, ChangeBody, CredentialId, Effect, GeneratedSecret, LimitCode, LimitValues, Policy,
+    SecretKind, Statement, TenantId, TenantRecord,
 };
+use tessera_test_support::client::PacketClient;
+use tessera_test_support::frontend::start_without_threads;
+use tessera_test_support::push::{Push, credential_record, tenant_record};
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
 };
@@ -47,7 +45,6 @@ const CREDENTIALS: [(TenantId, &str); 4] = [
     (ACME, "a:b"),
     (BETA, "stranger"),
 ];
-const NONCE: &str = "0123456789abcdef0123456789abcdef";
 
 pub(super) struct Rig {
     pub(super) frontend: Frontend,
@@ -57,8 +54,7 @@ pub(super) struct Rig {
     pub(super) closed: CancellationToken,
     pub(super) events: Arc<EventTypes>,
     mqtt_address: SocketAddr,
-    /// The stream of configuration, and the number of its next frame.
-    push: Mutex<(PushStream, u64)>,
+    push: Mutex<Push>,
     _engine: Engine,
     _folder: TempDir,
 }
@@ -85,38 +81,13 @@ impl Rig {
     /// The same with other options for the port.
     pub(super) async fn start_with(adjust: impl FnOnce(&mut ListenerOptions)) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let now_ms = || {
-            u64::try_from(
-                SystemTime::now()
-                    .duration_since(UNIX_EPOCH)
-                    .unwrap()
-                    .as_millis(),
-            )
-            .unwrap()
-        };
-        let cluster = ClusterId::from_bytes([3; 16]);
-        let mut options = EngineOptions::new(
-            folder.path(),
-            NodeId(7),
-            cluster,
-            Incarnation(1),
-            Arc::new(now_ms),
-        );
-        // Without threads of its own, it goes on correctly when a test stops the clock.
-        options.environment.workers = Workers::Tasks;
-        let engine = Engine::open(options).unwrap();
-        let (config, events) = (
-            Config::open(Arc::new(MemoryDisk::new())).unwrap(),
-            Arc::<EventTypes>::default(),
-        );
-        let services = Services {
-            config: config.clone(),
-            stores: Stores::open(&engine, 1).await.unwrap(),
-            server_key: server_key(),
-            login: LoginOptions::default(),
-            events: Events::new(vec![Arc::<EventTypes>::clone(&events)]),
-        };
-        let frontend = Frontend::start(services, Environment::default());
+        let events = Arc::<EventTypes>::default();
+        let collectors = Events::new(vec![Arc::<EventTypes>::clone(&events)]);
+        let (engine, frontend, mut push) = start_without_threads(folder.path(), collectors).await;
+        let tenants = [(ACME, "acme"), (BETA, "beta")]
+            .map(|(id, slug)| (id, ChangeBody::Tenant(tenant(slug))));
+        let credentials = CREDENTIALS.map(|(id, name)| (id, credential(name, Policy::AllowAll)));
+        push.snapshot(tenants.into_iter().chain(credentials));
         let (publisher, closed) = (
             Arc::new(Publisher::new(frontend.clone())),
             CancellationToken::new(),
@@ -142,8 +113,8 @@ impl Rig {
                 Vec::new(),
             )),
         );
-        let rig = Self {
-            push: Mutex::new((PushStream::new(&config, push_key(), NONCE), 0)),
+        Self {
+            push: Mutex::new(push),
             frontend,
             publisher,
             port,
@@ -153,69 +124,12 @@ impl Rig {
             mqtt_address,
             _engine: engine,
             _folder: folder,
-        };
-        rig.push_snapshot();
-        rig
-    }
-
-    fn push_snapshot(&self) {
-        let tenants = [(ACME, "acme"), (BETA, "beta")]
-            .map(|(id, slug)| (id, ChangeBody::Tenant(tenant(slug))));
-        let credentials = CREDENTIALS.map(|(id, name)| (id, credential(name, Policy::AllowAll)));
-        // Each later change has the number of its frame as its revision.
-        let revision = Revision(3);
-        let changes = tenants
-            .into_iter()
-            .chain(credentials)
-            .map(|(tenant, body)| Change {
-                revision,
-                tenant,
-                body,
-            });
-        let timeline = TimelineId::from_bytes([9; 16]);
-        self.push(Frame::Hello {
-            timeline,
-            head: revision,
-        });
-        self.push(Frame::SnapshotBegin {
-            revision,
-            other_history: false,
-            empty_allowed: false,
-        });
-        self.push(Frame::Changes {
-            changes: changes.collect(),
-            last: None,
-        });
-        self.push(Frame::SnapshotEnd {
-            revision,
-            last: None,
-        });
-    }
-
-    fn push(&self, frame: Frame) {
-        let (stream, number) = &mut *self.push.lock();
-        let envelope = PushEnvelope {
-            nonce: NONCE.to_owned(),
-            number: *number,
-            frame,
-        };
-        stream
-            .handle_line(push_key().seal(&envelope).as_line())
-            .unwrap();
-        *number += 1;
+        }
     }
 
     /// Changes something in `acme`. It is in force when this returns, and no task has run meanwhile.
     pub(super) fn change(&self, body: ChangeBody) {
-        let revision = Revision(self.push.lock().1);
-        self.push(Frame::Changes {
-            changes: vec![Change {
-                revision,
-                tenant: ACME,
-                body,
-            }],
-            last: None,
-        });
+        self.push.lock().change((ACME, body));
     }
 
     /// From now on, `acme` differs from its beginning only in this.
@@ -279,17 +193,12 @@ impl Rig {
         connect.keep_alive_seconds = 0;
         connect.username = MqttString::try_from("acme.device").ok();
         connect.password = Some(Password::new(secret("device").expose().to_owned()));
-        let mut device = Device {
-            stream: TcpStream::connect(self.mqtt_address).await.unwrap(),
-            decoder: Decoder::client(connect.version, DecodeLimits::UNLIMITED),
-            version: connect.version,
-            received: BytesMut::new(),
-        };
-        device.send(&Packet::Connect(Box::new(connect))).await;
-        let Packet::ConnAck(connack) = device.next().await else {
-            panic!("CONNACK comes first")
-        };
-        (device, connack.reason)
+        let mut packets = PacketClient::open(self.mqtt_address, connect.version)
+            .await
+            .unwrap();
+        packets.speak(connect.version, DecodeLimits::UNLIMITED);
+        let connack = packets.connect(connect).await.unwrap();
+        (Device { packets }, connack.reason)
     }
 }
 
@@ -450,26 +359,16 @@ impl Answer {
 
 /// An MQTT client. It acknowledges nothing.
 pub(super) struct Device {
-    stream: TcpStream,
-    version: ProtocolVersion,
-    decoder: Decoder,
-    received: BytesMut,
+    packets: PacketClient,
 }
 
 impl Device {
     pub(super) async fn send(&mut self, packet: &Packet) {
-        let mut bytes = BytesMut::new();
-        encode(packet, self.version, &mut bytes).unwrap();
-        self.stream.write_all(&bytes).await.unwrap();
+        self.packets.send(packet).await.unwrap();
     }
 
     pub(super) async fn next(&mut self) -> Packet {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.received).unwrap() {
-                return packet;
-            }
-            assert!(self.stream.read_buf(&mut self.received).await.unwrap() > 0);
-        }
+        self.packets.next().await.unwrap()
     }
 
     pub(super) async fn subscribe(&mut self, filter: &str) {
@@ -525,27 +424,14 @@ pub(super) fn basic(username: &str, password: &str) -> String {
 }
 
 pub(super) fn credential(name: &str, policy: Policy) -> ChangeBody {
-    let secret = secret(name);
-    let mut record = CredentialRecord::new(name.parse().unwrap(), policy);
-    record.secrets.push(CredentialSecret {
-        key_id: secret.key_id(),
-        digest: server_key().digest(secret.expose().as_bytes()),
-        scram: None,
-    });
     ChangeBody::Credential {
         id: credential_id(name),
-        record,
+        record: credential_record(name, &secret(name), policy),
     }
 }
 
 fn tenant(slug: &str) -> TenantRecord {
-    TenantRecord {
-        slug: slug.parse().unwrap(),
-        status: TenantStatus::Active,
-        plan: "dev".parse().unwrap(),
-        limits: LimitValues::UNSET,
-        settings: TenantSettings::default().into(),
-    }
+    tenant_record(slug, "dev", LimitValues::UNSET)
 }
 
 pub(super) fn credential_id(name: &str) -> CredentialId {
@@ -554,12 +440,4 @@ pub(super) fn credential_id(name: &str) -> CredentialId {
 
 pub(super) fn secret(name: &str) -> GeneratedSecret {
     GeneratedSecret::from_random(SecretKind::Device, [name.as_bytes()[0]; RANDOM_LEN])
-}
-
-fn server_key() -> ServerKey {
-    ServerKey::from_bytes([1; 32])
-}
-
-fn push_key() -> FrameKey {
-    FrameKey::from_bytes([2; 32])
 }

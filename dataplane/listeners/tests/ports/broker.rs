@@ -2,21 +2,18 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use tempfile::TempDir;
-use tessera_config::{Config, MemoryDisk, PushStream};
-use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, Stores};
+use tessera_frontend::{Events, Frontend};
 use tessera_listeners::{Carrier, Listener, ListenerOptions, TlsFailures};
 use tessera_mqtt::{ClientId, Connect, MqttString, Password, ProtocolVersion};
-use tessera_shard::{Engine, EngineOptions, Workers};
+use tessera_shard::Engine;
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
-    Change, ChangeBody, ClusterId, CredentialId, CredentialRecord, CredentialSecret, Frame,
-    FrameKey, GeneratedSecret, Incarnation, LimitCode, LimitValues, NodeId, Policy, PushEnvelope,
-    Revision, SecretKind, ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus,
-    TimelineId,
+    ChangeBody, CredentialId, GeneratedSecret, LimitCode, LimitValues, Policy, SecretKind, TenantId,
 };
+use tessera_test_support::frontend::start_without_threads;
+use tessera_test_support::push::{credential_record, tenant_record};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -32,11 +29,7 @@ pub(crate) const CARRIERS: [Carrier; 4] = [
     Carrier::SecureWebSocket,
 ];
 
-const NONCE: &str = "0123456789abcdef0123456789abcdef";
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
-fn server_key() -> ServerKey {
-    ServerKey::from_bytes([1; 32])
-}
 
 pub(crate) struct Broker {
     frontend: Frontend,
@@ -75,26 +68,9 @@ impl Broker {
 
     async fn open(limits: LimitValues, adjust: impl Fn(&mut ListenerOptions)) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut options = EngineOptions::new(
-            folder.path(),
-            NodeId(7),
-            ClusterId::from_bytes([3; 16]),
-            Incarnation(1),
-            Arc::new(unix_ms),
-        );
-        // Without threads of its own, it goes on correctly when a test stops the clock.
-        options.environment.workers = Workers::Tasks;
-        let engine = Engine::open(options).unwrap();
-        let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
-        let services = Services {
-            config: config.clone(),
-            stores: Stores::open(&engine, 1).await.unwrap(),
-            server_key: server_key(),
-            login: LoginOptions::default(),
-            events: Events::new(Vec::new()),
-        };
-        let frontend = Frontend::start(services, Environment::default());
-        configure(&config, limits);
+        let (engine, frontend, mut push) =
+            start_without_threads(folder.path(), Events::new(Vec::new())).await;
+        push.snapshot(configuration(limits));
         let (authority, stop) = (Authority::new("servers"), CancellationToken::new());
         // The long name makes the certificate larger than the smallest record of TLS.
         let long = "a-long-name.".repeat(20) + "test";
@@ -155,75 +131,16 @@ pub(crate) fn connect(version: ProtocolVersion, client: &str) -> Connect {
     connect
 }
 
-/// Pushes one tenant, which has one credential that may do everything.
-fn configure(config: &Config, limits: LimitValues) {
-    let tenant = TenantRecord {
-        slug: "acme".parse().unwrap(),
-        status: TenantStatus::Active,
-        plan: "dev".parse().unwrap(),
-        limits,
-        settings: TenantSettings::default().into(),
+/// One tenant, which has one credential that may do everything.
+fn configuration(limits: LimitValues) -> [(TenantId, ChangeBody); 2] {
+    let tenant = ChangeBody::Tenant(tenant_record("acme", "dev", limits));
+    let credential = ChangeBody::Credential {
+        id: CredentialId::from_bytes([2; 16]),
+        record: credential_record("sensor", &secret(), Policy::AllowAll),
     };
-    let secret = secret();
-    let mut record = CredentialRecord::new("sensor".parse().unwrap(), Policy::AllowAll);
-    record.secrets.push(CredentialSecret {
-        key_id: secret.key_id(),
-        digest: server_key().digest(secret.expose().as_bytes()),
-        scram: None,
-    });
-    let id = CredentialId::from_bytes([2; 16]);
-    let bodies = [
-        ChangeBody::Tenant(tenant),
-        ChangeBody::Credential { id, record },
-    ];
-    let revision = Revision(1);
-    let changes = bodies.map(|body| Change {
-        revision,
-        tenant: TENANT,
-        body,
-    });
-    push(
-        config,
-        [
-            Frame::Hello {
-                timeline: TimelineId::from_bytes([9; 16]),
-                head: revision,
-            },
-            Frame::SnapshotBegin {
-                revision,
-                other_history: false,
-                empty_allowed: false,
-            },
-            Frame::Changes {
-                changes: changes.into(),
-                last: None,
-            },
-            Frame::SnapshotEnd {
-                revision,
-                last: None,
-            },
-        ],
-    );
-}
-
-fn push(config: &Config, frames: [Frame; 4]) {
-    let key = FrameKey::from_bytes([2; 32]);
-    let mut stream = PushStream::new(config, key.clone(), NONCE);
-    for (number, frame) in (0..).zip(frames) {
-        let envelope = PushEnvelope {
-            nonce: NONCE.to_owned(),
-            number,
-            frame,
-        };
-        stream.handle_line(key.seal(&envelope).as_line()).unwrap();
-    }
+    [(TENANT, tenant), (TENANT, credential)]
 }
 
 fn secret() -> GeneratedSecret {
     GeneratedSecret::from_random(SecretKind::Device, [5; RANDOM_LEN])
-}
-
-fn unix_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    u64::try_from(since.as_millis()).unwrap()
 }

@@ -5,9 +5,10 @@ use std::io::{self, ErrorKind};
 use bytes::BytesMut;
 use tessera_listeners::Carrier;
 use tessera_mqtt::{
-    DecodeLimits, Decoder, Message, Packet, PacketId, ProtocolVersion, Publish, Qos, ReasonCode,
-    Subscribe, SubscribeFilter, SubscriptionOptions, TopicName, encode,
+    Message, Packet, PacketId, ProtocolVersion, Publish, Qos, ReasonCode, Subscribe,
+    SubscribeFilter, SubscriptionOptions, TopicName, encode,
 };
+use tessera_test_support::client::{ByteSink, ByteSource, PacketClient};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -124,6 +125,20 @@ impl Line {
     }
 }
 
+impl ByteSource for Line {
+    async fn read_bytes(&mut self, into: &mut BytesMut) -> io::Result<bool> {
+        let bytes = self.receive().await;
+        into.extend_from_slice(&bytes);
+        Ok(!bytes.is_empty())
+    }
+}
+
+impl ByteSink for Line {
+    async fn write_bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.send(bytes).await
+    }
+}
+
 /// The connection after the handshake of TLS, if the port has one.
 pub(crate) async fn secured(
     broker: &Broker,
@@ -167,55 +182,38 @@ pub(crate) fn bytes_of(packet: &Packet, version: ProtocolVersion) -> Vec<u8> {
 
 /// A client that does everything right, and sends messages to itself.
 pub(crate) struct Neighbour {
-    pub(crate) line: Line,
+    packets: PacketClient<Line>,
     topic: String,
-    decoder: Decoder,
-    unread: BytesMut,
 }
 
 impl Neighbour {
     pub(crate) async fn connect(broker: &Broker, carrier: Carrier, name: &str) -> Self {
-        let mut neighbour = Self {
-            line: Line::open(broker, carrier).await,
-            topic: format!("{name}/{carrier:?}"),
-            decoder: Decoder::client(ProtocolVersion::V5, DecodeLimits::default()),
-            unread: BytesMut::new(),
-        };
-        let connect = connect(ProtocolVersion::V5, &neighbour.topic);
-        neighbour.send(&Packet::Connect(Box::new(connect))).await;
-        let answer = neighbour.next().await;
-        assert!(matches!(answer, Packet::ConnAck(answer) if answer.reason == ReasonCode::Success));
-        let filter = neighbour.topic.as_str().try_into().unwrap();
+        let topic = format!("{name}/{carrier:?}");
+        let mut packets = PacketClient::new(Line::open(broker, carrier).await, ProtocolVersion::V5);
+        let connack = packets.connect(connect(ProtocolVersion::V5, &topic)).await;
+        assert!(
+            matches!(&connack, Ok(connack) if connack.reason == ReasonCode::Success),
+            "{topic}: {connack:?}"
+        );
+        let filter = topic.as_str().try_into().unwrap();
         let filter = SubscribeFilter::new(filter, SubscriptionOptions::new(Qos::AtMostOnce));
         let subscribe = Subscribe::new(PacketId::new(1).unwrap(), vec![filter]);
-        neighbour.send(&Packet::Subscribe(subscribe)).await;
-        assert!(matches!(neighbour.next().await, Packet::SubAck(_)));
-        neighbour
+        packets.send(&Packet::Subscribe(subscribe)).await.unwrap();
+        assert!(matches!(packets.next().await.unwrap(), Packet::SubAck(_)));
+        Self { packets, topic }
     }
 
     /// Sends itself a message and gets it.
     pub(crate) async fn exchange(&mut self) {
         let topic = TopicName::try_from(self.topic.as_str()).unwrap();
         let message = Message::new(topic, "hello");
-        self.send(&Packet::Publish(Publish::new(message, None)))
-            .await;
-        let back = self.next().await;
-        assert!(matches!(back, Packet::Publish(back) if back.payload == "hello"));
-    }
-
-    async fn send(&mut self, packet: &Packet) {
-        let bytes = bytes_of(packet, ProtocolVersion::V5);
-        self.line.send(&bytes).await.unwrap();
-    }
-
-    async fn next(&mut self) -> Packet {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.unread).unwrap() {
-                return packet;
-            }
-            let bytes = self.line.receive().await;
-            assert!(!bytes.is_empty(), "{}: the connection ended", self.topic);
-            self.unread.extend_from_slice(&bytes);
-        }
+        let publish = Packet::Publish(Publish::new(message, None));
+        self.packets.send(&publish).await.unwrap();
+        let back = self.packets.next().await;
+        assert!(
+            matches!(&back, Ok(Packet::Publish(back)) if back.payload == "hello"),
+            "{}: {back:?}",
+            self.topic
+        );
     }
 }

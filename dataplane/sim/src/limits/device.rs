@@ -1,15 +1,18 @@
 //! A client that also sends what CONNACK has forbidden, and says how it was stopped.
 
 use std::fmt;
+use std::io;
 use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::FutureExt as _;
 use tessera_mqtt::{
-    ConnAck, Connect, DecodeLimits, Decoder, Message, MqttString, Packet, PacketId,
-    ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, SubscriptionOptions, TopicName,
-    UserProperties, encode,
+    ConnAck, Connect, Message, MqttString, Packet, PacketId, Publish, Qos, Subscribe,
+    SubscribeFilter, SubscriptionOptions, TopicName,
 };
+use tessera_test_support::client::{ByteSink, ByteSource, ClientError, PacketClient};
+pub(crate) use tessera_test_support::refusal::Refusal;
+use tessera_test_support::refusal::refusal_in;
 use tokio::time::{sleep, timeout};
 
 use crate::devices::Wire as _;
@@ -45,14 +48,6 @@ pub(crate) enum Stop {
     Less,
 }
 
-/// A reason code above 0x7F, and what comes with it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Refusal {
-    pub(crate) code: u8,
-    pub(crate) text: Option<MqttString>,
-    pub(crate) properties: UserProperties,
-}
-
 impl<E: fmt::Display> From<E> for Failure {
     fn from(error: E) -> Self {
         Self::Wrong(error.to_string())
@@ -72,13 +67,22 @@ pub(crate) fn holds(does: bool, otherwise: impl fmt::Display) -> Outcome {
     does.then_some(()).ok_or_else(|| otherwise.into())
 }
 
+impl ByteSource for DeviceEnd {
+    async fn read_bytes(&mut self, into: &mut BytesMut) -> io::Result<bool> {
+        Ok(self.receive(into).await)
+    }
+}
+
+impl ByteSink for DeviceEnd {
+    async fn write_bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.send(&mut BytesMut::from(bytes)).await
+    }
+}
+
 /// A client that exceeds limits on purpose, and reports how the server stopped it.
 #[derive(Debug)]
 pub(crate) struct Device {
-    wire: DeviceEnd,
-    decoder: Decoder,
-    unread: BytesMut,
-    version: ProtocolVersion,
+    packets: PacketClient<DeviceEnd>,
 }
 
 impl Device {
@@ -86,12 +90,8 @@ impl Device {
         wire: DeviceEnd,
         connect: Connect,
     ) -> Result<(Self, Box<ConnAck>), Failure> {
-        let mut device = Self {
-            wire,
-            decoder: Decoder::client(connect.version, DecodeLimits::default()),
-            unread: BytesMut::new(),
-            version: connect.version,
-        };
+        let packets = PacketClient::new(wire, connect.version).with_read_timeout(ANSWER_MAX);
+        let mut device = Self { packets };
         device.send([Packet::Connect(Box::new(connect))]).await?;
         let Packet::ConnAck(told) = device.next().await? else {
             return Err("the first packet is no CONNACK".into());
@@ -101,25 +101,20 @@ impl Device {
 
     /// Sends all packets at once.
     pub(crate) async fn send(&mut self, packets: impl IntoIterator<Item = Packet>) -> Outcome {
-        let mut out = BytesMut::new();
-        for packet in packets {
-            encode(&packet, self.version, &mut out)?;
+        let packets = Vec::from_iter(packets);
+        match timeout(ANSWER_MAX, self.packets.send_all(&packets)).await? {
+            Err(ClientError::Broken(_)) => Err(Failure::Stopped(Stop::Closed)),
+            other => Ok(other?),
         }
-        let sent = timeout(ANSWER_MAX, self.wire.send(&mut out)).await?;
-        passes_if(sent.is_ok(), Stop::Closed)
     }
 
     /// The next packet, unless it is a refusal or the connection has ended.
     pub(crate) async fn next(&mut self) -> Result<Packet, Failure> {
-        loop {
-            if let Some(packet) = self.decoder.decode(&mut self.unread)? {
-                return match refusal_in(packet.clone()) {
-                    Some(refusal) => Err(Failure::Stopped(Stop::Refused(refusal))),
-                    None => Ok(packet),
-                };
-            }
-            let is_open = timeout(ANSWER_MAX, self.wire.receive(&mut self.unread)).await?;
-            passes_if(is_open, Stop::Closed)?;
+        let packet = self.packets.next_or_end().await?;
+        let packet = packet.ok_or(Failure::Stopped(Stop::Closed))?;
+        match refusal_in(packet.clone()) {
+            Some(refusal) => Err(Failure::Stopped(Stop::Refused(refusal))),
+            None => Ok(packet),
         }
     }
 
@@ -164,8 +159,9 @@ impl Device {
 
     /// Whether the server has not closed the connection.
     pub(crate) fn is_open(&mut self) -> bool {
-        self.wire.receive_arrived(&mut self.unread);
-        self.wire.receive(&mut self.unread).now_or_never().is_none()
+        let PacketClient { stream, unread, .. } = &mut self.packets;
+        stream.receive_arrived(unread);
+        stream.receive(unread).now_or_never().is_none()
     }
 }
 
@@ -203,23 +199,4 @@ pub(crate) fn subscribe<'a>(
         .map(|text| text.map(filter))
         .collect::<Result<_, _>>()?;
     Ok(Subscribe::new(PacketId::MIN, filters))
-}
-
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "other packets refuse nothing here"
-)]
-fn refusal_in(packet: Packet) -> Option<Refusal> {
-    let (reason, text, properties) = match packet {
-        Packet::ConnAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
-        Packet::PubAck(ack) => (ack.reason, ack.reason_string, ack.user_properties),
-        Packet::SubAck(ack) => (*ack.codes.last()?, ack.reason_string, ack.user_properties),
-        Packet::Disconnect(end) => (end.reason, end.reason_string, end.user_properties),
-        _ => return None,
-    };
-    reason.is_failure().then(|| Refusal {
-        code: reason.as_u8(),
-        text,
-        properties,
-    })
 }

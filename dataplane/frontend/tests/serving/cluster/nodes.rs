@@ -10,24 +10,25 @@ use bytes::Bytes;
 use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use tempfile::TempDir;
-use tessera_config::{Config, MemoryDisk};
-use tessera_frontend::{Environment, Events, Frontend, LoginOptions, Services, Stores};
+use tessera_config::MemoryDisk;
+use tessera_frontend::{Events, Frontend, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::ReasonCode;
 use tessera_shard::{
-    Engine, EngineOptions, KnownLevel, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming,
-    Replication, StoreKind, Transport, TransportError,
+    Engine, KnownLevel, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming, Replication,
+    StoreKind, Transport, TransportError,
 };
 use tessera_tenancy::{
-    ChangeBody, ClusterId, ClusterLevel, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START,
-    TenantId,
+    ChangeBody, ClusterLevel, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START, TenantId,
 };
+use tessera_test_support::frontend::{engine_options, start_frontend};
+use tessera_test_support::push::Push;
 use tokio::sync::watch;
 
 use crate::client::{Device, Hello, TIMEOUT};
 use crate::events::Told;
 use crate::harness::{
-    ACME, Port, Push, WIDE, credential, free_but, remove_left, server_key, set_tenant, unix_ms,
+    ACME, Port, WIDE, credential, first_tenants, free_but, remove_left, set_tenant, unix_ms,
 };
 
 /// Fast, so that elections do not take long.
@@ -278,19 +279,12 @@ impl Cluster {
 
 impl Node {
     async fn start(engine: Engine, stores: Stores, peers: &PeerBoard, told: &Arc<Told>) -> Self {
-        let config = Config::open(Arc::new(MemoryDisk::new())).unwrap();
         let inbox = stores.inbox.clone();
-        let services = Services {
-            config: config.clone(),
-            stores: stores.clone(),
-            server_key: server_key(),
-            login: LoginOptions::default(),
-            events: Events::new(vec![Arc::<Told>::clone(told)]),
-        };
-        let frontend = Frontend::start(services, Environment::default());
+        let events = Events::new(vec![Arc::<Told>::clone(told)]);
+        let (frontend, mut push) =
+            start_frontend(stores.clone(), Arc::new(MemoryDisk::new()), events);
         peers.connect(engine.node(), frontend.clone());
-        let mut push = Push::begin(&config);
-        push.snapshot();
+        push.snapshot(first_tenants());
         push.change(set_tenant(
             ACME,
             free_but(LimitCode::PublishesPerSecond, 1_000_000),
@@ -323,13 +317,7 @@ fn open_engine(
     transport: Arc<dyn Transport>,
     level: &KnownLevel,
 ) -> Engine {
-    let mut options = EngineOptions::new(
-        folder.join(node.to_string()),
-        NodeId(node),
-        ClusterId::from_bytes([3; 16]),
-        Incarnation(1),
-        Arc::new(unix_ms),
-    );
+    let mut options = engine_options(&folder.join(node.to_string()), NodeId(node), Incarnation(1));
     options.transport = Some(transport);
     options.level = level.clone();
     options.timing = TIMING;
