@@ -6,6 +6,9 @@ on:
       command:
         type: string
         required: true
+      artifact:
+        description: A folder that later jobs can download.
+        type: string
 permissions:
   contents: read
 jobs:
@@ -27,3 +30,8 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: ${{ inputs.command }}
+      - if: inputs.artifact
+        uses: actions/upload-artifact@v4
+        with:
+          path: ${{ inputs.artifact }}
+          if-no-files-found: error

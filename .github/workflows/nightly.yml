@@ -36,3 +36,7 @@ jobs:
     uses: ./.github/workflows/check.yml
     with:
       command: dataplane/sim/mutations/run --service
+  advisories:
+    uses: ./.github/workflows/check.yml
+    with:
+      command: .ci/dependencies advisories
