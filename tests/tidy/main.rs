@@ -3,7 +3,7 @@
 //! # Contents
 //! - `dependencies`: which crate may use which. `circles`: modules do not import each other in a circle.
 //! - `sources`: the size and the contents of source files. `migrations`: their numbers. `levels`: released ones are frozen.
-//! - `mutants`: the patches of the simulation still apply.
+//! - `mutants`: the patches of the simulation still apply. `versions`: all packages have the same one.
 //! - `pages`: the links of pages. `symbols`: the code that pages name exists.
 //! - `repository` finds files and crates for all of these, and `markdown` reads pages.
 
@@ -23,3 +23,4 @@ mod pages;
 mod repository;
 mod sources;
 mod symbols;
+mod versions;
