@@ -8,15 +8,7 @@ use crate::repository::{assert_none, files, folder_of, packages, read};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 10] = [
-    &[
-        "tenancy",
-        "pem",
-        "ports",
-        "outage",
-        "no-schema",
-        "base2histogram",
-        "console",
-    ],
+    &["tenancy", "pem", "ports", "outage", "no-schema", "console"],
     &["egress", "http-server", "login-methods", "mqtt", "shard"],
     &[
         "session",

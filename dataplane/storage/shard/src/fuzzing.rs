@@ -7,9 +7,7 @@ use std::fmt::Debug;
 
 use bytes::Bytes;
 use openraft::EntryPayload;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
@@ -104,10 +102,9 @@ pub fn seeds() -> Vec<Vec<u8>> {
         ForwardOutcome::Reply(BatchReply::Answers(vec![Bytes::from_static(b"done")])),
         ForwardOutcome::NotLeader(Some(2)),
     ];
-    let higher = AppendEntriesResponse::<Types>::HigherVote(Vote::new(3, 1));
     let granted = VoteResponse::<Types>::new(Vote::new(3, 1), Some(log_id(2, 7)), true);
     let answers = [
-        answer(&WireAppendResponse::from(higher)),
+        answer(&WireAppendResponse::HigherVote(Vote::new(3, 1).into())),
         answer(&WireVoteResponse::from(granted)),
         answer(&outcomes),
     ];

@@ -49,7 +49,11 @@ impl Members {
     pub(crate) fn of(members: &StoredMembership) -> Self {
         Self {
             voters: members.voter_ids().map(NodeId).collect(),
-            learners: members.membership().learner_ids().map(NodeId).collect(),
+            learners: members
+                .membership()
+                .non_write_voter_ids()
+                .map(NodeId)
+                .collect(),
         }
     }
 }
@@ -258,6 +262,9 @@ impl Replica {
                 },
                 ChangeMembershipError::EmptyMembership(_)
                 | ChangeMembershipError::UnsupportedMembershipTransition(_)
+                | ChangeMembershipError::UnprovenReadWriteIntersection(_)
+                | ChangeMembershipError::WriteVoterWithoutReceiveLogs(_)
+                | ChangeMembershipError::UserDefined(_)
                 | ChangeMembershipError::NodeMetadataChanged(_) => ChangeError::Unavailable,
             },
             RaftError::APIError(

@@ -10,7 +10,7 @@ use openraft::error::{
 };
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2, impls::EmptyNode};
@@ -20,7 +20,7 @@ use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep_until};
 
 use crate::link::{CallError, GroupLink};
-use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
+use crate::raft_formats::{AppendPositions, WireTransferResponse, WireVoteResponse};
 use crate::raft_types::{Types, Vote};
 use crate::snapshot::{SendError, Sender};
 use crate::state::SnapshotData;
@@ -139,20 +139,19 @@ impl RaftNetworkV2<Types> for Peer {
         &mut self,
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        // Raft drops a heartbeat at its hard timeout, without a reason: the soft one is shorter. It
-        // does not drop entries, whose answer waits for a disk.
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
+        // The answer to entries waits for a disk, and that to a heartbeat does not.
         let within = if request.entries.is_empty() {
             option.soft_ttl()
         } else {
             self.group.node_link.timing.disk_answer_max()
         };
+        let positions = AppendPositions::of(&request);
         let (request, sent_at) = (Request::Append(request), Instant::now());
-        let response = self.call(RPCTypes::AppendEntries, request, within).await;
-        if response.is_ok() {
-            self.delay_next_heartbeat(sent_at).await;
-        }
-        response.map(WireAppendResponse::into)
+        let response = self.call(RPCTypes::AppendEntries, request, within).await?;
+        self.delay_next_heartbeat(sent_at).await;
+        let malformed = || NetworkError::new(&CallError::Refused(Refusal::Malformed)).into();
+        positions.result(response).ok_or_else(malformed)
     }
 
     /// Each pause counts from the failure. Raft begins it only when it has something to send, which may be long after the node

@@ -132,6 +132,6 @@ impl Replica {
 fn is_absent_learner(metrics: &Metrics, node: u64) -> bool {
     let members = metrics.membership_config.membership();
     let answered = metrics.heartbeat.as_ref().and_then(|all| *all.get(&node)?);
-    members.learner_ids().any(|learner| learner == node)
+    members.non_write_voter_ids().any(|learner| learner == node)
         && answered.is_none_or(|at| at.elapsed() > ABSENT_AFTER)
 }

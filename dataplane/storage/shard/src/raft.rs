@@ -1,9 +1,7 @@
 //! Calls openraft. A call is always completed, also if the caller drops it.
 //!
-//! If Raft's task is ending, a call waits for the task and records the result. If the call were
-//! dropped while it waits, the result would be lost, and every later call would panic (openraft
-//! 0.10.0-alpha.37, `join_core_task`). Timeouts and broken connections do drop callers, so their
-//! calls are completed in the background.
+//! Timeouts and broken connections drop callers. A call with several steps, such as a change of the members, would then stay half
+//! done, so it is completed in the background.
 
 use std::fmt;
 use std::pin::Pin;

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::convert::{decode_membership, encode_membership};
+pub(crate) use self::convert::{AppendPositions, decode_membership, encode_membership};
 
 /// The id of a log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

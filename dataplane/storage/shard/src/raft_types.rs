@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use openraft::impls::{BoxedErrorSource, EmptyNode, InlineBatch};
+use openraft::impls::{BoxedErrorSource, ChangeMembers, EmptyNode, InlineBatch};
 use openraft::raft::responder::Responder;
 use openraft::vote::leader_id_std;
 use openraft::{EntryPayload, OptionalSend, RaftTypeConfig};
@@ -24,7 +24,9 @@ impl RaftTypeConfig for Types {
     type Term = u64;
     type LeaderId = leader_id_std::LeaderId<u64, u64>;
     type Vote = openraft::Vote<Self::LeaderId>;
-    type Payload = EntryPayload<EncodedBatch, u64, EmptyNode>;
+    type Membership = Membership;
+    type MembershipEdit = ChangeMembers<u64, EmptyNode>;
+    type Payload = EntryPayload<EncodedBatch, Membership>;
     type Entry = openraft::Entry<leader_id_std::CommittedLeaderId<u64>, Self::Payload>;
     type AsyncRuntime = crate::runtime::Runtime;
     type Responder<T>

@@ -5,11 +5,14 @@ mod remote;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use openraft::error::RaftError;
+use openraft::raft::{VoteRequest, VoteResponse};
 use serde::Serialize;
 
 use crate::open_store::OpenStore;
 use crate::raft::{Inner, RunToCompletion};
-use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
+use crate::raft_formats::{AppendPositions, WireTransferResponse, WireVote, WireVoteResponse};
+use crate::raft_types::Types;
 use crate::range::ShardId;
 use crate::walks::Walks;
 use crate::wire::{Refusal, Request, answer};
@@ -64,11 +67,16 @@ async fn serve_replica(
             if is_beginning && replica.state.group.needs_snapshot() {
                 return Err(Refusal::Unavailable);
             }
+            let positions = AppendPositions::of(&append);
             let call = |raft: Inner| async move { raft.append_entries(append).await };
-            raft_answer(raft.call(call).await.map(WireAppendResponse::from))
+            raft_answer(
+                raft.call(call)
+                    .await
+                    .map(|result| positions.response(result)),
+            )
         }
         Request::Vote(vote) => {
-            let call = |raft: Inner| async move { raft.vote(vote).await };
+            let call = |raft| handle_vote(raft, vote);
             raft_answer(raft.call(call).await.map(WireVoteResponse::from))
         }
         Request::PreVote(vote) => {
@@ -96,6 +104,17 @@ async fn serve_replica(
             Err(Refusal::Malformed)
         }
     }
+}
+
+/// An election that a leader has asked for does not wait for the end of a lease. That is safe, because no read relies on one.
+async fn handle_vote(
+    raft: Inner,
+    mut request: VoteRequest<Types>,
+) -> Result<VoteResponse<Types>, RaftError<Types>> {
+    if let Some(leader) = &mut request.leadership_transfer_from {
+        *leader = raft.with_raft_state(|state| *state.vote_ref()).await?;
+    }
+    raft.vote(request).await
 }
 
 /// An error means that Raft has stopped.

@@ -1,8 +1,8 @@
 //! Converts between the types of openraft and our formats.
 
 use openraft::raft::{
-    AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
 use super::{
@@ -98,7 +98,7 @@ impl From<&VoteRequest<Types>> for WireVoteRequest {
         Self {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
-            is_transfer: request.leadership_transfer,
+            is_transfer: request.leadership_transfer_from.is_some(),
         }
     }
 }
@@ -108,7 +108,8 @@ impl From<WireVoteRequest> for VoteRequest<Types> {
         Self {
             vote: request.vote.into(),
             last_log_id: request.last.map(Into::into),
-            leadership_transfer: request.is_transfer,
+            // The format does not name the former leader. `serve` replaces this vote with that of the leader that it follows.
+            leadership_transfer_from: request.is_transfer.then(|| request.vote.into()),
         }
     }
 }
@@ -133,27 +134,44 @@ impl From<WireVoteResponse> for VoteResponse<Types> {
     }
 }
 
-impl From<AppendEntriesResponse<Types>> for WireAppendResponse {
-    fn from(response: AppendEntriesResponse<Types>) -> Self {
-        match response {
-            AppendEntriesResponse::Success => Self::Success,
-            AppendEntriesResponse::PartialSuccess(last) => {
-                Self::PartialSuccess(last.map(Into::into))
-            }
-            AppendEntriesResponse::Conflict => Self::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => Self::HigherVote(vote.into()),
-        }
-    }
+/// The positions of an append, which its response does not repeat.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AppendPositions {
+    previous: Option<LogId>,
+    last: Option<LogId>,
 }
 
-impl From<WireAppendResponse> for AppendEntriesResponse<Types> {
-    fn from(response: WireAppendResponse) -> Self {
-        match response {
-            WireAppendResponse::Success => Self::Success,
-            WireAppendResponse::PartialSuccess(last) => Self::PartialSuccess(last.map(Into::into)),
-            WireAppendResponse::Conflict => Self::Conflict,
-            WireAppendResponse::HigherVote(vote) => Self::HigherVote(vote.into()),
+impl AppendPositions {
+    pub(crate) fn of(request: &AppendEntriesRequest<Types>) -> Self {
+        let previous = request.prev_log_id;
+        let last = request
+            .entries
+            .last()
+            .map(|entry| entry.log_id)
+            .or(previous);
+        Self { previous, last }
+    }
+
+    pub(crate) fn response(self, result: AppendResult<Types>) -> WireAppendResponse {
+        match result {
+            Ok(last) if last == self.last => WireAppendResponse::Success,
+            Ok(last) => WireAppendResponse::PartialSuccess(last.map(Into::into)),
+            Err(AppendError::Conflict { .. }) => WireAppendResponse::Conflict,
+            Err(AppendError::HigherVote(vote)) => WireAppendResponse::HigherVote(vote.into()),
         }
+    }
+
+    /// `None` if the response reports a conflict at the beginning of the log, where there can be none.
+    pub(crate) fn result(self, response: WireAppendResponse) -> Option<AppendResult<Types>> {
+        Some(match response {
+            WireAppendResponse::Success => Ok(self.last),
+            WireAppendResponse::PartialSuccess(last) => Ok(last.map(Into::into)),
+            WireAppendResponse::Conflict => Err(AppendError::Conflict {
+                log_id: self.previous?,
+                hint: None,
+            }),
+            WireAppendResponse::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
+        })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use openraft::raft::{AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::{decode_hex, encode_hex};
@@ -51,7 +51,7 @@ fn elections_have_the_released_bytes() {
     assert_bytes(&WireVote::from(vote), &vote, vote_bytes);
 
     let mut request = VoteRequest::<Types>::new(vote, None);
-    request.leadership_transfer = true;
+    request.leadership_transfer_from = Some(vote);
     let fields = format!("{vote_bytes} 00 01");
     assert_bytes(&WireVoteRequest::from(&request), &request, &fields);
 
@@ -66,8 +66,8 @@ fn elections_have_the_released_bytes() {
 
 #[test]
 fn missing_positions_have_the_released_bytes() {
-    let partial = || AppendEntriesResponse::<Types>::PartialSuccess(None);
-    assert_bytes(&WireAppendResponse::from(partial()), &partial(), "01 00");
+    let partial = WireAppendResponse::PartialSuccess(None);
+    assert_bytes(&partial, &partial, "01 00");
     let meta = SnapshotMeta::default();
     assert_bytes(&WireSnapshotMeta::from(&meta), &meta, "00 00 0000 00");
 }

@@ -376,7 +376,7 @@ fn index_of(applied: Option<LogId>) -> u64 {
 fn learners_of(meta: &GroupMeta) -> BTreeSet<NodeId> {
     meta.membership
         .membership()
-        .learner_ids()
+        .non_write_voter_ids()
         .map(NodeId)
         .collect()
 }

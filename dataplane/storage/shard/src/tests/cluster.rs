@@ -57,6 +57,7 @@ pub(super) struct Cluster {
     pub(super) capacity: Capacity,
     pub(super) range_bytes_max: Option<u64>,
     pub(super) ranges_max: usize,
+    pub(super) stripes: usize,
     pub(super) timing: RaftTiming,
     /// Delays the requests of the nodes that start afterwards.
     pub(super) delay: Option<Delay>,
@@ -86,6 +87,7 @@ impl Cluster {
             capacity: Capacity::Measured,
             range_bytes_max: None,
             ranges_max: 64,
+            stripes: 2,
             timing: TIMING,
             delay: None,
         }
@@ -148,7 +150,7 @@ impl Cluster {
         options.range_bytes_max = self.range_bytes_max;
         options.ranges_max = self.ranges_max;
         options.rebalancing = REBALANCING;
-        options.stripes = 2;
+        options.stripes = self.stripes;
         if let Some(simulated) = &self.simulated {
             options.propose_timeout = Duration::from_secs(2);
             let begun = simulated.begun;

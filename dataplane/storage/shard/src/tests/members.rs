@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
-use openraft::ChangeMembers;
+use openraft::EntryPayload;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{VoteRequest, VoteResponse};
 use tessera_tenancy::NodeId;
@@ -308,6 +308,16 @@ fn a_learner_without_all_committed_entries_does_not_become_a_voter() {
     });
 }
 
+/// Takes the first step of a change, and nobody takes the second one.
+async fn begin_to_remove(shard: &Shard<Counters>, voter: u64) {
+    let before = BTreeSet::from_iter(shard.members().voters.iter().map(|node| node.0));
+    let after = &before - &BTreeSet::from([voter]);
+    let joint = crate::raft_types::Membership::new_with_defaults(vec![before, after], []);
+    let begin =
+        |raft: Inner| async move { raft.append_membership(joint, EntryPayload::Blank, []).await };
+    shard.replica().raft.call(begin).await.unwrap();
+}
+
 #[test]
 fn an_unfinished_change_of_members_is_completed_by_the_leader() {
     simulate(async {
@@ -316,13 +326,7 @@ fn an_unfinished_change_of_members_is_completed_by_the_leader() {
         let (leader, shard) = cluster.led().await;
         cluster.add(leader, 7, b"a").await;
         let other = leader % 3 + 1;
-        // The first step of the change is done, and nobody does the second one.
-        let go = ChangeMembers::RemoveVoters(BTreeSet::from([other]));
-        let begin = |raft: Inner| async move {
-            let begun = raft.change_membership(go, false).now_or_never();
-            assert!(begun.is_none(), "it was done at once");
-        };
-        shard.replica().raft.call(begin).await;
+        begin_to_remove(&shard, other).await;
         let joint = until(|| {
             let (_, members) = shard.replica().state.group.applied();
             let configs = members.membership().get_joint_config().len();
@@ -348,12 +352,7 @@ fn a_member_is_not_removed_while_another_removal_is_unfinished() {
         let (leader, shard) = cluster.led().await;
         cluster.add(leader, 7, b"a").await;
         let (first, second) = (leader % 4 + 1, (leader + 1) % 4 + 1);
-        let go = ChangeMembers::RemoveVoters(BTreeSet::from([first]));
-        let begin = |raft: Inner| async move {
-            let begun = raft.change_membership(go, false).now_or_never();
-            assert!(begun.is_none(), "it was done at once");
-        };
-        shard.replica().raft.call(begin).await;
+        begin_to_remove(&shard, first).await;
         let is_half = || {
             let metrics = shard.replica().raft.metrics();
             let members = metrics.borrow_watched().membership_config.clone();

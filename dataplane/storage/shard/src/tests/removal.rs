@@ -45,7 +45,8 @@ async fn has_row(cluster: &mut Cluster, node: u64, extent: &Extent, number: u8) 
 fn a_restart_deletes_the_rows_of_a_replica_whose_removal_was_interrupted_and_no_others() {
     simulate(async {
         let mut cluster = Cluster::simulated(21);
-        // The first and the third range share a state file.
+        // The ranges share a state file.
+        cluster.stripes = 1;
         cluster.begin(&[1, 2, 3], 3).await;
         let (removed, kept) = (7, 250);
         for number in [removed, kept] {

@@ -104,6 +104,8 @@ fn linearizable_reads_cause_few_heartbeats_for_a_learner_until_it_votes() {
         cluster.begin(&[1, 2], 1).await;
         cluster.start(3).await;
         let (leader, shard) = cluster.led().await;
+        // A new leader changes no members before it has committed an entry.
+        cluster.add(leader, 7, b"a").await;
         shard.add_learner(NodeId(3)).await.unwrap();
         assert_eq!(
             cluster.add(leader, 7, b"a").await,

@@ -7,8 +7,8 @@ use std::fmt::Debug;
 use bytes::Bytes;
 use openraft::EntryPayload;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, TransferLeaderError, TransferLeaderRequest, VoteRequest,
+    VoteResponse,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -22,7 +22,9 @@ use super::{
 use crate::batch::EncodedBatch;
 use crate::extract::{Extract, Query};
 use crate::interests::{Subject, SubjectFilter};
-use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse};
+use crate::raft_formats::{
+    AppendPositions, WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse,
+};
 use crate::raft_types::{
     BatchReply, Entry, Membership, SnapshotMeta, StoredMembership, Types, Vote, log_id,
 };
@@ -108,17 +110,21 @@ fn appends_have_the_released_bytes() {
         "0400000000000000 0800000000000000 01 02000000 aabb",
         "0400000000000000 0900000000000000 02 06000000 010105 020506",
     ];
+    let positions = AppendPositions::of(&append);
     assert_request(&Request::Append(append), &fields);
-    for (response, fields) in [
-        (AppendEntriesResponse::<Types>::Success, "00"),
-        (
-            AppendEntriesResponse::PartialSuccess(Some(log_id(3, 6))),
-            "01 010306",
-        ),
-        (AppendEntriesResponse::Conflict, "02"),
-        (AppendEntriesResponse::HigherVote(vote()), "03 04010501"),
+    let conflict = AppendError::Conflict {
+        log_id: log_id(3, 6),
+        hint: None,
+    };
+    for (result, fields) in [
+        (Ok(Some(log_id(4, 9))), "00"),
+        (Ok(Some(log_id(3, 6))), "01 010306"),
+        (Err(conflict), "02"),
+        (Err(AppendError::HigherVote(vote())), "03 04010501"),
     ] {
+        let response = positions.response(result.clone());
         assert_raft_answer::<WireAppendResponse, _>(response, fields);
+        assert_eq!(positions.result(response), Some(result));
     }
 }
 
