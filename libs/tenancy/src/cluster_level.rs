@@ -85,6 +85,10 @@ impl ClusterLevel {
     pub const CLUSTER_FIGURES: Self = Self(5);
     /// The retained messages of a purged credential are removed.
     pub const PURGED_RETAINED: Self = Self(5);
+    /// A member's incarnation grows while it writes, so that the others notice a disk snapshot from the same run.
+    pub const GROWING_INCARNATION: Self = Self(5);
+    /// Replicas compare digests of their rows, and a member can say that its disk is damaged.
+    pub const COMPARED_REPLICAS: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

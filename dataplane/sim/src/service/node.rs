@@ -292,6 +292,7 @@ impl Node {
         };
         let (shared, id) = (Arc::clone(env), self.id);
         engine.keep_time(move || shared.members.present(id));
+        engine.keep_scrubbing();
         let config = tenants::config(&self.config_disk, &env.plan)?;
         let frontend_environment = tessera_frontend::Environment {
             random: Some(self.rng(env, life, 1).into_random()),
@@ -410,6 +411,12 @@ impl Node {
             cause = fenced(&process.engine) => {
                 if self.disk.is_on() {
                     self.failed(env, &format!("fenced while {cause}"));
+                }
+                killed
+            }
+            what = process.engine.damage().until_found() => {
+                if self.disk.is_on() {
+                    self.failed(env, &format!("found damage: {what}"));
                 }
                 killed
             }

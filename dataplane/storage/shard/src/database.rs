@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use parking_lot::RwLock;
 use redb::{Builder, Database};
 
 use crate::disk::Storage;
-use crate::error::{OpenError, RowError};
+use crate::error::{OpenError, RowError, shows_damage};
 use crate::writeback::Writeback;
 
 /// An open database. Closing one clone closes all.
@@ -30,12 +31,7 @@ impl SharedDatabase {
         let new_file = NewFile::begin(storage, path).map_err(failed)?;
         let mut builder = Builder::new();
         builder.set_cache_size(cache_bytes);
-        let database = storage
-            .open_database(path, &builder, writeback)
-            .map_err(|error| OpenError::Database {
-                path: path.to_owned(),
-                text: error.to_string(),
-            })?;
+        let database = open_file(storage, path, &builder, writeback)?;
         let database = Self(Arc::new(RwLock::new(Some(Arc::new(database)))));
         begin(&database)?;
         new_file.map_or(Ok(()), |new_file| new_file.end(storage).map_err(failed))?;
@@ -57,6 +53,25 @@ impl SharedDatabase {
     pub(crate) fn close(&self) {
         self.0.write().take();
     }
+}
+
+fn open_file(
+    storage: &Storage,
+    path: &Path,
+    builder: &Builder,
+    writeback: Writeback,
+) -> Result<Database, OpenError> {
+    // redb panics on some files that are too short or have a wrong header.
+    let open = AssertUnwindSafe(|| storage.open_database(path, builder, writeback));
+    let opened = catch_unwind(open)
+        .map_err(|_panic| OpenError::damaged(path, "its header does not fit its contents"))?;
+    opened.map_err(|error| {
+        let (path, text) = (path.to_owned(), error.to_string());
+        match shows_damage(&error.into()) {
+            true => OpenError::Damaged { path, text },
+            false => OpenError::Database { path, text },
+        }
+    })
 }
 
 /// A file that is being created. A marker file exists beside it from before its first byte until it

@@ -17,16 +17,20 @@ pub struct StateDigest {
 }
 
 /// 64-bit FNV-1a. It finds differences, but it is not safe against an attacker who creates them.
-struct Hasher(u64);
+pub(crate) struct Hasher(pub(crate) u64);
 
 impl Hasher {
+    pub(crate) const fn new() -> Self {
+        Self(0xcbf2_9ce4_8422_2325)
+    }
+
     fn add(&mut self, bytes: &[u8]) {
         for byte in bytes {
             self.0 = (self.0 ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3);
         }
     }
 
-    fn add_row(&mut self, area: u8, key: &[u8], value: &[u8]) {
+    pub(crate) fn add_row(&mut self, area: u8, key: &[u8], value: &[u8]) {
         let len = u64::try_from(key.len()).unwrap_or(u64::MAX);
         self.add(&[area]);
         self.add(&len.to_le_bytes());
@@ -40,7 +44,7 @@ pub(crate) fn digest(view: &View) -> Result<Option<StateDigest>, RowError> {
     let Some((applied, extent)) = view.position()? else {
         return Ok(None);
     };
-    let mut hasher = Hasher(0xcbf2_9ce4_8422_2325);
+    let mut hasher = Hasher::new();
     let range = &extent.range;
     hasher.add_row(0, range.start(), &extent.epoch.to_le_bytes());
     hasher.add_row(1, range.end().unwrap_or_default(), &[]);

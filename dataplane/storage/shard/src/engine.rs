@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::{Incarnation, NodeId};
 use tokio::sync::{Semaphore, watch};
 
+use crate::damage::DamageMonitor;
 use crate::disk::Storage;
 use crate::error::{ChangeError, OpenError};
 use crate::fence::{Fence, FenceCause};
@@ -33,7 +34,7 @@ use crate::rebalance::Rebalancer;
 use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
 use crate::reserve::{Reserve, release_reserve};
-
+use crate::scrub;
 use crate::snapshot::TRANSFERS_MAX;
 use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
 use crate::status::ShardStatus;
@@ -58,7 +59,12 @@ impl fmt::Debug for Engine {
 impl Engine {
     /// Opens the folder, and creates it if necessary. Blocks for file I/O. Must be called within a
     /// runtime.
-    pub fn open(mut options: EngineOptions) -> Result<Self, OpenError> {
+    pub fn open(options: EngineOptions) -> Result<Self, OpenError> {
+        let damage = options.damage.clone();
+        Self::open_files(options).inspect_err(|error| error.report_to(&damage))
+    }
+
+    fn open_files(mut options: EngineOptions) -> Result<Self, OpenError> {
         let mut storage = options.environment.storage();
         let folder = match &storage {
             Storage::Files(_) => Some(open_folder(&options.folder)?),
@@ -74,7 +80,7 @@ impl Engine {
             let reserve = Reserve::new(&options.folder, kept.free, Arc::clone(&gauge));
             storage = Storage::Files(reserve);
         }
-        let fence = Fence::new();
+        let fence = Fence::reporting_to(options.damage.clone());
         let (log_options, workers) = (LogOptions::of(&options), options.environment.workers);
         let log = NodeLog::open(
             &storage,
@@ -239,7 +245,8 @@ impl Engine {
         let records = recorded(&self.0.setup, kind)?;
         let machines = Machines::new();
         let make = machines.maker(make);
-        let open = OpenStore::open(self.0.setup.clone(), kind, records, make, remote).await?;
+        let open = OpenStore::open(self.0.setup.clone(), kind, records, make, remote).await;
+        let open = open.inspect_err(|error| error.report_to(self.damage()))?;
         let store = Store::new(
             kind,
             Arc::clone(&self.0),
@@ -281,6 +288,21 @@ impl Engine {
     /// engine is closed. Call it once, when all stores are open. The clock of a node that is alone is set on return.
     pub fn keep_time(&self, members: impl Fn() -> Vec<NodeId> + Send + Sync + 'static) {
         keep_time(&self.0, members);
+    }
+
+    /// Reads all rows slowly and compares them with those of the other replicas, again and again until the engine is closed.
+    pub fn keep_scrubbing(&self) {
+        scrub::start(&self.0);
+    }
+
+    /// Tells of damaged data.
+    pub fn damage(&self) -> &DamageMonitor {
+        self.0.setup.fence.damage()
+    }
+
+    /// How often any replica has appended to its log since the engine was opened.
+    pub fn appends(&self) -> u64 {
+        self.0.setup.log.appends()
     }
 
     /// Lets `leader` lead a shard, and keep it while it runs and is fit to lead. Call it on all members of the

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 
+use crate::damage::DamageMonitor;
 use crate::range::{ShardId, StoreKind};
 
 /// Why rows could not be read or written. During `apply` such an error fences the node.
@@ -50,8 +51,23 @@ impl RowError {
     }
 
     pub(crate) fn storage(error: impl Into<redb::Error>) -> Self {
-        Self::Storage(error.into().to_string().into())
+        let error = error.into();
+        if shows_damage(&error) {
+            return Self::undecodable("page of a database file");
+        }
+        Self::Storage(error.to_string().into())
     }
+}
+
+/// Whether redb has found a file wrong or too short, as opposed to being unable to use it now.
+pub(crate) fn shows_damage(error: &redb::Error) -> bool {
+    if let redb::Error::Io(error) = error {
+        return matches!(
+            error.kind(),
+            io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
+        );
+    }
+    matches!(error, redb::Error::Corrupted(_))
 }
 
 /// Why a command failed.
@@ -298,6 +314,14 @@ pub enum OpenError {
     /// Stored data is damaged or could not be read.
     #[error(transparent)]
     Rows(#[from] RowError),
+    /// A file is damaged, too short or missing.
+    #[error("{} is damaged: {text}", path.display())]
+    Damaged {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong with it.
+        text: String,
+    },
     /// A database file cannot be opened.
     #[error("{}: {text}", path.display())]
     Database {
@@ -323,6 +347,28 @@ pub enum OpenError {
 }
 
 impl OpenError {
+    /// Reports the error if it shows damaged data.
+    pub fn report_to(&self, damage: &DamageMonitor) {
+        let is_damage = matches!(
+            self,
+            Self::Damaged { .. }
+                | Self::Rows(RowError::Corrupt { .. })
+                | Self::StateBehindLog { .. }
+                | Self::LogLost { .. }
+                | Self::InterruptedInstall { .. }
+        );
+        if is_damage {
+            damage.report(self);
+        }
+    }
+
+    pub(crate) fn damaged(path: impl Into<PathBuf>, text: impl ToString) -> Self {
+        Self::Damaged {
+            path: path.into(),
+            text: text.to_string(),
+        }
+    }
+
     pub(crate) fn io(path: impl Into<PathBuf>, source: io::Error) -> Self {
         Self::Io {
             path: path.into(),

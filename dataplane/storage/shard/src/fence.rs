@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use tokio::sync::{Notify, watch};
 
+use crate::damage::DamageMonitor;
+
 /// Why the node was fenced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FenceCause {
@@ -30,14 +32,25 @@ struct Shared {
     cause: watch::Sender<Option<FenceCause>>,
     /// For tasks of this crate, which are woken in the order in which they began to wait.
     tripped: Notify,
+    damage: DamageMonitor,
 }
 
 impl Fence {
     pub(crate) fn new() -> Self {
+        Self::reporting_to(DamageMonitor::default())
+    }
+
+    pub(crate) fn reporting_to(damage: DamageMonitor) -> Self {
         Self(Arc::new(Shared {
             cause: watch::Sender::new(None),
             tripped: Notify::new(),
+            damage,
         }))
+    }
+
+    /// Where damage is reported. That alone does not fence the node.
+    pub(crate) fn damage(&self) -> &DamageMonitor {
+        &self.0.damage
     }
 
     /// Fences the node. Only the first cause is stored.

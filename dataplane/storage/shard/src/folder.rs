@@ -50,6 +50,18 @@ impl Folder {
     }
 }
 
+/// Fails if the folder of an engine that has run before has lost its log. The engine itself would take it for a new one.
+pub fn check_log_exists(folder: &Path) -> Result<(), OpenError> {
+    let archive = folder.join(ARCHIVE_FILE);
+    match fs::metadata(&archive) {
+        Ok(found) if found.len() > 0 => Ok(()),
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(OpenError::io(archive, source))
+        }
+        Ok(_) | Err(_) => Err(OpenError::damaged(archive, "it is missing or empty")),
+    }
+}
+
 fn lock(folder: &Path) -> Result<File, OpenError> {
     let path = folder.join(LOCK_FILE);
     let file = File::options()
@@ -93,8 +105,11 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
         Some(found) if found < OLDEST => write(),
         Some(NEWEST) => {
             let journal = folder.join(JOURNAL_FILE);
-            let found = fs::metadata(&journal).map(drop);
-            found.map_err(|source| OpenError::io(journal, source))
+            match journal.try_exists() {
+                Ok(true) => Ok(()),
+                Ok(false) => Err(OpenError::damaged(journal, "it is missing")),
+                Err(source) => Err(OpenError::io(journal, source)),
+            }
         }
         Some(_) => Ok(()),
         None => {

@@ -35,6 +35,8 @@
 //!   keeps up with its leader.
 //! - [`ClusterClock`], `timekeeper`: the time of batches, and how the members agree on it.
 //! - [`recover_alone`]: lets one node go on when most others are lost for ever.
+//! - [`DamageMonitor`]: tells of damaged data. `scrub` looks for it in the background, `divergence` notices a leader that lacks
+//!   committed entries, and [`salvage_journal`] lets a node start without what its journal has lost.
 //! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
 //!   same for the rows of one moment.
 //! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
@@ -125,10 +127,12 @@ mod bulk_write;
 mod bytes_io;
 mod checksum;
 mod clock;
+mod damage;
 mod database;
 mod dedupe;
 mod digest;
 mod disk;
+mod divergence;
 mod engine;
 mod error;
 mod extract;
@@ -177,6 +181,7 @@ mod replicas;
 mod rerouting;
 mod reserve;
 mod runtime;
+mod scrub;
 mod serve;
 mod slots;
 mod snapshot;
@@ -198,6 +203,7 @@ mod workers;
 mod writeback;
 
 pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
+pub use damage::DamageMonitor;
 pub use digest::StateDigest;
 pub use disk::{Disk, DiskFile};
 pub use engine::{Engine, WeakEngine};
@@ -205,6 +211,7 @@ pub use error::{ChangeError, OpenError, ProposeError, ReadError, RowError};
 pub use extract::{Extract, Freshness, Query};
 pub use fence::FenceCause;
 pub use figures::StoreFigures;
+pub use folder::check_log_exists;
 pub use frozen::Frozen;
 pub use handle::Shard;
 pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
@@ -218,6 +225,7 @@ pub use level::KnownLevel;
 pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};
 pub use log::{LogChecksum, LogPosition};
+pub use log::{SalvagedJournal, salvage_journal};
 pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
 pub use members::Members;
 pub use notices::{NewNotices, Watcher};

@@ -9,6 +9,7 @@ use std::time::Duration;
 use tessera_tenancy::{ClusterId, ClusterLevel, Incarnation, NodeId};
 
 use crate::clock::{Clock, ClusterClock};
+use crate::damage::DamageMonitor;
 use crate::disk::{Disk, Storage};
 use crate::level::KnownLevel;
 use crate::notices::KEPT_BYTES_MAX;
@@ -82,6 +83,11 @@ pub struct EngineOptions {
     /// Whether to reserve disk space in a file, so that the engine can continue, start and delete
     /// data when other programs have filled the disk. Default: no.
     pub has_reserve: bool,
+    /// Whether the disk keeps the rest of a physical sector intact if the power fails while a part of it is written. Then records
+    /// of the journal share sectors. Default: no.
+    pub has_power_loss_protection: bool,
+    /// Where the engine reports damaged data.
+    pub damage: DamageMonitor,
     /// Size of the read cache of each state file. Default: 64 mebibytes.
     pub state_cache_bytes: usize,
     /// Size of the cache of the log's archive. Default: 32 mebibytes.
@@ -124,6 +130,8 @@ impl EngineOptions {
             stripes: cores.min(STRIPES_MAX),
             capacity: Capacity::Measured,
             has_reserve: false,
+            has_power_loss_protection: false,
+            damage: DamageMonitor::default(),
             state_cache_bytes: 64 * MIB,
             log_cache_bytes: 32 * MIB,
             environment: Environment::default(),

@@ -10,7 +10,7 @@ use openraft::error::{
 };
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2, impls::EmptyNode};
@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::link::{CallError, GroupLink};
 use crate::raft_formats::{AppendPositions, WireTransferResponse, WireVoteResponse};
-use crate::raft_types::{Types, Vote};
+use crate::raft_types::{LogId, Types, Vote};
 use crate::snapshot::{SendError, Sender};
 use crate::state::SnapshotData;
 use crate::transport::TransportError;
@@ -37,6 +37,7 @@ impl RaftNetworkFactory<Types> for GroupLink {
             sender: None,
             failed_at: Arc::default(),
             is_for_heartbeats: false,
+            acknowledged: None,
         }
     }
 
@@ -59,6 +60,8 @@ pub(crate) struct Peer {
     failed_at: Arc<Mutex<Option<Instant>>>,
     /// Raft sends only heartbeats through it, one at a time.
     is_for_heartbeats: bool,
+    /// The last entry that the replica has said it has.
+    acknowledged: Option<LogId>,
 }
 
 impl Peer {
@@ -122,6 +125,18 @@ impl Peer {
         }
     }
 
+    fn warn_if_forgotten(&mut self, result: &AppendResult<Types>) {
+        match result {
+            Ok(last) => self.acknowledged = self.acknowledged.max(*last),
+            Err(AppendError::Conflict { log_id, .. }) if Some(*log_id) <= self.acknowledged => {
+                self.acknowledged = None;
+                let (node, range) = (self.target, self.group.group.shard());
+                tracing::warn!(%node, %range, "a member has lost entries that it had acknowledged: its disk is damaged or was restored. It gets them again");
+            }
+            Err(_) => {}
+        }
+    }
+
     fn check_candidate(&self, request: &VoteRequest<Types>) -> Result<(), RPCError<Types>> {
         if self.group.can_elect(request.last_log_id) {
             return Ok(());
@@ -151,7 +166,10 @@ impl RaftNetworkV2<Types> for Peer {
         let response = self.call(RPCTypes::AppendEntries, request, within).await?;
         self.delay_next_heartbeat(sent_at).await;
         let malformed = || NetworkError::new(&CallError::Refused(Refusal::Malformed)).into();
-        positions.result(response).ok_or_else(malformed)
+        let result = positions
+            .result(response)
+            .inspect(|result| self.warn_if_forgotten(result));
+        result.ok_or_else(malformed)
     }
 
     /// Each pause counts from the failure. Raft begins it only when it has something to send, which may be long after the node

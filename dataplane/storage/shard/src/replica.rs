@@ -400,6 +400,8 @@ fn raft_config(
         // A restarted leader must be elected again, so that a term belongs to one run of its
         // leader.
         enable_leader_restore: Some(false),
+        // A follower whose disk has lost entries gets them again. Without this, its intact leader would end.
+        allow_log_reversion: Some(true),
         ..Config::default()
     };
     config

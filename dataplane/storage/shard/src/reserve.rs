@@ -94,7 +94,7 @@ impl Reserve {
     pub(crate) fn with_room<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             match write() {
-                Err(error) if error.kind() == io::ErrorKind::StorageFull => {}
+                Err(error) if is_out_of_space(&error) => {}
                 written => return written,
             }
             if !self.release_half()? {
@@ -130,6 +130,14 @@ impl Reserve {
         );
         Ok(true)
     }
+}
+
+/// A quota counts reserved space too, so freeing that helps in both cases.
+fn is_out_of_space(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+    )
 }
 
 fn shorten(path: &Path, len: u64) -> io::Result<()> {

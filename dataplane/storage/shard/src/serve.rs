@@ -43,6 +43,7 @@ pub(crate) async fn serve(
         | Request::Forward(_)
         | Request::ReadIndex
         | Request::ReplicatedIndex
+        | Request::Compare(_)
         | Request::Snapshot(_) => serve_replica(&store, shard, request).await,
     }
 }
@@ -62,6 +63,7 @@ async fn serve_replica(
     }
     match request {
         Request::Append(append) => {
+            replica.check_history(&append).await?;
             replica.note_append(&append);
             let is_beginning = append.prev_log_id.is_none() && !append.entries.is_empty();
             if is_beginning && replica.state.group.needs_snapshot() {
@@ -95,6 +97,7 @@ async fn serve_replica(
                 .ok_or(Refusal::Unavailable)
         }
         Request::ReplicatedIndex => Ok(answer(&replica.replicated_index())),
+        Request::Compare(request) => Ok(answer(&replica.answer_comparison(request).await)),
         Request::Snapshot(part) => {
             let received = replica.receiver.receive(raft, part).await;
             received.map(|vote| answer(&WireVote::from(vote)))

@@ -10,6 +10,7 @@ mod deferred;
 mod delayed;
 mod determinism;
 pub(crate) mod disk;
+mod divergence;
 mod engine;
 mod faults;
 mod forwarding;

@@ -11,11 +11,13 @@
 //! formats of `raft_formats`.
 
 mod append;
+mod compare;
 #[cfg(test)]
 mod golden;
 mod remote;
 mod request;
 
+pub(crate) use compare::{CompareRequest, PartDigest, RowCursor};
 pub(crate) use remote::{
     Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, RemoteRequest,
     WatchOptions, Watched, WeightReport,

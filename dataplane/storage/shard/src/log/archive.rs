@@ -8,7 +8,7 @@ use redb::{Database, WriteTransaction};
 use crate::bytes_io::Reader;
 use crate::checksum::{SealedTable, Tag, insert_sealed};
 use crate::error::RowError;
-use crate::log::journal::{self, JournalStart};
+use crate::log::journal::{Contents, JournalStart};
 use crate::log::op::Op;
 use crate::log::rows::{
     COMMITTED_INDEX, ENTRIES, JOURNAL_START_KEY, META, MetaKind, encode_log_id, encode_vote,
@@ -17,21 +17,27 @@ use crate::log::rows::{
 use crate::range::ShardId;
 
 /// Creates the tables if necessary, and moves the rows of the journal into them. Returns the start of the empty
-/// journal. Blocks.
+/// journal. Nothing changes if `accept` refuses its contents. Blocks.
 pub(super) fn take_over_journal(
     database: &Database,
     journal: &[u8],
     first_nonce: impl FnOnce() -> u64,
+    accept: impl FnOnce(&Contents<'_>) -> Result<(), RowError>,
 ) -> Result<JournalStart, RowError> {
     let txn = database.begin_write().map_err(RowError::storage)?;
     let mut entries = txn.open_table(ENTRIES).map_err(RowError::storage)?;
     let meta = txn.open_table(META).map_err(RowError::storage)?;
     let former = read_meta(&meta, JOURNAL_START_KEY, JournalStart::decode)?;
     if let Some(former) = former {
-        replay(&mut entries, &meta, journal, former)?;
+        let contents = Contents::of(journal, former);
+        accept(&contents)?;
+        replay(&mut entries, &meta, &contents)?;
     }
     drop((entries, meta));
-    let start = former.map_or_else(|| JournalStart::new(first_nonce()), JournalStart::anew);
+    let start = former.map_or_else(
+        || JournalStart::new(first_nonce()),
+        |former| former.anew().marked(false),
+    );
     write_start(&txn, start)?;
     txn.commit().map_err(RowError::storage)?;
     Ok(start)
@@ -41,11 +47,10 @@ pub(super) fn take_over_journal(
 fn replay(
     entries: &mut SealedTable<'_>,
     meta: &SealedTable<'_>,
-    journal: &[u8],
-    start: JournalStart,
+    journal: &Contents<'_>,
 ) -> Result<(), RowError> {
     let mut purged = BTreeMap::new();
-    journal::replay(journal, start, |key, value| {
+    journal.replay(|key, value| {
         let (shard, index) = split_entry_key(key);
         let purged = match purged.entry(shard) {
             MapEntry::Occupied(known) => *known.get(),

@@ -163,17 +163,41 @@ pub(crate) struct LogHandle(pub(crate) Arc<GroupLog>);
 impl LogHandle {
     /// The result may end early once it has more than `bytes_max`.
     async fn read(&self, start: u64, end: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
-        let (archived, tail) = self.0.memory.lock().plan_read(start, end);
-        if archived.is_empty() {
-            return Ok(tail);
+        loop {
+            let ((archived, tail), epoch) = {
+                let state = self.0.memory.lock();
+                (state.plan_read(start, end), state.epoch)
+            };
+            if archived.is_empty() {
+                return Ok(tail);
+            }
+            let first = archived.start;
+            let read = self.read_planned(archived, tail, bytes_max).await;
+            // A truncation or a purge may have reached the archive between the plan and the read.
+            let state = self.0.memory.lock();
+            if state.epoch != epoch || (read.is_err() && state.first > first) {
+                continue;
+            }
+            if let Err(error @ RowError::Corrupt { .. }) = &read {
+                self.0.node_log.damage().report(error);
+            }
+            return read.map_err(io::Error::other);
         }
+    }
+
+    async fn read_planned(
+        &self,
+        archived: Range<u64>,
+        tail: Vec<Entry>,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, RowError> {
         let (group, last_archived) = (Arc::clone(&self.0), archived.end - 1);
         let workers = self.0.node_log.workers();
         let read = workers
             .run(move || group.read_archive(archived, bytes_max))
             .await;
-        let read = read.ok_or_else(|| io::Error::other("reading the log panicked"))?;
-        let mut entries = read.map_err(io::Error::other)?;
+        let mut entries =
+            read.ok_or_else(|| RowError::Storage("reading the log panicked".into()))??;
         if entries
             .last()
             .is_some_and(|last| last.log_id.index == last_archived)

@@ -9,24 +9,30 @@
 //! stores the [`JournalStart`]: those before it are released, and their blocks are used again. The first nonce is random, so
 //! that the payload of a former record cannot be made to look like a record.
 //!
-//! Records are never overwritten before they are released. But several can share a physical sector, so the disk must
-//! write a sector completely or not at all.
+//! Records are never overwritten before they are released. A power failure can spoil the whole physical sector that is being
+//! written, so each record has sectors of its own, unless the disk protects them.
+//!
+//! An end marker stands behind all records. It moves on before a record takes its place, so a file without one was cut.
+
+mod read;
 
 use std::collections::VecDeque;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub(super) use self::read::{Contents, read_file};
 use crate::bytes_io::Reader;
 use crate::disk::{BLOCK_BYTES_MIN, DiskFile, Storage};
-use crate::error::RowError;
 use crate::folder::{Format, folder_of};
 
 const CHECKSUM_LEN: usize = 4;
 const HEADER_LEN: usize = CHECKSUM_LEN + 8 + 4 + 4;
 /// The file grows by at most this many zeros at a time.
 const GROWTH_BYTES_MAX: usize = 256 * 1024;
-
-const DAMAGED: RowError = RowError::undecodable("log entry in the journal");
+/// The physical sector of most disks, whatever size they accept for writes.
+pub(super) const SECTOR_BYTES: usize = 4096;
+/// The beginning of the block that marks the end of the file.
+const END_MARKER: &[u8] = b"end of the tessera journal";
 
 /// The rows of one group commit.
 #[derive(Debug)]
@@ -70,30 +76,52 @@ impl Record {
 pub(super) struct JournalStart {
     pub(super) nonce: u64,
     pub(super) first: u32,
+    /// The file is in use, and must have an end marker.
+    pub(super) is_marked: bool,
 }
 
 impl JournalStart {
     pub(super) const fn new(nonce: u64) -> Self {
-        Self { nonce, first: 0 }
+        Self {
+            nonce,
+            first: 0,
+            is_marked: false,
+        }
     }
 
     /// A start from which no record counts that was written so far.
     pub(super) const fn anew(self) -> Self {
-        Self::new(self.nonce.wrapping_add(1))
+        Self {
+            nonce: self.nonce.wrapping_add(1),
+            first: 0,
+            ..self
+        }
     }
 
-    /// `nonce u64 | first u32`. The number is left out if it is 0.
+    pub(super) const fn marked(self, is_marked: bool) -> Self {
+        Self { is_marked, ..self }
+    }
+
+    /// `nonce u64 | first u32 | is_marked u8`, without the last fields if they are 0. Version 0.3.0 writes no end marker. It
+    /// ignores the third field, and drops it before it writes to the file.
     pub(super) fn encode(self) -> Vec<u8> {
-        let first = (self.first > 0).then_some(self.first.to_le_bytes());
-        let nonce = self.nonce.to_le_bytes().into_iter();
-        nonce.chain(first.into_iter().flatten()).collect()
+        let mut bytes = self.nonce.to_le_bytes().to_vec();
+        if self.first > 0 || self.is_marked {
+            bytes.extend(self.first.to_le_bytes());
+        }
+        bytes.extend(self.is_marked.then_some(1));
+        bytes
     }
 
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let nonce = reader.u64()?;
         let first = if reader.is_empty() { 0 } else { reader.u32()? };
-        Some(Self { nonce, first })
+        Some(Self {
+            nonce,
+            first,
+            is_marked: !reader.is_empty(),
+        })
     }
 }
 
@@ -102,8 +130,10 @@ impl JournalStart {
 pub(super) struct Journal {
     storage: Storage,
     path: PathBuf,
-    /// The file is longer than this by less than a block.
+    /// The file is longer than this by less than two blocks.
     capacity: usize,
+    /// No two records share a block of this size.
+    block_bytes_min: usize,
     file: Option<OpenFile>,
     start: JournalStart,
     /// Where each record begins that is not released, the oldest first.
@@ -117,7 +147,8 @@ struct OpenFile {
     file: Box<dyn DiskFile>,
     /// Each write consists of whole blocks of this size.
     block_bytes: usize,
-    len: usize,
+    /// The offset of the end marker.
+    marker_at: usize,
 }
 
 impl Journal {
@@ -126,12 +157,14 @@ impl Journal {
         storage: Storage,
         path: PathBuf,
         capacity: usize,
+        block_bytes_min: usize,
         start: JournalStart,
     ) -> Self {
         Self {
             storage,
             path,
             capacity,
+            block_bytes_min,
             file: None,
             start,
             offsets: VecDeque::new(),
@@ -189,26 +222,37 @@ impl Journal {
         let full = || io::Error::other("the journal is full");
         let offset = self.offset_for(&record).ok_or_else(full)?;
         let mut bytes = record.seal(self.start.nonce, self.next_number());
-        let open = match &mut self.file {
-            Some(open) => open,
-            closed @ None => closed.insert(OpenFile::open(&self.storage, &self.path)?),
-        };
-        let mut len = bytes.len().next_multiple_of(open.block_bytes);
-        let end = offset + len;
-        if end > open.len {
-            // The next records overwrite these zeros, which is cheaper than to extend the file.
-            let zeros = end
-                .min(GROWTH_BYTES_MAX)
-                .min(self.capacity.saturating_sub(end));
-            len += zeros.next_multiple_of(open.block_bytes);
-            open.len = offset + len;
+        let capacity = self.capacity;
+        let open = self.open_file()?;
+        bytes.resize(bytes.len().next_multiple_of(open.block_bytes), 0);
+        let end = offset + bytes.len();
+        if end > open.marker_at {
+            // The next records overwrite zeros, which is cheaper than to extend the file.
+            let wanted = (end + end.min(GROWTH_BYTES_MAX)).min(capacity).max(end);
+            let after_marker = open.marker_at + open.block_bytes;
+            open.write_marker(after_marker, wanted.next_multiple_of(open.block_bytes))?;
         }
-        bytes.resize(len, 0);
         open.file.write(offset as u64, &bytes)?;
         open.file.sync()?;
         self.offsets.push_back(offset);
         self.end = end;
         Ok(())
+    }
+
+    /// Makes sure that the file exists and has an end marker. Durable when this returns. Blocks.
+    pub(super) fn mark(&mut self) -> io::Result<()> {
+        self.open_file().map(drop)
+    }
+
+    fn open_file(&mut self) -> io::Result<&mut OpenFile> {
+        Ok(match &mut self.file {
+            Some(open) => open,
+            closed @ None => closed.insert(OpenFile::open(
+                &self.storage,
+                &self.path,
+                self.block_bytes_min,
+            )?),
+        })
     }
 
     /// Where a record would be written. Offsets are multiples of the block size, so its padding overwrites no other one.
@@ -247,74 +291,33 @@ impl Journal {
 }
 
 impl OpenFile {
-    fn open(storage: &Storage, path: &Path) -> io::Result<Self> {
+    /// The file must have no record that counts.
+    fn open(storage: &Storage, path: &Path, block_bytes_min: usize) -> io::Result<Self> {
         let (file, block_bytes) = storage.open_direct(path)?;
-        file.sync()?;
-        storage.sync_names(folder_of(path))?;
-        storage.set_format(folder_of(path), Format::WithJournal)?;
+        let block_bytes = block_bytes.max(block_bytes_min);
         let len = usize::try_from(file.len()?).map_err(io::Error::other)?;
-        Ok(Self {
+        let marker_at = len.saturating_sub(1) / block_bytes * block_bytes;
+        let mut open = Self {
             file,
             block_bytes,
-            len,
-        })
+            marker_at,
+        };
+        open.write_marker(marker_at, marker_at)?;
+        storage.sync_names(folder_of(path))?;
+        storage.set_format(folder_of(path), Format::WithJournal)?;
+        Ok(open)
     }
-}
 
-/// The whole file; nothing if it does not exist. Blocks.
-pub(super) fn read_file(storage: &Storage, path: &Path) -> io::Result<Vec<u8>> {
-    let len = usize::try_from(storage.len(path)?).map_err(io::Error::other)?;
-    let mut bytes = vec![0; len];
-    if len > 0 {
-        storage.open_file(path)?.read(0, &mut bytes)?;
+    /// Writes zeros from one offset on, and the end marker behind them. Durable when this returns.
+    fn write_marker(&mut self, zeros_from: usize, marker_at: usize) -> io::Result<()> {
+        let zeros = marker_at - zeros_from;
+        let mut bytes = vec![0; zeros + self.block_bytes];
+        bytes[zeros..][..END_MARKER.len()].copy_from_slice(END_MARKER);
+        self.file.write(zeros_from as u64, &bytes)?;
+        self.file.sync()?;
+        self.marker_at = marker_at;
+        Ok(())
     }
-    Ok(bytes)
-}
-
-/// Visits the key and value of each row, in the order in which they were written.
-///
-/// The last record may be incomplete, because the power failed before it was synced. But a record is written only after
-/// the one before it was synced. So if a later one is complete, the file is damaged.
-pub(super) fn replay(
-    file: &[u8],
-    start: JournalStart,
-    mut visit: impl FnMut(&[u8; 16], &[u8]) -> Result<(), RowError>,
-) -> Result<(), RowError> {
-    for (expected, (number, rows)) in (u64::from(start.first)..).zip(records(file, start)) {
-        if u64::from(number) != expected {
-            return Err(DAMAGED);
-        }
-        let mut reader = Reader::new(rows);
-        while !reader.is_empty() {
-            let key = reader.array().ok_or(DAMAGED)?;
-            visit(&key, reader.part().ok_or(DAMAGED)?)?;
-        }
-    }
-    Ok(())
-}
-
-/// The number and the rows of each complete record that counts, in the order of the numbers.
-fn records(file: &[u8], start: JournalStart) -> Vec<(u32, &[u8])> {
-    let (mut at, mut records) = (0, Vec::new());
-    while let Some(rest) = file.get(at..) {
-        let record = read_record(rest, start);
-        let len = record.map_or(1, |(_, rows)| HEADER_LEN + rows.len());
-        at += len.next_multiple_of(BLOCK_BYTES_MIN);
-        records.extend(record);
-    }
-    records.sort_by_key(|(number, _)| *number);
-    records
-}
-
-/// The number and the rows of the record at the start of `bytes`, if it is complete and counts.
-fn read_record(bytes: &[u8], start: JournalStart) -> Option<(u32, &[u8])> {
-    let mut reader = Reader::new(bytes);
-    let checksum = reader.u32()?;
-    reader.u64().filter(|nonce| *nonce == start.nonce)?;
-    let number = reader.u32().filter(|number| *number >= start.first)?;
-    let rows = reader.part()?;
-    let covered = &bytes[CHECKSUM_LEN..HEADER_LEN + rows.len()];
-    (crc32fast::hash(covered) == checksum).then_some((number, rows))
 }
 
 /// A record is far shorter than four gibibytes, because the capacity is.

@@ -3,19 +3,21 @@
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 
+use crate::damage::DamageMonitor;
 use crate::database::SharedDatabase;
-use crate::disk::Storage;
+use crate::disk::{BLOCK_BYTES_MIN, Storage};
 use crate::error::{OpenError, RowError};
 use crate::fence::Fence;
 use crate::folder::{ARCHIVE_FILE, JOURNAL_FILE};
 use crate::level::KnownLevel;
 use crate::log::archive::take_over_journal;
-use crate::log::journal::{self, Journal, JournalStart};
+use crate::log::journal::{self, Contents, Journal, JournalStart, SECTOR_BYTES};
 use crate::log::op::{MetaChange, Op};
 use crate::log::writer::{Writer, WritingSince};
 use crate::options::EngineOptions;
@@ -34,6 +36,8 @@ pub(crate) struct LogOptions {
     pub(crate) cache_bytes: usize,
     /// The size of the journal. As many bytes of entries may be kept in memory.
     pub(crate) journal_bytes: usize,
+    /// No two records of the journal share a block of this size.
+    pub(crate) block_bytes_min: usize,
     pub(crate) level: KnownLevel,
     pub(crate) random: Option<Random>,
 }
@@ -48,6 +52,10 @@ impl LogOptions {
         Self {
             cache_bytes: options.log_cache_bytes,
             journal_bytes: wanted.min(usize::try_from(allowed).unwrap_or(usize::MAX)),
+            block_bytes_min: match options.has_power_loss_protection {
+                true => BLOCK_BYTES_MIN,
+                false => SECTOR_BYTES,
+            },
             level: options.level.clone(),
             random: options.environment.random.clone(),
         }
@@ -58,6 +66,7 @@ impl LogOptions {
         Self {
             cache_bytes: bytes,
             journal_bytes: bytes,
+            block_bytes_min: SECTOR_BYTES,
             level: KnownLevel::new(ClusterLevel::LATEST),
             random: None,
         }
@@ -74,6 +83,7 @@ pub(crate) struct NodeLog {
     queue: WorkQueue<Op>,
     worker: Arc<Worker>,
     writing_since: WritingSince,
+    appends: Arc<AtomicU64>,
 }
 
 impl std::fmt::Debug for NodeLog {
@@ -107,11 +117,22 @@ impl NodeLog {
                         .as_ref()
                         .map_or_else(rand::random, |random| random())
                 };
-                start = take_over_journal(&*database.get_open()?, &journal, first_nonce)?;
+                start = take_over_journal(
+                    &*database.get_open()?,
+                    &journal,
+                    first_nonce,
+                    accept_if_whole,
+                )?;
                 Ok(())
             },
         )?;
-        let journal = Journal::new(storage.clone(), journal_path, options.journal_bytes, start);
+        let journal = Journal::new(
+            storage.clone(),
+            journal_path,
+            options.journal_bytes,
+            options.block_bytes_min,
+            start,
+        );
         let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
         let worker = queue
@@ -124,6 +145,7 @@ impl NodeLog {
             queue,
             worker: Arc::new(worker),
             writing_since,
+            appends: Arc::default(),
         })
     }
 
@@ -135,6 +157,14 @@ impl NodeLog {
         self.workers
     }
 
+    pub(super) fn damage(&self) -> &DamageMonitor {
+        self.fence.damage()
+    }
+
+    pub(crate) fn appends(&self) -> u64 {
+        self.appends.load(Ordering::Relaxed)
+    }
+
     /// For how long the write in progress has lasted.
     pub(crate) fn disk_wait(&self) -> Duration {
         let since = *self.writing_since.lock();
@@ -143,6 +173,9 @@ impl NodeLog {
 
     /// Queues an operation. If the log has failed or is closed, the operation gets an error.
     pub(super) fn push(&self, op: Op) {
+        if matches!(op, Op::Append { .. }) {
+            self.appends.fetch_add(1, Ordering::Relaxed);
+        }
         let is_urgent = !matches!(op, Op::Committed { .. });
         if let Err(op) = self.queue.push(op, is_urgent) {
             op.fail("the log is closed");
@@ -184,4 +217,15 @@ impl NodeLog {
             self.fence.trip("ending the log writer", &panicked);
         }
     }
+}
+
+fn accept_if_whole(journal: &Contents<'_>) -> Result<(), RowError> {
+    journal.check()?;
+    if let Some(offset) = journal.discarded_at {
+        tracing::warn!(
+            offset,
+            "the journal ends with bytes that are no complete record, and they are discarded. After a crash that is normal. On a failing disk, they may have been the last acknowledged write"
+        );
+    }
+    Ok(())
 }

@@ -93,6 +93,7 @@ impl Work for Writer {
             if !writer.unarchived.is_empty() || !writer.journal.is_empty() {
                 writer.write_archive(&[], Archiving::Everything)?;
             }
+            writer.expect_end_marker(false)?;
             writer.journal.close().map_err(RowError::storage)
         }));
     }
@@ -155,10 +156,28 @@ impl Writer {
         match record {
             None => Ok(()),
             Some(record) if self.journal.has_room(&record) => {
+                self.journal.mark().map_err(RowError::storage)?;
+                self.expect_end_marker(true)?;
                 self.journal.append(record).map_err(RowError::storage)
             }
             Some(_too_large) => self.write_archive(&[], Archiving::Everything),
         }
+    }
+
+    /// Stores whether the next start must find the journal's end marker.
+    fn expect_end_marker(&mut self, is_marked: bool) -> Result<(), RowError> {
+        let start = self.journal.start().marked(is_marked);
+        if start != self.journal.start() {
+            let txn = self
+                .database
+                .get_open()?
+                .begin_write()
+                .map_err(RowError::storage)?;
+            write_start(&txn, start)?;
+            txn.commit().map_err(RowError::storage)?;
+            self.journal.release(start);
+        }
+        Ok(())
     }
 
     /// Notes what the archive will have to get for an operation.

@@ -82,7 +82,7 @@ async fn after_checkpoints(
 }
 
 /// Fences the node if Raft has stopped unexpectedly in a replica. The shard would not answer any
-/// more, and only a restart repairs that.
+/// more, and only a restart repairs that. Also releases pinned views, because this task waits for nothing.
 async fn watch_raft(store: Weak<OpenStore>, replicas: Arc<Replicas>, fence: Fence) {
     loop {
         tokio::select! {
@@ -94,6 +94,7 @@ async fn watch_raft(store: Weak<OpenStore>, replicas: Arc<Replicas>, fence: Fenc
             return;
         }
         for replica in replicas.all() {
+            replica.state.group.pinned.release_if_old();
             if let Some(why) = replica.ended_by_itself() {
                 let what = format!("shard {} has stopped: {why}", replica.shard());
                 fence.trip("running Raft", &what);

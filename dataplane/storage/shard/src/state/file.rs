@@ -92,7 +92,7 @@ impl StateFile {
         checkpoint_writer: WorkQueue<()>,
         checkpointed: Arc<Notify>,
     ) -> Result<Self, RowError> {
-        let stored = read_stored(&*database.get_open()?)?;
+        let stored = read_stored(&*database.get_open()?, &fence)?;
         Ok(Self {
             database,
             pauses,
@@ -212,6 +212,7 @@ impl StateFile {
     pub(super) fn close(&self) {
         for group in self.groups.lock().drain(..) {
             group.checkpoint.lock().take();
+            group.pinned.release();
         }
         self.saving.lock().take();
         self.current.write().take();
@@ -288,7 +289,7 @@ impl StateFile {
         database: &Database,
         groups: &[(Arc<Group>, Option<Progress>)],
     ) -> Result<(), RowError> {
-        let stored = Arc::new(read_stored(database)?);
+        let stored = Arc::new(read_stored(database, &self.fence)?);
         for (group, progress) in groups {
             group.set_checkpoint(progress.clone(), &stored);
         }
@@ -365,8 +366,11 @@ pub(super) fn make_tables(database: &SharedDatabase) -> Result<(), RowError> {
     free_replaced_pages(&database)
 }
 
-fn read_stored(database: &Database) -> Result<Version, RowError> {
-    Version::stored(&database.begin_read().map_err(RowError::storage)?)
+fn read_stored(database: &Database, fence: &Fence) -> Result<Version, RowError> {
+    Version::stored(
+        &database.begin_read().map_err(RowError::storage)?,
+        fence.damage(),
+    )
 }
 
 /// A durable commit uses quick-repair, so that the file opens quickly after a crash.

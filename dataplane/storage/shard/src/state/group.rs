@@ -22,6 +22,7 @@ use crate::range::{FIRST_EPOCH, ShardId};
 use crate::slots::Slot;
 use crate::state::extent::Extent;
 use crate::state::meta::GroupMeta;
+use crate::state::pinned::{PIN_COMMAND, PinnedView};
 use crate::state::rows::{Tables, View};
 use crate::state::split_command::SplitCommand;
 use crate::state::table::Version;
@@ -42,6 +43,7 @@ pub(crate) struct Group {
     learners: RwLock<BTreeSet<NodeId>>,
     pub(crate) notices: Notices,
     pub(crate) work: WorkCounters,
+    pub(crate) pinned: PinnedView,
     last_apply_time: Mutex<Duration>,
     /// The last checkpoint. It keeps a read transaction open, which can be used as a snapshot.
     pub(super) checkpoint: Mutex<Option<Checkpoint>>,
@@ -103,6 +105,7 @@ impl Group {
             learners: RwLock::new(learners_of(&meta)),
             notices: Notices::new(index_of(meta.applied)),
             work: WorkCounters::new(),
+            pinned: PinnedView::default(),
             meta: Mutex::new(meta),
             last_apply_time: Mutex::default(),
             checkpoint: Mutex::new(Some(checkpoint)),
@@ -138,6 +141,7 @@ impl Group {
 
     pub(crate) fn set_removed(&self) {
         self.is_removed.store(true, Ordering::Release);
+        self.pinned.release();
     }
 
     /// Checks that the rows are complete. Call it before and after reading: if the results differ,
@@ -334,6 +338,11 @@ impl Group {
                 && let Some(ForgetNode(node)) = ForgetNode::decode(command)
             {
                 return self.forget_node(meta, tables, node).map(|()| Bytes::new());
+            }
+            if scope == Scope::Group && command == PIN_COMMAND {
+                let view = View::new(Arc::new(tables.version.clone()), meta.extent.clone());
+                self.pinned.pin(view, id.index);
+                return Ok(Bytes::copy_from_slice(&id.index.to_le_bytes()));
             }
             if let Scope::Tenant(tenant) = scope {
                 self.work.note_command(Slot::of(tenant), command);

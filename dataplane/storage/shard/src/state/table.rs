@@ -14,10 +14,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use redb::{ReadOnlyTable, ReadTransaction, WriteTransaction};
+use tessera_tenancy::TenantId;
 use tokio::time::Instant;
 
 use crate::bulk_write::write_rows;
 use crate::checksum::{Definition, Tag, unseal, value_len};
+use crate::damage::DamageMonitor;
 use crate::error::RowError;
 use crate::machine::Visit;
 use crate::state::changes::{Change, ChangeKind, Changes, Range};
@@ -47,10 +49,10 @@ pub(crate) struct Version {
 
 impl Version {
     /// The rows that a transaction reads, without changes.
-    pub(super) fn stored(txn: &ReadTransaction) -> Result<Self, RowError> {
+    pub(super) fn stored(txn: &ReadTransaction, damage: &DamageMonitor) -> Result<Self, RowError> {
         Ok(Self {
-            rows: Table::stored(txn, ROWS, Tag::Rows)?,
-            local: Table::stored(txn, LOCAL, Tag::Local)?,
+            rows: Table::stored(txn, ROWS, Tag::Rows, damage)?,
+            local: Table::stored(txn, LOCAL, Tag::Local, damage)?,
         })
     }
 
@@ -91,15 +93,22 @@ impl Version {
 #[derive(Clone)]
 pub(super) struct Table {
     tag: Tag,
+    damage: DamageMonitor,
     newest: Changes,
     saving: Changes,
     stored: Arc<ReadOnlyTable<&'static [u8], &'static [u8]>>,
 }
 
 impl Table {
-    fn stored(txn: &ReadTransaction, definition: Definition, tag: Tag) -> Result<Self, RowError> {
+    fn stored(
+        txn: &ReadTransaction,
+        definition: Definition,
+        tag: Tag,
+        damage: &DamageMonitor,
+    ) -> Result<Self, RowError> {
         Ok(Self {
             tag,
+            damage: damage.clone(),
             newest: Changes::default(),
             saving: Changes::default(),
             stored: Arc::new(txn.open_table(definition).map_err(RowError::storage)?),
@@ -229,7 +238,17 @@ impl Table {
     }
 
     fn verified<'v>(&self, key: &[u8], sealed: &'v [u8]) -> Result<&'v [u8], RowError> {
-        unseal(self.tag, key, sealed).ok_or_else(|| damaged(self.tag))
+        unseal(self.tag, key, sealed).ok_or_else(|| {
+            let owner = match key.first_chunk() {
+                Some(tenant) if matches!(self.tag, Tag::Rows) => {
+                    format!("tenant {}", TenantId::from_bytes(*tenant).whole())
+                }
+                Some(_) | None => "a range".to_owned(),
+            };
+            self.damage
+                .report(&format_args!("a row of {owner} has a wrong checksum"));
+            damaged(self.tag)
+        })
     }
 
     fn save(&self, txn: &WriteTransaction, definition: Definition) -> Result<(), RowError> {
@@ -312,7 +331,7 @@ mod tests {
             version.save(&txn).unwrap();
         }
         txn.commit().unwrap();
-        Version::stored(&database.begin_read().unwrap()).unwrap()
+        Version::stored(&database.begin_read().unwrap(), &DamageMonitor::default()).unwrap()
     }
 
     fn empty() -> (Database, Version) {

@@ -9,7 +9,7 @@ use super::kit::{Counters, ECHO, add, copy_folder, key_of, open, options, tenant
 use crate::disk::Storage;
 use crate::fence::Fence;
 use crate::log::{LogOptions, NodeLog};
-use crate::{Engine, OpenError, ReadError, RowError, Scope, StoreKind, Workers};
+use crate::{Engine, OpenError, ReadError, RowError, Scope, StoreKind, Workers, salvage_journal};
 
 /// A value and a command that can be found in a file.
 const MARK: [u8; 48] = *b"0123456789-marked-for-damage-9876543210-abcdefgh";
@@ -69,6 +69,10 @@ async fn a_flipped_bit_in_a_stored_value_is_detected_by_get_and_scan() {
         .open_store(StoreKind::Inbox, 4, |_| super::kit::Blind)
         .await
         .unwrap();
+    assert_eq!(engine.damage().found(), None);
+    engine.keep_scrubbing();
+    let found = engine.damage().until_found().await;
+    assert!(found.contains(&tenant(1).to_string()), "{found}");
     let shard = store.shard_for(tenant(1), &MARK);
     let read = shard.read(|rows| rows.get(&key_of(tenant(1), &MARK)));
     assert_eq!(read, Err(ReadError::Rows(damaged)));
@@ -136,8 +140,61 @@ async fn a_flipped_bit_in_a_log_entry_stops_the_replay() {
         .await;
     let error = opened.unwrap_err();
     assert!(error.to_string().contains("log entry"), "{error}");
+    assert!(engine.damage().found().is_some());
     engine.shutdown().await;
     let (engine, store) = open(&whole, 2).await;
     assert_eq!(super::kit::count(&store, tenant(1), b"after"), 1);
+    engine.shutdown().await;
+}
+
+/// Whether a folder opens, and whether damage was reported.
+async fn try_open(folder: &Path) -> (bool, bool) {
+    let options = options(folder, 2);
+    let (damage, mut opens) = (options.damage.clone(), false);
+    if let Ok(engine) = Engine::open(options) {
+        opens = engine
+            .open_store(StoreKind::Inbox, 4, |_| Counters::default())
+            .await
+            .is_ok();
+        engine.shutdown().await;
+    }
+    (opens, damage.found().is_some())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_shortened_file_is_reported_and_a_journal_can_be_salvaged() {
+    let temp = tempfile::tempdir().unwrap();
+    let live = temp.path().join("live");
+    let mut long = options(&live, 1);
+    long.checkpoint_interval = Duration::from_secs(3600);
+    let engine = Engine::open(long).unwrap();
+    let store = super::kit::open_store(&engine).await;
+    for name in [&b"kept"[..], &MARK] {
+        add(&store, tenant(1), name).await;
+    }
+    for name in ["log.journal", "log.redb", "state-inbox-0.redb"] {
+        let folder = temp.path().join(name);
+        copy_folder(&live, &folder);
+        let file = std::fs::read(folder.join(name)).unwrap();
+        let len = file
+            .windows(MARK.len())
+            .position(|found| found == MARK)
+            .unwrap_or(4096);
+        std::fs::write(folder.join(name), &file[..len]).unwrap();
+        assert_eq!(try_open(&folder).await, (false, true), "{name}");
+    }
+    assert!(matches!(
+        salvage_journal(&live),
+        Err(OpenError::Locked { .. })
+    ));
+    engine.shutdown().await;
+    assert_eq!(salvage_journal(&live).unwrap(), None);
+
+    let folder = temp.path().join("log.journal");
+    let salvaged = salvage_journal(&folder).unwrap().unwrap();
+    assert!(salvaged.is_cut && salvaged.copy.exists());
+    let (engine, store) = open(&folder, 3).await;
+    let counts = [&b"kept"[..], &MARK].map(|name| super::kit::count(&store, tenant(1), name));
+    assert_eq!(counts, [1, 0]);
     engine.shutdown().await;
 }

@@ -129,7 +129,7 @@ impl TestDisk {
     }
 
     /// From now on records what a power failure would leave, before and after each sync.
-    pub(super) fn record(&self, seed: u64) {
+    pub(crate) fn record(&self, seed: u64) {
         self.0.state.lock().recording = Some(Recording {
             seed,
             images: Vec::new(),
@@ -137,7 +137,7 @@ impl TestDisk {
     }
 
     /// All recorded disks.
-    pub(super) fn recorded(&self) -> Vec<Self> {
+    pub(crate) fn recorded(&self) -> Vec<Self> {
         let recording = self.0.state.lock().recording.take();
         let images = recording.map(|recording| recording.images);
         images.into_iter().flatten().map(Self::of).collect()

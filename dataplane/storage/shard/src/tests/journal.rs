@@ -22,6 +22,8 @@ use crate::raft_types::{Entry, Types, log_id};
 use crate::{Engine, KnownLevel, ShardId, Workers};
 
 const JOURNAL_BYTES: usize = 32 * 1024;
+/// The first append stores in the archive that the journal has an end marker.
+const FIRST_APPEND_SYNCS: u64 = 1;
 
 /// A log with two groups, and the entries that each must have.
 struct Logs {
@@ -57,7 +59,9 @@ fn step() -> impl Strategy<Value = Step> {
 impl Logs {
     fn open(disk: &TestDisk) -> Self {
         let storage = Storage::Other(Arc::new(disk.clone()));
-        let (folder, options) = (Path::new("folder"), LogOptions::with_bytes(JOURNAL_BYTES));
+        let (folder, mut options) = (Path::new("folder"), LogOptions::with_bytes(JOURNAL_BYTES));
+        // So that the small journal has room for many records.
+        options.block_bytes_min = 512;
         let log = NodeLog::open(&storage, folder, options, Workers::Tasks, Fence::new()).unwrap();
         let group = |id| GroupLog::load(&log, ShardId::from_u64(id)).unwrap();
         let groups = [1, 2].map(|id| (LogHandle(group(id)), Vec::new()));
@@ -170,7 +174,7 @@ proptest! {
 async fn entries_that_are_purged_soon_never_reach_the_archive() {
     let disk = TestDisk::new();
     let mut logs = Logs::open(&disk);
-    let before = disk.syncs(ARCHIVE_FILE);
+    let before = disk.syncs(ARCHIVE_FILE) + FIRST_APPEND_SYNCS;
     for _ in 0..10 {
         logs.take(0, Step::Append { bytes: 1_000 }).await;
     }
@@ -190,7 +194,7 @@ async fn entries_that_are_purged_soon_never_reach_the_archive() {
 async fn a_journal_that_is_always_in_use_goes_round_without_archiving_an_entry() {
     let mut disk = TestDisk::new();
     let mut logs = Logs::open(&disk);
-    let (bytes, before) = (900, disk.syncs(ARCHIVE_FILE));
+    let (bytes, before) = (900, disk.syncs(ARCHIVE_FILE) + FIRST_APPEND_SYNCS);
     for _ in 0..12 {
         logs.take(0, Step::Append { bytes }).await;
     }
@@ -234,7 +238,7 @@ async fn large_appends_do_not_wait_until_a_full_journal_is_archived_at_once() {
 async fn the_oldest_records_of_an_almost_full_journal_are_archived_while_nothing_is_appended() {
     let mut disk = TestDisk::new();
     let mut logs = Logs::open(&disk);
-    let before = disk.syncs(ARCHIVE_FILE);
+    let before = disk.syncs(ARCHIVE_FILE) + FIRST_APPEND_SYNCS;
     // Each record takes 1 KiB, so the last one begins the last quarter.
     for _ in 0..=JOURNAL_BYTES / 1024 * 3 / 4 {
         logs.take(0, Step::Append { bytes: 900 }).await;

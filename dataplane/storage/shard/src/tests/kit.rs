@@ -27,6 +27,8 @@ pub(crate) struct Counters {
     pub(super) time_ms: AtomicU64,
     /// Number of rows when the machine was opened.
     pub(super) rows_at_opening: AtomicU64,
+    /// Makes this replica differ from the others: it skips that many commands.
+    pub(super) skips: AtomicU64,
     /// The keys of the counters that have changed since the last commit. Each becomes a notice.
     changed: Mutex<Vec<Bytes>>,
 }
@@ -57,6 +59,10 @@ impl StateMachine for Counters {
     ) -> Result<Bytes, RowError> {
         self.applied.fetch_add(1, Ordering::Relaxed);
         self.time_ms.store(cx.time_ms, Ordering::Relaxed);
+        if self.skips.load(Ordering::Relaxed) > 0 {
+            self.skips.fetch_sub(1, Ordering::Relaxed);
+            return Ok(add_one(None));
+        }
         if command == FOREIGN {
             rows.put(tenant(77).as_bytes(), b"x")?;
         }

@@ -14,6 +14,7 @@ use crate::raft_types::{BatchReply, LogId, Types, Vote, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::transport::Lane;
 use crate::wire::append::{VOTE_LEN, put_append, read_append};
+use crate::wire::compare::CompareRequest;
 use crate::wire::remote::RemoteRequest;
 
 /// The current form. Newer forms are refused.
@@ -53,6 +54,8 @@ pub(crate) enum Request {
     Snapshot(SnapshotPart),
     /// A request for which its sender needs no replica.
     Remote(RemoteRequest),
+    /// A step of a comparison of replicas.
+    Compare(CompareRequest),
 }
 
 /// A part of a snapshot. Parts are sent in order. A first part without bytes asks whether the receiver is ready for them.
@@ -136,6 +139,7 @@ const TAG_SNAPSHOT: u8 = 8;
 const TAG_REMOVE_REPLICA: u8 = 9;
 const TAG_REMOTE: u8 = 10;
 const TAG_REPLICATED_INDEX: u8 = 11;
+const TAG_COMPARE: u8 = 12;
 
 impl Request {
     /// `None` if it cannot be encoded.
@@ -170,6 +174,7 @@ impl Request {
                 out.extend_from_slice(&since.leader_id.term.to_le_bytes());
             }
             Self::Snapshot(part) => put_snapshot(&mut out, part)?,
+            Self::Compare(request) => put_serde(&mut out, request)?,
             Self::Remote(request) => put_serde(&mut out, request)?,
         }
         Some(out.into())
@@ -195,6 +200,7 @@ impl Request {
             Self::RemoveReplica(_) => TAG_REMOVE_REPLICA,
             Self::Snapshot(_) => TAG_SNAPSHOT,
             Self::Remote(_) => TAG_REMOTE,
+            Self::Compare(_) => TAG_COMPARE,
         }
     }
 
@@ -209,7 +215,7 @@ impl Request {
             | Self::ReadIndex
             | Self::ReplicatedIndex
             | Self::RemoveReplica(_) => Lane::Urgent,
-            Self::Snapshot(_) => Lane::Bulk,
+            Self::Snapshot(_) | Self::Compare(_) => Lane::Bulk,
             Self::Remote(RemoteRequest::Ranges | RemoteRequest::Propose(_)) => Lane::Log,
             Self::Remote(
                 RemoteRequest::Query { .. }
@@ -230,6 +236,7 @@ impl Request {
             Self::Snapshot(part) => part.bytes.len(),
             Self::Remote(RemoteRequest::Propose(batches)) => batches.iter().map(Bytes::len).sum(),
             Self::Remote(_)
+            | Self::Compare(_)
             | Self::Vote(_)
             | Self::PreVote(_)
             | Self::TransferLeader(_)
@@ -308,6 +315,7 @@ fn read_request(whole: &Bytes, envelope: &Envelope, mut reader: Reader<'_>) -> O
         }
         TAG_SNAPSHOT => Request::Snapshot(read_snapshot(whole, reader)?),
         TAG_REMOTE => Request::Remote(read_serde(reader)?),
+        TAG_COMPARE => Request::Compare(read_serde(reader)?),
         TAG_REPLICATED_INDEX => Request::ReplicatedIndex,
         0 | 12.. => return None,
     })

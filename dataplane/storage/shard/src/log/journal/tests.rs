@@ -3,7 +3,9 @@ use std::sync::Arc;
 use proptest::prelude::*;
 use tessera_tenancy::encode_hex;
 
+use super::read::{CUT, DAMAGED};
 use super::*;
+use crate::error::RowError;
 use crate::tests::disk::TestDisk;
 
 const NONCE: u64 = 7;
@@ -23,12 +25,20 @@ fn append(journal: &mut Journal, values: &[&[u8]]) -> Vec<u8> {
 }
 
 fn journal_in(folder: &Path) -> Journal {
-    Journal::new(Storage::files(), folder.join("journal"), 1 << 20, START)
+    Journal::new(
+        Storage::files(),
+        folder.join("journal"),
+        1 << 20,
+        SECTOR_BYTES,
+        START,
+    )
 }
 
 fn values(file: &[u8], start: JournalStart) -> Result<Vec<Vec<u8>>, RowError> {
     let mut values = Vec::new();
-    replay(file, start, |_, value| {
+    let contents = Contents::of(file, start);
+    contents.check()?;
+    contents.replay(|_, value| {
         values.push(value.to_vec());
         Ok(())
     })?;
@@ -73,9 +83,59 @@ fn a_wrong_record_is_damage_unless_it_is_the_last_one() {
 }
 
 #[test]
+fn a_spoiled_physical_sector_takes_only_the_record_that_was_being_written_and_is_reported() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut file = append(&mut journal_in(temp.path()), &[b"one", b"two", b"last"]);
+    assert_eq!(Contents::of(&file, START).discarded_at, None);
+    let at = file.windows(4).position(|found| found == b"last").unwrap() / 4096 * 4096;
+    file[at..at + 4096].fill(0xa5);
+    assert_eq!(values(&file, START.marked(true)).unwrap(), [b"one", b"two"]);
+    assert_eq!(Contents::of(&file, START).discarded_at, Some(at));
+}
+
+#[test]
+fn a_file_whose_end_was_cut_or_zeroed_is_damaged() {
+    let temp = tempfile::tempdir().unwrap();
+    let file = append(&mut journal_in(temp.path()), &[&b"value"[..]; 9]);
+    for len in (0..=file.len() - SECTOR_BYTES).step_by(256) {
+        let mut file = file.clone();
+        assert_eq!(values(&file[..len], START.marked(true)), Err(CUT), "{len}");
+        file[len..].fill(0);
+        assert_eq!(values(&file, START.marked(true)), Err(CUT), "{len}");
+    }
+}
+
+#[test]
+fn a_power_failure_while_the_file_grows_is_no_damage() {
+    let (disk, path) = (TestDisk::new(), Path::new("folder/journal"));
+    let storage = |disk: &TestDisk| Storage::Other(Arc::new(disk.clone()));
+    let mut journal = Journal::new(storage(&disk), path.into(), 1 << 20, SECTOR_BYTES, START);
+    journal.mark().unwrap();
+    disk.record(1);
+    append(&mut journal, &[&[7; 5_000][..]; 12]);
+    let after_failures = disk.recorded();
+    assert!(after_failures.len() > 12);
+    for disk in after_failures {
+        values(
+            &read_file(&storage(&disk), path).unwrap(),
+            START.marked(true),
+        )
+        .unwrap();
+    }
+}
+
+#[test]
 fn a_start_has_this_form() {
-    for (first, golden) in [(0, "0700000000000000"), (2, "070000000000000002000000")] {
-        let start = JournalStart { first, ..START };
+    for (first, is_marked, golden) in [
+        (0, false, "0700000000000000"),
+        (2, false, "070000000000000002000000"),
+        (0, true, "07000000000000000000000001"),
+    ] {
+        let start = JournalStart {
+            first,
+            is_marked,
+            ..START
+        };
         assert_eq!(encode_hex(&start.encode()), golden);
         assert_eq!(JournalStart::decode(&start.encode()), Some(start));
     }
@@ -88,7 +148,13 @@ fn no_number_is_used_twice_with_one_nonce() {
         first: u32::MAX - 1,
         ..START
     };
-    let mut journal = Journal::new(Storage::files(), temp.path().join("j"), 1 << 20, start);
+    let mut journal = Journal::new(
+        Storage::files(),
+        temp.path().join("j"),
+        1 << 20,
+        SECTOR_BYTES,
+        start,
+    );
     let file = append(&mut journal, &[b"last"]);
     assert_eq!(values(&file, start).unwrap(), [b"last"]);
     assert!(!journal.has_room(&record(b"more")));
@@ -101,11 +167,12 @@ proptest! {
 
     #[test]
     fn the_ring_keeps_each_record_until_it_is_released(
+        block_bytes in prop_oneof![Just(BLOCK_BYTES_MIN), Just(SECTOR_BYTES)],
         capacity in 8_000..12_000usize,
         steps in proptest::collection::vec((0..3_000usize, 1..6_000usize), 1..60),
     ) {
         let storage = Storage::Other(Arc::new(TestDisk::new()));
-        let mut journal = Journal::new(storage, "folder/journal".into(), capacity, START);
+        let mut journal = Journal::new(storage, "folder/journal".into(), capacity, block_bytes, START);
         let mut kept = VecDeque::new();
         for (fill, (len, released_bytes)) in (1..).zip(steps) {
             let value = vec![fill; len];
@@ -117,8 +184,8 @@ proptest! {
             }
             let file = append(&mut journal, &[&value]);
             kept.push_back(value);
-            prop_assert_eq!(&kept, &values(&file, journal.start()).unwrap());
-            prop_assert!(file.len() < capacity + BLOCK_BYTES_MIN);
+            prop_assert_eq!(&kept, &values(&file, journal.start().marked(true)).unwrap());
+            prop_assert!(file.len() < capacity + 2 * block_bytes);
         }
     }
 

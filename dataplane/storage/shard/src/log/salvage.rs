@@ -1,0 +1,66 @@
+//! Keeps what can be used of a damaged journal, so that its node starts again.
+
+use std::path::{Path, PathBuf};
+
+use crate::database::SharedDatabase;
+use crate::disk::Storage;
+use crate::error::{OpenError, RowError};
+use crate::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE, check_log_exists, write_durably};
+use crate::log::archive::take_over_journal;
+use crate::log::journal::{Contents, read_file};
+use crate::writeback::Writeback;
+
+const CACHE_BYTES: usize = 32 << 20;
+
+/// What was kept and lost of a damaged journal. A record has the commands of one write to the disk.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SalvagedJournal {
+    /// The records before the damage.
+    pub kept_records: usize,
+    /// The records that are known to have followed. They cannot be applied without those before them.
+    pub lost_records: u32,
+    /// The end of the file is missing, with an unknown number of further records.
+    pub is_cut: bool,
+    /// A copy of the damaged file.
+    pub copy: PathBuf,
+}
+
+/// Moves the intact records of a closed engine's journal to its archive, and gives up the others. `None`: the journal was
+/// whole. Blocks.
+pub fn salvage_journal(folder: &Path) -> Result<Option<SalvagedJournal>, OpenError> {
+    check_log_exists(folder)?;
+    let (storage, path) = (Storage::files(), folder.join(JOURNAL_FILE));
+    let failed = |source| OpenError::io(&path, source);
+    // A missing journal counts as an empty one.
+    let is_missing = matches!(Folder::open(folder), Err(OpenError::Damaged { .. }));
+    if is_missing {
+        write_durably(&path, &[]).map_err(failed)?;
+    }
+    let _locked = Folder::open(folder)?;
+    let (file, mut salvaged) = (read_file(&storage, &path).map_err(failed)?, None);
+    let accept = |journal: &Contents<'_>| {
+        if is_missing || journal.check().is_err() {
+            let copy = path.with_extension("journal.damaged");
+            write_durably(&copy, &file).map_err(RowError::storage)?;
+            salvaged = Some(SalvagedJournal {
+                kept_records: journal.intact_records(),
+                lost_records: journal.lost_records,
+                is_cut: is_missing || journal.is_cut,
+                copy,
+            });
+        }
+        Ok(())
+    };
+    let take_over = |archive: &SharedDatabase| {
+        take_over_journal(&*archive.get_open()?, &file, rand::random, accept).map(drop)
+    };
+    SharedDatabase::open(
+        &storage,
+        &folder.join(ARCHIVE_FILE),
+        CACHE_BYTES,
+        Writeback::AtCommit,
+        take_over,
+    )?
+    .close();
+    Ok(salvaged)
+}
