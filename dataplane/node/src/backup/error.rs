@@ -3,7 +3,7 @@
 use std::io;
 
 use tessera_inbox::BadSessions;
-use tessera_shard::ReadError;
+use tessera_shard::{ReadError, RowError};
 use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::BackupResponse;
 use tracing::warn;
@@ -41,6 +41,8 @@ pub(super) enum BackupError {
     InUse,
     #[error("a store cannot do it now: {0}")]
     Store(String),
+    #[error(transparent)]
+    Rows(RowError),
 }
 
 impl BackupError {
@@ -68,6 +70,9 @@ impl BackupError {
 
 impl From<ReadError> for BackupError {
     fn from(error: ReadError) -> Self {
+        if let ReadError::Rows(damage @ RowError::Corrupt { .. }) = error {
+            return Self::Rows(damage);
+        }
         Self::of_store(error)
     }
 }

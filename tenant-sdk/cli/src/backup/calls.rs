@@ -1,5 +1,7 @@
 //! Calls the control plane, and through it the nodes. Waits while they cannot go on for a moment.
 
+use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -19,11 +21,33 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(super) struct Calls {
     pub(super) client: Client,
+    /// A wait has lasted for all of [`PATIENCE`]. Thousands of further tenants may be on the same nodes.
+    has_waited_in_vain: AtomicBool,
 }
+
+/// The nodes cannot do it for this tenant. They may still do it for others.
+#[derive(Debug)]
+pub(super) struct TenantFailure(String);
+
+impl fmt::Display for TenantFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for TenantFailure {}
 
 impl Calls {
     pub(super) const fn new(client: Client) -> Self {
-        Self { client }
+        Self {
+            client,
+            has_waited_in_vain: AtomicBool::new(false),
+        }
+    }
+
+    fn has_waited_enough(&self, since: Instant) -> bool {
+        let is_over = since.elapsed() >= PATIENCE;
+        self.has_waited_in_vain.fetch_or(is_over, Ordering::Relaxed) || is_over
     }
 
     pub(super) async fn call<T: DeserializeOwned>(&self, call: BackupCall) -> Result<T, Error> {
@@ -36,18 +60,19 @@ impl Calls {
         tenant: TenantId,
         choose: impl Fn(&BackupNodes) -> Option<T>,
     ) -> anyhow::Result<(T, BackupNodes)> {
-        let deadline = Instant::now() + PATIENCE;
+        let since = Instant::now();
         loop {
-            let is_late = Instant::now() >= deadline;
             match self.call::<BackupNodes>(BackupCall::Nodes(tenant)).await {
                 Ok(nodes) => match choose(&nodes) {
                     Some(chosen) => return Ok((chosen, nodes)),
-                    None if is_late => bail!(
-                        "the node that is needed does not answer: see `tessera platform nodes`"
-                    ),
+                    None if self.has_waited_enough(since) => {
+                        let reason =
+                            "the node that is needed does not answer: see `tessera platform nodes`";
+                        bail!(TenantFailure(reason.to_owned()));
+                    }
                     None => {}
                 },
-                Err(error) if error.status() == Some(503) && !is_late => {}
+                Err(error) if error.status() == Some(503) && since.elapsed() < PATIENCE => {}
                 Err(error) => return Err(error.into()),
             }
             sleep(PAUSE).await;
@@ -84,10 +109,10 @@ impl Calls {
             let response: BackupResponse =
                 response.with_context(|| format!("asking node {node}"))?;
             if let BackupResponse::Failed { reason } = response {
-                bail!("node {node}: {reason}");
+                bail!(TenantFailure(format!("node {node}: {reason}")));
             } else if let BackupResponse::Delayed { reason } = response {
-                if delayed_since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
-                    bail!("node {node}: {reason}");
+                if self.has_waited_enough(*delayed_since.get_or_insert_with(Instant::now)) {
+                    bail!(TenantFailure(format!("node {node}: {reason}")));
                 }
                 sleep(PAUSE).await;
             } else if response == BackupResponse::Working {

@@ -17,6 +17,7 @@ use tessera_tenancy::{BackupId, TenantId, TenantSlug};
 use super::folder::{Folder, Pack, PackLine};
 use super::progress::Progress;
 use super::storage::Storage;
+use crate::output::note;
 
 /// The form of a backup without packs. Every version reads it.
 const FORM_PLAIN: u32 = 1;
@@ -34,6 +35,9 @@ pub(super) struct Index {
     /// The version of the program that has made it.
     pub(super) version: String,
     pub(super) tenants: Vec<Entry>,
+    /// The tenants that were damaged or unavailable on all their nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) left_out: Vec<TenantId>,
 }
 
 /// A tenant in the index.
@@ -101,7 +105,20 @@ impl Index {
             backup,
             version: crate::VERSION.to_owned(),
             tenants,
+            left_out: Vec::new(),
         }
+    }
+
+    /// Says which tenants were left out, if any were.
+    pub(super) fn lack(&self) -> Option<String> {
+        let first = self.left_out.first()?;
+        let others = match self.left_out.len() - 1 {
+            0 => String::new(),
+            count => format!(", and {count} more that {INDEX_FILE} names"),
+        };
+        Some(format!(
+            "it lacks the damaged or unavailable tenant {first}{others}"
+        ))
     }
 }
 
@@ -133,7 +150,12 @@ impl Backup {
             [FORM_PLAIN, FORM_PACKED].contains(&form),
             "the backup in {place} has form {form}, and this version reads forms up to {FORM_PACKED}: upgrade it"
         );
-        let index = serde_json::from_slice(&index).with_context(foreign)?;
+        let index: Index = serde_json::from_slice(&index).with_context(foreign)?;
+        if let Some(lack) = index.lack() {
+            note(&format!(
+                "warning: the backup in {place} is incomplete: {lack}"
+            ));
+        }
         Ok(Self { storage, index })
     }
 

@@ -10,10 +10,8 @@ use serde::{Deserialize, Serialize};
 use tessera_domain::backup_call::{BackupCall, SMALL_TENANTS_MAX};
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
-use super::calls::Calls;
-use super::contents::{
-    BEGUN_FILE, CHECKSUM_FILE, Entry, INDEX_FILE, Index, Summary, checksum_line,
-};
+use super::calls::{Calls, TenantFailure};
+use super::contents::{BEGUN_FILE, CHECKSUM_FILE, INDEX_FILE, Index, Summary, checksum_line};
 use super::folder::{Folder, Pack, TENANTS_PER_PACK};
 use super::progress::Progress;
 use super::storage::Storage;
@@ -65,12 +63,20 @@ pub(super) async fn take(
         };
         add_other_tenants(&taking, &tenants, packed).await
     };
-    let taken = taking.progress.show_during(taken).await?.into_values();
+    let (taken, left_out) = taking.progress.show_during(taken).await?;
+    let taken = taken.into_values();
     let (entries, summaries): (Vec<_>, Vec<_>) = taken.map(|one| (one.entry, one.summary)).unzip();
     if let (Source::Tenant(name), []) = (source, &entries[..]) {
         bail!("tenant {name} was deleted meanwhile");
     }
-    finish(storage, taking.backup, entries).await?;
+    let index = Index {
+        left_out,
+        ..Index::new(taking.backup, entries)
+    };
+    finish(storage, &index).await?;
+    if let Some(lack) = index.lack() {
+        bail!("the backup in {} is finished, but {lack}", storage.place);
+    }
     note(&format!(
         "the backup {} in {} is finished",
         taking.backup, storage.place
@@ -101,18 +107,31 @@ async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow
     Ok(finished)
 }
 
+/// Also returns the tenants that no node could give. If that is all of them, the backup stays unfinished and can be continued.
 async fn add_other_tenants(
     taking: &Taking<'_>,
     tenants: &[TenantId],
     mut finished: Finished,
-) -> anyhow::Result<Finished> {
+) -> anyhow::Result<(Finished, Vec<TenantId>)> {
+    let mut left_out = Vec::new();
     for id in tenants {
-        if !finished.contains_key(id) {
-            finished.extend(taking.take(*id).await?.map(|taken| (*id, taken)));
-            taking.progress.add_tenants(1);
+        if finished.contains_key(id) {
+            continue;
         }
+        match taking.take(*id).await {
+            Ok(taken) => finished.extend(taken.map(|taken| (*id, taken))),
+            Err(error) if error.is::<TenantFailure>() && left_out.len() + 1 < tenants.len() => {
+                note(&format!(
+                    "warning: tenant {id} is left out: {}",
+                    error.root_cause()
+                ));
+                left_out.push(*id);
+            }
+            Err(error) => return Err(error),
+        }
+        taking.progress.add_tenants(1);
     }
-    Ok(finished)
+    Ok((finished, left_out))
 }
 
 /// The tenants that an interrupted command has packed whole, and the number of its packs.
@@ -223,8 +242,8 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     Ok(backup)
 }
 
-async fn finish(storage: &Storage, backup: BackupId, tenants: Vec<Entry>) -> anyhow::Result<()> {
-    let index = serde_json::to_vec(&Index::new(backup, tenants))?;
+async fn finish(storage: &Storage, index: &Index) -> anyhow::Result<()> {
+    let index = serde_json::to_vec(index)?;
     let line = checksum_line(&index);
     storage.write(INDEX_FILE, index).await?;
     storage.write(CHECKSUM_FILE, line).await

@@ -13,11 +13,12 @@ use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum, Checksummer, ExportedFile};
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
-use crate::backup::calls::{Calls, holder, lost_file};
+use crate::backup::calls::{Calls, TenantFailure, holder, lost_file};
 use crate::backup::contents::{Entry, StoredFile, Summary, TenantFiles, checksum_of_parts};
 use crate::backup::folder::Folder;
 use crate::backup::progress::Progress;
 use crate::backup::storage::Storage;
+use crate::output::note;
 
 /// Bytes of one part of a tenant's data. An interrupted backup loses at most one part.
 const PART_BYTES: usize = 4 << 20;
@@ -116,7 +117,24 @@ impl TenantBackup<'_> {
         let (Some(node), nodes) = calls.nodes(self.tenant, choose).await? else {
             return Ok(None);
         };
-        let data = self.copy_data(node, former).await?;
+        let mut copied = self.copy_data(node, former).await;
+        let others = nodes
+            .nodes
+            .iter()
+            .filter(|(id, other)| *id != node && other.has_tenant);
+        for (other, _) in others.filter(|_| self.taking.node.is_none()) {
+            let Err(error) = &copied else { break };
+            if !error.is::<TenantFailure>() && !error.is::<tessera_sdk::rest::Error>() {
+                break;
+            }
+            note(&format!(
+                "warning: tenant {} is read from node {other} instead: {error:#}",
+                self.tenant
+            ));
+            copied = self.copy_data(*other, None).await;
+        }
+        let data = copied?;
+        let node = data.node;
         let remove = BackupRequest::Remove {
             file: data.file.checksum,
         };
