@@ -8,13 +8,14 @@ use std::io::Write as _;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
+use tessera_node::NodeError;
 
 #[cfg(test)]
 pub(crate) use self::flags::FILE_HELP;
 use self::flags::Flags;
 use self::options::node_options;
 use crate::node_file::{NodeFile, Text};
-use crate::process::{ProcessArgs, notify_ready};
+use crate::process::{ProcessArgs, notify_ready, restart};
 
 /// Runs a data node.
 #[derive(Debug)]
@@ -69,12 +70,18 @@ impl NodeArgs {
             traces_percent: config.traces_percent.unwrap_or_default(),
         };
         let (_traces, shutdown) = process.begin("tessera-node", version)?;
-        Ok(tessera_node::run(
+        match tessera_node::run(
             node_options(config, version)?,
             notify_ready,
             Box::pin(shutdown),
         )
-        .await?)
+        .await
+        {
+            Err(error @ NodeError::MustRestart) => {
+                Err(anyhow::Error::new(restart()).context(error))
+            }
+            ended => Ok(ended?),
+        }
     }
 
     /// What the command line and the file say together.
@@ -124,6 +131,10 @@ impl NodeArgs {
             merged.roles = flags.roles;
         }
         merged.ephemeral = flags.ephemeral.then_some(true).or(merged.ephemeral);
+        merged.power_loss_protection = flags
+            .power_loss_protection
+            .then_some(true)
+            .or(merged.power_loss_protection);
         merged.zone = flags.zone.or(merged.zone);
         merged.dedicated_to = flags.dedicated_to.or(merged.dedicated_to);
         merged.cluster_level_max = flags.cluster_level_max.or(merged.cluster_level_max);

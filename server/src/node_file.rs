@@ -47,6 +47,7 @@ pub(crate) struct NodeFile {
     pub(crate) join_token_file: Option<PathBuf>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) roles: Vec<Role>,
+    pub(crate) power_loss_protection: Option<bool>,
     pub(crate) ephemeral: Option<bool>,
     pub(crate) zone: Option<tessera_tenancy::Zone>,
     pub(crate) dedicated_to: Option<tessera_tenancy::TenantId>,

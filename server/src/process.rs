@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::os::unix::net::UnixDatagram;
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::str::FromStr;
 
@@ -102,6 +103,16 @@ pub(crate) fn notify_ready() {
     };
     if let Err(error) = UnixDatagram::unbound().and_then(|own| own.send_to(b"READY=1", &socket)) {
         tracing::warn!(%error, ?socket, "systemd was not told that the server is ready");
+    }
+}
+
+/// Starts the program again in this process, so that it needs no supervisor. Returns only if that fails.
+pub(crate) fn restart() -> std::io::Error {
+    match std::env::current_exe() {
+        Ok(program) => std::process::Command::new(program)
+            .args(std::env::args_os().skip(1))
+            .exec(),
+        Err(error) => error,
     }
 }
 

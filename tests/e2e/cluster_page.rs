@@ -2,6 +2,7 @@
 
 mod dedicated;
 mod ephemeral;
+mod repair;
 mod roles;
 mod spread;
 mod zones;

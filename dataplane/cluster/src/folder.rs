@@ -3,14 +3,23 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{Incarnation, NodeId};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
 
 use crate::files::replace;
 use crate::join::Admission;
 use crate::key::{ClusterKey, KeyError};
 use crate::keys::ClusterKeys;
+use crate::life::Life;
 use crate::members::{Member, MemberChange, MembersError, MembersFile, Standing};
+use crate::tls::{TlsConfigs, expected_name};
+
+/// A start is delayed by this much if the former address drops packets.
+const ORIGINAL_ANSWERS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Why these files cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -59,9 +68,53 @@ impl MemberFolder {
         MembersFile::new(self.members.clone()).read()
     }
 
-    /// Where the members are reached that have not been removed.
+    /// The life of a new run of this folder's node. `start` is a random number.
+    pub fn next_life(
+        &self,
+        node: NodeId,
+        incarnation: Incarnation,
+        start: u64,
+    ) -> Result<Life, MembersError> {
+        let former = self
+            .stored_members()?
+            .into_iter()
+            .find(|(one, _)| *one == node);
+        let former = former.map_or(0, |(_, own)| own.record.life.incarnation);
+        Ok(Life::new(
+            incarnation.max(Incarnation(former.saturating_add(1))),
+            start,
+        ))
+    }
+
+    /// The former address of this folder's node, if a process there proves to be that node. Then this folder is a copy.
+    pub async fn running_original(&self, node: NodeId) -> Option<String> {
+        let members = MembersFile::new(self.members.clone())
+            .read_even_if_outdated()
+            .ok()?;
+        let (_, own) = members.into_iter().find(|(one, _)| *one == node)?;
+        let tls = TlsConfigs::new(self.keys().ok()??, node).ok()?;
+        let (address, name) = (own.record.address, expected_name(node).ok()?);
+        let handshake = async {
+            let stream = TcpStream::connect(&address).await?;
+            TlsConnector::from(Arc::clone(&tls.client))
+                .connect(name, stream)
+                .await
+        };
+        timeout(ORIGINAL_ANSWERS_WITHIN, handshake)
+            .await
+            .ok()?
+            .ok()?;
+        Some(address)
+    }
+
+    /// Where the members are reached that have not been removed. A restored disk still tells that, for its repair.
     pub fn addresses(&self) -> Result<Vec<String>, MembersError> {
-        let members = self.stored_members()?;
+        let members = match self.stored_members() {
+            Err(MembersError::Restored) => {
+                MembersFile::new(self.members.clone()).read_even_if_outdated()?
+            }
+            members => members?,
+        };
         let members = members.into_iter().map(|(_, member)| member);
         let present = members.filter(|member| member.standing != Standing::Removed);
         Ok(present.map(|member| member.record.address).collect())

@@ -71,7 +71,7 @@ pub use join::{Admission, JoinError, join};
 pub use join_token::{JoinToken, NoJoinToken};
 pub use key::{ClusterKey, KeyError};
 pub use keys::{ClusterKeys, KeyStep};
-pub use life::Life;
+pub use life::{Life, Outdated};
 pub use link::{ArrivedStream, Link, LinkOptions};
 pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};

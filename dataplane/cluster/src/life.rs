@@ -2,6 +2,7 @@
 //! forgotten votes and log entries that its node has promised, so its node must not speak to others.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -10,18 +11,38 @@ use tessera_tenancy::{Incarnation, NodeId};
 /// One run of a node's process.
 ///
 /// A restored disk counts incarnations again that it has used before. The number that each start draws
-/// tells such runs apart.
+/// tells such runs apart. The incarnation also grows while the node writes, so a disk snapshot of the
+/// last run counts one again, too.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Life {
-    /// Larger at each start.
+    /// Larger at each start, and after each [advance](crate::Membership::advance_life).
     pub incarnation: u64,
     /// Drawn at each start.
     pub start: u64,
 }
 
+/// How much an advance adds at least. A restored disk does not catch up with that by starting again and again.
+const ADVANCE_MIN: u64 = 1 << 20;
+
 impl Life {
+    /// What is known of a node that was removed. No run continues it.
+    pub(crate) const REMOVED: Self = Self {
+        incarnation: u64::MAX,
+        start: u64::MAX,
+    };
+
+    /// The same run with a larger incarnation. It follows the date, so that a restored disk which a majority has taken back and
+    /// written to is not refused later: that would stop the history that the cluster has gone on with.
+    pub(crate) fn advanced(self, since_epoch: Duration) -> Self {
+        let micros = u64::try_from(since_epoch.as_micros()).unwrap_or(0);
+        Self {
+            incarnation: micros.max(self.incarnation.saturating_add(ADVANCE_MIN)),
+            ..self
+        }
+    }
+
     /// A new run with this incarnation. `start` is a random number.
     pub const fn new(incarnation: Incarnation, start: u64) -> Self {
         Self {
@@ -38,6 +59,15 @@ impl Life {
     }
 }
 
+/// Why the other members refuse a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outdated {
+    /// It was removed from the cluster.
+    Removed,
+    /// They know a later state of its disk.
+    Restored,
+}
+
 /// The newest run of each node that this one has heard of.
 #[derive(Debug, Default)]
 pub(crate) struct KnownLives(Mutex<HashMap<NodeId, Life>>);
@@ -49,11 +79,7 @@ impl KnownLives {
 
     /// No run of this node is admitted any more.
     pub(crate) fn remove(&self, node: NodeId) {
-        let never = Life {
-            incarnation: u64::MAX,
-            start: u64::MAX,
-        };
-        self.0.lock().insert(node, never);
+        self.0.lock().insert(node, Life::REMOVED);
     }
 
     /// Notes a run. `false`: a newer one is known.
@@ -61,11 +87,12 @@ impl KnownLives {
     pub(crate) fn admit(&self, node: NodeId, life: Life) -> bool {
         let mut lives = self.0.lock();
         let known = lives.entry(node).or_default();
-        let is_admitted = life.continues(*known);
-        if is_admitted {
+        if life.continues(*known) {
             *known = life;
+            return true;
         }
-        is_admitted
+        // A call can arrive after the news that its sender has advanced.
+        life.start == known.start && known.incarnation - life.incarnation >= ADVANCE_MIN
     }
 }
 
@@ -84,6 +111,9 @@ mod tests {
             (false, life(5, 21)),
             (false, life(4, 70)),
             (true, life(5, 20)),
+            (true, life(5, 20).advanced(Duration::ZERO)),
+            (true, life(5, 20)),
+            (false, life(6, 22)),
         ] {
             assert_eq!(lives.admit(NodeId(1), life), admitted, "{life:?}");
         }

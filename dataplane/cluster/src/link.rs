@@ -32,7 +32,7 @@ use crate::guest;
 use crate::incoming::IncomingLane;
 use crate::join_token::JoinToken;
 use crate::keys::ClusterKeys;
-use crate::life::{KnownLives, Life};
+use crate::life::{KnownLives, Life, Outdated};
 use crate::limits::{CHECK_EVERY, LaneLimits};
 use crate::outgoing::{Begun, OutgoingLane};
 use crate::relay::{Caller, Relay};
@@ -72,7 +72,7 @@ pub struct Link(Arc<Shared>);
 pub(crate) struct Shared {
     node: NodeId,
     cluster: ClusterId,
-    life: Life,
+    life: Mutex<Life>,
     /// Who gets the streams that other nodes open.
     streams: OnceLock<mpsc::Sender<ArrivedStream>>,
     pub(crate) tls: ArcSwap<TlsConfigs>,
@@ -92,7 +92,7 @@ pub(crate) struct Shared {
     /// The encoded list of members for nodes that join. `None`: there is none yet.
     members: ArcSwapOption<Vec<u8>>,
     /// Whether others know a later run of this node, or have removed it.
-    outdated: watch::Sender<bool>,
+    outdated: watch::Sender<Option<Outdated>>,
     runtime: Handle,
     started: Instant,
     pub(crate) tasks: TaskTracker,
@@ -108,7 +108,7 @@ impl Link {
         let shared = Arc::new_cyclic(|shared| Shared {
             node: options.node,
             cluster: options.cluster,
-            life: options.life,
+            life: Mutex::new(options.life),
             streams: OnceLock::new(),
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
@@ -125,7 +125,7 @@ impl Link {
             lives: KnownLives::default(),
             outages: PeerOutages::default(),
             members: ArcSwapOption::empty(),
-            outdated: watch::Sender::new(false),
+            outdated: watch::Sender::new(None),
             runtime: Handle::current(),
             started: Instant::now(),
             tasks: TaskTracker::new(),
@@ -201,8 +201,8 @@ impl Link {
         Ok(())
     }
 
-    /// Becomes `true` when others know a later run of this node, or have removed it from the cluster.
-    pub(crate) fn outdated(&self) -> watch::Receiver<bool> {
+    /// Is set when others know a later run of this node, or have removed it from the cluster.
+    pub(crate) fn outdated(&self) -> watch::Receiver<Option<Outdated>> {
         self.0.outdated.subscribe()
     }
 
@@ -218,8 +218,8 @@ impl Link {
         self.0.tasks.wait().await;
     }
 
-    pub(crate) fn set_outdated(&self) {
-        self.0.outdated.send_replace(true);
+    pub(crate) fn set_outdated(&self, why: Outdated) {
+        self.0.outdated.send_replace(Some(why));
     }
 
     /// Lets nodes join, and tells them these members.
@@ -233,7 +233,11 @@ impl Link {
     }
 
     pub(crate) fn life(&self) -> Life {
-        self.0.life
+        *self.0.life.lock()
+    }
+
+    pub(crate) fn set_life(&self, life: Life) {
+        *self.0.life.lock() = life;
     }
 
     pub(crate) fn runtime(&self) -> &Handle {
@@ -362,7 +366,7 @@ impl Shared {
             protocols: PROTOCOLS,
             cluster: self.cluster,
             node: self.node,
-            life: self.life,
+            life: *self.life.lock(),
             known_life: self.lives.get(to),
             lane,
         }
@@ -413,8 +417,12 @@ impl Shared {
 
     /// Refuses a run that is outdated, at either end.
     fn check_lives(&self, theirs: Caller) -> Result<(), HelloError> {
-        if !self.life.continues(theirs.known_life) {
-            self.outdated.send_replace(true);
+        if !self.life.lock().continues(theirs.known_life) {
+            let why = match theirs.known_life {
+                Life::REMOVED => Outdated::Removed,
+                _ => Outdated::Restored,
+            };
+            self.outdated.send_replace(Some(why));
             return Err(HelloError::OutdatedHere);
         }
         if !self.lives.admit(theirs.node, theirs.life) {

@@ -3,6 +3,7 @@
 //! - `member`, `list`: what is known, and how two lists become one. Pure.
 //! - `detector`: who can be reached. Pure.
 //! - `hints`: how members find each other when all have new addresses.
+//! - `store`, `storing`: the file, and the task that writes it.
 //! - This module sends their messages over the urgent lane, where heartbeats travel, too: so whoever
 //!   answers there can also serve.
 
@@ -13,6 +14,7 @@ mod hints;
 mod list;
 mod member;
 mod store;
+mod storing;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -35,6 +37,7 @@ use self::list::{MemberList, Members, News};
 pub use self::member::{Member, MemberChange, Record, Standing};
 pub use self::store::MembersError;
 pub(crate) use self::store::MembersFile;
+use crate::life::Outdated;
 use crate::link::Link;
 use crate::wire::Service;
 
@@ -70,9 +73,11 @@ struct Inner {
     file_outage: Outage,
     state: Mutex<State>,
     started: Instant,
-    /// There is something to store, or to do earlier than planned.
+    /// The detector has something to do earlier than planned.
     woken: Notify,
-    outdated: watch::Sender<bool>,
+    /// The list is to be stored.
+    unstored: Notify,
+    outdated: watch::Sender<Option<Outdated>>,
     members: watch::Sender<Arc<[MemberStatus]>>,
 }
 
@@ -81,7 +86,8 @@ struct State {
     list: MemberList,
     detector: Detector,
     random: StdRng,
-    must_store: bool,
+    /// The life is to advance when the list is stored next.
+    must_advance: bool,
     /// This node has removed itself, at the end of leaving.
     has_left: bool,
 }
@@ -106,7 +112,7 @@ impl Membership {
         };
         let mut list = MemberList::new(node, record);
         if list.merge(stored).is_outdated {
-            return Err(file.mark_outdated());
+            return Err(file.mark_outdated(list.why_outdated()));
         }
         file.write(&list.all())?;
         let mut random = StdRng::seed_from_u64(life.start);
@@ -119,12 +125,13 @@ impl Membership {
                 list,
                 detector: Detector::new(node, life, for_detector),
                 random,
-                must_store: false,
+                must_advance: false,
                 has_left: false,
             }),
             started: Instant::now(),
             woken: Notify::new(),
-            outdated: watch::Sender::new(false),
+            unstored: Notify::new(),
+            outdated: watch::Sender::new(None),
             members: watch::Sender::default(),
         });
         inner.begin();
@@ -136,11 +143,18 @@ impl Membership {
         self.0.members.subscribe()
     }
 
-    /// Becomes `true` when this node was removed from the cluster, or when others know a later run of it:
+    /// Is set when this node was removed from the cluster, or when others know a later run of it:
     /// then its disk was copied, or restored from a backup, and lacks what the node has promised since.
     /// Nobody talks to it any more. End the process: it does not start again with this disk.
-    pub fn outdated(&self) -> watch::Receiver<bool> {
+    pub fn outdated(&self) -> watch::Receiver<Option<Outdated>> {
         self.0.outdated.subscribe()
+    }
+
+    /// Makes every earlier copy of this node's disk outdated, as soon as the others have heard of it. Call it now and then while
+    /// the node writes. All members must know [`ClusterLevel::GROWING_INCARNATION`](tessera_tenancy::ClusterLevel::GROWING_INCARNATION).
+    pub fn advance_life(&self) {
+        self.0.state.lock().must_advance = true;
+        self.0.unstored.notify_one();
     }
 
     /// Changes a member's standing, everywhere. `false`: there is no such member.
@@ -176,6 +190,12 @@ impl Membership {
     }
 }
 
+fn without_incarnation(status: &MemberStatus) -> MemberStatus {
+    let mut status = status.clone();
+    status.member.record.life.incarnation = 0;
+    status
+}
+
 /// Logs which members have come and gone. The link warns of one that stays away, with the cause.
 fn log_changes(former: &[MemberStatus], members: &[MemberStatus]) {
     let is_removed = |status: &MemberStatus| status.member.standing == Standing::Removed;
@@ -207,6 +227,7 @@ impl Inner {
         self.link
             .serve(Service::Members, runtime, Arc::new(handler));
         self.link.spawn(Arc::clone(self).run());
+        self.link.spawn(Arc::clone(self).keep_stored());
     }
 
     async fn run(self: Arc<Self>) {
@@ -214,9 +235,9 @@ impl Inner {
         compare.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                () = self.link_outdated() => return self.end(),
+                Some(why) = self.link_outdated() => return self.end(why),
                 () = self.detector_timeout() => self.detect(Detector::handle_timeout),
-                () = self.woken.notified() => self.store().await,
+                () = self.woken.notified() => {}
                 _at = compare.tick() => {
                     self.forget_removed();
                     self.compare_with_one();
@@ -225,18 +246,18 @@ impl Inner {
         }
     }
 
-    async fn link_outdated(&self) {
+    async fn link_outdated(&self) -> Option<Outdated> {
         let mut outdated = self.link.outdated();
         // The link lives as long as this task.
-        drop(outdated.wait_for(|is_outdated| *is_outdated).await);
+        *outdated.wait_for(Option::is_some).await.ok()?
     }
 
-    fn end(&self) {
-        let error = self.file.mark_outdated();
+    fn end(&self, why: Outdated) {
+        let error = self.file.mark_outdated(why);
         if !self.state.lock().has_left {
             tracing::error!(%error, "this node must not go on");
         }
-        self.outdated.send_replace(true);
+        self.outdated.send_replace(Some(why));
     }
 
     async fn detector_timeout(&self) {
@@ -288,7 +309,8 @@ impl Inner {
             is_outdated,
         } = self.state.lock().list.merge(others);
         if is_outdated {
-            self.link.set_outdated();
+            self.link
+                .set_outdated(self.state.lock().list.why_outdated());
         }
         self.take_over(changed);
     }
@@ -322,12 +344,11 @@ impl Inner {
     }
 
     fn announce_list(&self) {
-        let mut state = self.state.lock();
-        state.must_store = true;
+        let state = self.state.lock();
         self.link.admit_newcomers(list::encode(&state.list.all()));
         self.publish(&state);
         drop(state);
-        self.woken.notify_one();
+        self.unstored.notify_one();
     }
 
     fn publish(&self, state: &State) {
@@ -349,28 +370,16 @@ impl Inner {
         self.link
             .relay()
             .set_members(present.map(|status| status.node));
-        let former = self.members.send_replace(Arc::clone(&members));
-        log_changes(&former, &members);
-    }
-
-    async fn store(self: &Arc<Self>) {
-        let members = {
-            let mut state = self.state.lock();
-            if !std::mem::take(&mut state.must_store) {
-                return;
-            }
-            state.list.all()
-        };
-        let inner = Arc::clone(self);
-        let stored = tokio::task::spawn_blocking(move || inner.file.write(&members)).await;
-        if let Ok(Err(error)) = stored {
-            if self.file_outage.note_failure() {
-                tracing::warn!(%error, "the list of members cannot be stored");
-            }
-            self.state.lock().must_store = true;
-        } else if let Some(lasted) = self.file_outage.note_success() {
-            tracing::warn!(?lasted, "the list of members is stored again");
-        }
+        self.members.send_if_modified(|former| {
+            log_changes(former, &members);
+            // Lives advance every few seconds, which concerns nobody who watches the members.
+            let is_news = !former
+                .iter()
+                .map(without_incarnation)
+                .eq(members.iter().map(without_incarnation));
+            *former = members;
+            is_news
+        });
     }
 
     /// Compares the list with that of another member. If that one counts as down, greets it.

@@ -117,10 +117,17 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     }
     match admin.config.position() {
         (Some(_timeline), revision) => {
+            let (damage, at_risk) = (
+                admin.metrics.engine.damage().found(),
+                admin.metrics.ranges_at_risk(),
+            );
             let problems = [
                 admin.problem.get(),
                 verdict.problem().map(str::to_owned),
                 admin.metrics.clock.status().problem(),
+                damage.map(|what| format!("its data is damaged: {what}")),
+                (at_risk > 0)
+                    .then(|| format!("{at_risk} ranges would stop if one more node failed")),
             ];
             let problems: String = problems
                 .into_iter()

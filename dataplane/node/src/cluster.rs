@@ -3,7 +3,7 @@
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
-//! - `threads`: where the link and Raft run.
+//! - `threads`: where the link and Raft run. `writes` lets the others notice an older copy of this disk.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status` and `tenant_placement`:
 //!   what operators see.
 
@@ -24,6 +24,7 @@ mod status;
 mod tenant_placement;
 mod threads;
 mod view;
+mod writes;
 
 use std::io;
 use std::net::SocketAddr;
@@ -34,8 +35,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use tessera_cluster::{
-    FolderError, Handler, JoinError, Life, Link, LinkOptions, MemberChange, MemberFolder,
-    MembersError, Membership, Service, TlsError,
+    FolderError, Handler, JoinError, Link, LinkOptions, MemberChange, MemberFolder, MembersError,
+    Membership, Service, TlsError,
 };
 use tessera_config::Config;
 use tessera_frontend::{Frontend, Stores, StoresError};
@@ -49,6 +50,7 @@ use tokio_util::sync::CancellationToken;
 pub(crate) use self::catch_up::{CatchUp, Ports};
 use self::forward::ConnectionForwarder;
 pub use self::member_info::ClusterLevel;
+pub(crate) use self::member_info::Disk;
 use self::member_info::{MemberInfo, OwnMemberInfo};
 pub use self::operator::{OperatorError, join_token, request_cluster};
 pub(crate) use self::requests::OperatorRequests;
@@ -145,6 +147,11 @@ pub enum ClusterError {
     /// It was started without the port for other nodes. Alone it could never answer a device.
     #[error("this node belongs to a cluster of several nodes: start it with --cluster-listen")]
     NotAlone,
+    /// Another process is this node, at the given address.
+    #[error(
+        "this node runs already, at {0}: its data folder is in use by another process, or was copied. Let a new node join with an empty folder"
+    )]
+    RunsAlready(String),
     /// Members of the cluster may not know ephemeral nodes.
     #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::EPHEMERAL_NODES.0)]
     LevelTooLowForEphemeral(ClusterLevel),
@@ -224,7 +231,7 @@ impl ClusterMember {
         let link = Link::start(LinkOptions {
             node: identity.node,
             cluster: identity.cluster,
-            life: Life::new(identity.incarnation, start),
+            life: folder.next_life(identity.node, identity.incarnation, start)?,
             keys: folder.keys_or_new()?,
         })?;
         // From the stored list, because a node that starts during a cut needs a relay at once.
@@ -272,6 +279,10 @@ impl ClusterMember {
         let info = self.info.clone();
         let announce = move |new| info.change(|info| info.reassignments = new);
         engine.rebalance(self.view.layouts.clone(), Box::new(announce));
+        tokio::spawn(writes::announce(
+            engine.downgrade(),
+            self.membership.clone(),
+        ));
         // Nobody joins before there are ranges.
         let address = self.options.listen;
         let listener = TcpListener::bind(address).await;
@@ -417,7 +428,7 @@ impl ServingMember {
         let too_high = too_high.map(|members| members.map(|members| layout::level_of(&members)));
         tokio::select! {
             () = leave::until_left(&self.requests.serving, membership, ports) => Ok(()),
-            () = outdated.wait_for(|is_outdated| *is_outdated).map(drop) => Err(MembersError::Outdated.into()),
+            Some(why) = outdated.wait_for(Option::is_some).map(|why| *why.ok()?) => Err(MembersError::from(why).into()),
             Ok(level) = too_high => Err(ClusterError::LevelTooHigh { level, level_max }),
         }
     }

@@ -44,6 +44,14 @@ pub enum NodeError {
         /// The error's text.
         error: String,
     },
+    /// Stored data is damaged, and no other member has a copy.
+    #[error(
+        "{0}. No other node has a copy: see \"Damaged data\" in the troubleshooting guide, and `tessera salvage --help`"
+    )]
+    Damaged(String),
+    /// A member with damaged data goes on with its repair at its next start, which needs a new process.
+    #[error("the node has to be started again, to repair its data")]
+    MustRestart,
     /// The configuration could not be written to disk. The next start reads the last one that was.
     #[error("the configuration's disk failed")]
     ConfigDisk,

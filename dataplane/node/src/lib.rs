@@ -16,6 +16,7 @@
 //! - `metering`: keeps what tenants have used on disk until the control plane has it. `usage`: reports what they use of
 //!   their limits.
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
+//! - `repair`: a member with damaged data sets it aside, and copies everything from the others.
 //! - `disk`: where the configuration is stored. `clock`: where the time of the stores is saved.
 //! - `admin`: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`. `figures`: what a tenant has here.
 //!
@@ -48,6 +49,7 @@ mod metering;
 mod metrics;
 mod options;
 mod recover;
+mod repair;
 mod run;
 mod tenant_settings;
 mod unused_data;
@@ -63,7 +65,7 @@ pub use control_plane::ControlPlaneError;
 pub use egress::EgressOptions;
 pub use error::NodeError;
 pub use options::NodeOptions;
-pub use recover::{NotAlone, recover_alone};
+pub use recover::{NotAlone, recover_alone, salvage_journal};
 pub use run::run;
 pub use tenant_settings::SettingsSource;
 pub use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder};
@@ -72,4 +74,4 @@ pub use tessera_listeners::{
     ListenerOptions, OpenError,
 };
 pub use tessera_settings::WebhookOptions;
-pub use tessera_shard::{Lost, Missing, Recovered, Role};
+pub use tessera_shard::{Lost, Missing, Recovered, Role, SalvagedJournal};

@@ -1,6 +1,7 @@
 //! The node's figures for Prometheus. No figure has a tenant as its label, because the page would grow with the
 //! number of tenants.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -14,11 +15,13 @@ use tessera_listeners::{TlsFailure, TlsFailures};
 use tessera_settings::TenantSettings;
 use tessera_shard::{ClusterClock, DiskState, Engine, StoreKind};
 use tessera_tenancy::LIMITS;
+use tessera_tenancy::NodeId;
 
 use crate::cluster::ClusterView;
 use crate::histogram::histogram;
 use crate::load::DevicesLoad;
 use crate::metering::BacklogFigures;
+use crate::repair::count_set_aside;
 
 /// The sources of the figures on `/metrics`.
 #[derive(Debug)]
@@ -35,6 +38,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) tls_failures: Arc<TlsFailures>,
     pub(crate) usage_backlog: Arc<BacklogFigures>,
     pub(crate) load: DevicesLoad,
+    pub(crate) data_dir: PathBuf,
 }
 
 impl NodeMetrics {
@@ -43,7 +47,10 @@ impl NodeMetrics {
     pub(crate) fn render(&self) -> Result<String, prometheus::Error> {
         let page = Registry::new();
         let gauges = self.gauges().into_iter().chain(self.cluster_gauges());
-        for (name, help, value) in gauges.chain(self.clock_gauges()) {
+        for (name, help, value) in gauges
+            .chain(self.clock_gauges())
+            .chain(self.repair_gauges())
+        {
             let gauge = IntGauge::new(name, help)?;
             gauge.set(value);
             add(&page, gauge)?;
@@ -185,6 +192,50 @@ impl NodeMetrics {
                 "tessera_mqtt_connections_passed_on",
                 "devices whose bytes this node passes on to another one",
                 self.frontend.connections_forwarded.get(),
+            ),
+        ]
+    }
+
+    /// The ranges of this node that have several voters, and would stop if one more failed.
+    pub(crate) fn ranges_at_risk(&self) -> usize {
+        let layout = self
+            .cluster
+            .as_ref()
+            .map(ClusterView::layout)
+            .unwrap_or_default();
+        let answers = |voter: &&NodeId| {
+            layout
+                .permanent_members()
+                .any(|one| one.node == **voter && one.is_reachable)
+        };
+        let voters = self
+            .engine
+            .shards()
+            .into_iter()
+            .map(|shard| shard.members.voters);
+        let is_at_risk = |voters: &Vec<NodeId>| {
+            voters.len() > 1 && voters.iter().filter(answers).count() <= voters.len() / 2 + 1
+        };
+        voters.filter(is_at_risk).count()
+    }
+
+    fn repair_gauges(&self) -> [(&'static str, &'static str, i64); 3] {
+        let number = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
+        [
+            (
+                "tessera_disk_damaged",
+                "1: this node has found damaged data, and could not repair it yet",
+                self.engine.damage().found().is_some().into(),
+            ),
+            (
+                "tessera_disk_folders_set_aside",
+                "former data folders that repairs have left in `set-aside`",
+                number(count_set_aside(&self.data_dir)),
+            ),
+            (
+                "tessera_raft_replicas_at_risk",
+                "key ranges of this node that would stop if one more voter failed",
+                number(self.ranges_at_risk()),
             ),
         ]
     }

@@ -16,6 +16,8 @@ use crate::tenant_settings::SettingsSource;
 pub struct NodeOptions {
     /// Where the node stores everything: identity, log, state, configuration.
     pub data_dir: PathBuf,
+    /// Whether a power failure during a write leaves the rest of a physical sector intact.
+    pub has_power_loss_protection: bool,
     /// Where devices connect.
     pub listeners: Vec<ListenerOptions>,
     /// Each tenant has a server name in this domain: `acme.mqtt.example.com` in `mqtt.example.com`.

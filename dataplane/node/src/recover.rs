@@ -1,9 +1,9 @@
-//! Lets one node go on when most nodes of its cluster are lost for ever.
+//! Lets one node go on when most nodes of its cluster are lost for ever, or a part of its journal is.
 
 use std::path::Path;
 
 use tessera_cluster::{MemberFolder, MembersError};
-use tessera_shard::{Lost, RecoverError, Recovered};
+use tessera_shard::{Lost, OpenError, RecoverError, Recovered, SalvagedJournal};
 use tessera_tenancy::NodeId;
 
 use crate::run::shards_folder;
@@ -29,11 +29,16 @@ pub async fn recover_alone(
     lost: Lost<'_>,
 ) -> Result<(Recovered, Vec<NodeId>), NotAlone> {
     let folder = MemberFolder::new(data_dir);
-    folder.addresses().map_err(NotAlone::Member)?;
+    folder.stored_members().map_err(NotAlone::Member)?;
     let recovered = tessera_shard::recover_alone(&shards_folder(data_dir), lost).await?;
     let removed = folder.remove_lost(|node| match lost {
         Lost::AllOthers => node != recovered.node,
         Lost::Nodes(lost) => node != recovered.node && lost.contains(&node),
     });
     Ok((recovered, removed.map_err(NotAlone::Unfinished)?))
+}
+
+/// Gives up the damaged part of a stopped node's journal. `None`: the journal is whole.
+pub fn salvage_journal(data_dir: &Path) -> Result<Option<SalvagedJournal>, OpenError> {
+    tessera_shard::salvage_journal(&shards_folder(data_dir))
 }

@@ -14,6 +14,7 @@ use tessera_egress::HttpsClient;
 use tessera_frontend::{Environment, Frontend, LoginOptions, Services};
 use tessera_http::Publisher;
 use tessera_listeners::TlsFailures;
+use tessera_shard::DamageMonitor;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
@@ -41,6 +42,7 @@ use crate::load::DevicesLoad;
 use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
+use crate::repair;
 use crate::tenant_settings;
 use crate::unused_data::UnusedData;
 use crate::usage;
@@ -65,13 +67,30 @@ async fn run_until(
     mut shutdown: BoxFuture<'static, ()>,
 ) -> Result<(), NodeError> {
     let _folder = use_ephemeral_folder(&mut options)?;
+    let damage = DamageMonitor::default();
+    let Err(failure) = open_and_serve(&options, &damage, on_ready, &mut shutdown).await else {
+        return Ok(());
+    };
+    tokio::select! {
+        biased;
+        failure = repair::after_failure(&options, &damage, failure) => Err(failure),
+        () = shutdown => Ok(()),
+    }
+}
+
+async fn open_and_serve(
+    options: &NodeOptions,
+    damage: &DamageMonitor,
+    on_ready: fn(),
+    shutdown: &mut BoxFuture<'static, ()>,
+) -> Result<(), NodeError> {
     let node = tokio::select! {
-        node = Node::open(&options) => node?,
+        node = Node::open(options, damage) => node?,
         // Nothing is closed properly, as in a crash. A crash loses nothing.
         () = shutdown.as_mut() => return Ok(()),
     };
     let Some(node) = node else { return Ok(()) };
-    let served = node.serve(&options, on_ready, shutdown).await;
+    let served = node.serve(options, on_ready, shutdown).await;
     node.engine.shutdown().await;
     if let Some(member) = &node.member {
         match served {
@@ -139,6 +158,7 @@ impl Node {
             tls_failures: Arc::clone(&tls_failures),
             usage_backlog: self.start_metering(options, &frontend, &control_plane, &tasks)?,
             load,
+            data_dir: options.data_dir.clone(),
         };
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
@@ -180,6 +200,7 @@ impl Node {
             () = until_stopped(shutdown, options, member.as_ref()) => Ok(Ending::Stopped),
             ending = until_over(member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
+            () = repair::until_repairable(options, self.identity.node, self.engine.damage()) => Err(NodeError::MustRestart),
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
             cause = fenced.wait_for(Option::is_some) => Err(fence_error(cause.ok().as_deref())),
         };

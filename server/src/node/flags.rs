@@ -97,6 +97,10 @@ pub(super) struct Flags {
     /// secrets from their time are still accepted.
     #[arg(long, value_name = "FILE", required_unless_present = "config")]
     pub(super) server_key_file: Option<PathBuf>,
+    /// Says that the disk has power-loss protection: a power failure cannot spoil a physical sector that is being written. Then a
+    /// small commit writes as little as 512 bytes instead of 4,096. On another disk, this can lose acknowledged messages.
+    #[arg(long)]
+    pub(super) power_loss_protection: bool,
     /// Creates a new cluster if the data folder has none.
     #[arg(long)]
     pub(super) init_cluster: bool,

@@ -60,6 +60,7 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
     }
     Ok(NodeOptions {
         data_dir,
+        has_power_loss_protection: config.power_loss_protection == Some(true),
         listeners,
         device_domain: config.device_domain,
         egress: EgressOptions {

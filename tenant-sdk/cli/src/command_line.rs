@@ -158,6 +158,11 @@ enum Command {
     Node(Box<tessera_server::NodeArgs>),
     /// Clusters of several data nodes.
     Cluster(ClusterArgs),
+    /// Lets a stopped node with a damaged journal start again, and says what is lost.
+    ///
+    /// Use it only if no other node has a copy. A member of a cluster with a majority repairs itself, and loses nothing.
+    #[cfg(feature = "server")]
+    Salvage(crate::commands::salvage::SalvageArgs),
     /// Runs a control plane.
     #[cfg(feature = "server")]
     Control(Box<tessera_server::ControlArgs>),
@@ -220,6 +225,8 @@ impl CommandLine {
             // `dev` needs this thread: the kernel ends a child process when the thread that started it ends.
             #[cfg(feature = "server")]
             Command::Dev(args) => on_this_thread(args.run()),
+            #[cfg(feature = "server")]
+            Command::Salvage(args) => args.run(),
             Command::Cluster(args) => on_this_thread(args.run()),
             #[cfg(feature = "server")]
             Command::Node(args) => on_all_cores(args.run(crate::VERSION)),

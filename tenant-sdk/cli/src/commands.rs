@@ -31,6 +31,8 @@ pub(crate) mod presence;
 pub(crate) mod publish;
 pub(crate) mod quota;
 pub(crate) mod retained;
+#[cfg(feature = "server")]
+pub(crate) mod salvage;
 pub(crate) mod sign_in;
 pub(crate) mod subscribe;
 pub(crate) mod tenant;

@@ -64,7 +64,7 @@ impl Network for DirectCalls {
     fn lives(&self, to: NodeId) -> (Life, Life) {
         let shared = self.0.upgrade();
         shared.map_or_else(Default::default, |shared| {
-            (shared.life, shared.lives.get(to))
+            (*shared.life.lock(), shared.lives.get(to))
         })
     }
 }

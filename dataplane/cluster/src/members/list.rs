@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
 
 use super::member::{Member, MemberChange, Record, Standing};
-use crate::life::Life;
+use crate::life::{Life, Outdated};
 
 /// For how long an ephemeral member stays in the list after its removal, so that all others hear of it.
 const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
@@ -137,6 +137,21 @@ impl MemberList {
         own.record.info = info;
         own.record.changes += 1;
         Some(own.clone())
+    }
+
+    /// Gives this node's record a later life.
+    pub(crate) fn set_life(&mut self, life: Life) {
+        if let Some(own) = self.members.get_mut(&self.own) {
+            own.record.life = life;
+        }
+    }
+
+    /// What a merge has found if it says that this node is outdated.
+    pub(crate) fn why_outdated(&self) -> Outdated {
+        match self.members.get(&self.own).map(|own| own.standing) {
+            Some(Standing::Removed) | None => Outdated::Removed,
+            Some(Standing::Member { .. }) => Outdated::Restored,
+        }
     }
 
     /// The whole list.

@@ -6,6 +6,10 @@ use std::path::{Path, PathBuf};
 
 use super::list::{self, Members};
 use crate::files::replace;
+use crate::life::Outdated;
+
+/// What the mark says if the disk was restored. Otherwise it is empty.
+const RESTORED: &[u8] = b"restored\n";
 
 /// Why a node does not take its place in the cluster.
 #[derive(Debug, thiserror::Error)]
@@ -30,6 +34,20 @@ pub enum MembersError {
          Let it join again with an empty folder"
     )]
     Outdated,
+    /// The other members know a later state of its disk.
+    #[error(
+        "this node's disk was copied, or restored from a snapshot: it lacks what the node has acknowledged since"
+    )]
+    Restored,
+}
+
+impl From<Outdated> for MembersError {
+    fn from(why: Outdated) -> Self {
+        match why {
+            Outdated::Removed => Self::Outdated,
+            Outdated::Restored => Self::Restored,
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -47,10 +65,15 @@ impl MembersFile {
 
     /// Without a file there are no members.
     pub(crate) fn read(&self) -> Result<Members, MembersError> {
-        let is_outdated = self.mark.try_exists();
-        if is_outdated.map_err(|source| io_error(&self.mark, source))? {
-            return Err(MembersError::Outdated);
+        match fs::read(&self.mark) {
+            Ok(mark) if mark == RESTORED => Err(MembersError::Restored),
+            Ok(_) => Err(MembersError::Outdated),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => self.read_even_if_outdated(),
+            Err(error) => Err(io_error(&self.mark, error)),
         }
+    }
+
+    pub(crate) fn read_even_if_outdated(&self) -> Result<Members, MembersError> {
         match fs::read(&self.path) {
             Ok(bytes) => list::decode_members(&bytes).ok_or_else(|| MembersError::Damaged {
                 path: self.path.clone(),
@@ -66,9 +89,13 @@ impl MembersFile {
     }
 
     /// No later start gets past this mark.
-    pub(super) fn mark_outdated(&self) -> MembersError {
-        match replace(&self.mark, b"") {
-            Ok(()) => MembersError::Outdated,
+    pub(super) fn mark_outdated(&self, why: Outdated) -> MembersError {
+        let mark = match why {
+            Outdated::Removed => b"",
+            Outdated::Restored => RESTORED,
+        };
+        match replace(&self.mark, mark) {
+            Ok(()) => why.into(),
             Err(source) => io_error(&self.mark, source),
         }
     }

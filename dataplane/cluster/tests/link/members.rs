@@ -66,7 +66,7 @@ impl Host {
 
     async fn is_outdated(&self) {
         let mut outdated = self.membership.outdated();
-        outdated.wait_for(|is_outdated| *is_outdated).await.unwrap();
+        outdated.wait_for(Option::is_some).await.unwrap();
     }
 
     async fn reaches(&self, nodes: &[u64]) {
@@ -158,7 +158,35 @@ async fn a_node_with_a_restored_disk_stays_away() {
     restored.is_outdated().await;
     // Neither does it get back by starting again and again.
     let refused = hosts.try_start(2, 6).await;
-    assert!(matches!(refused, Err(MembersError::Outdated)));
+    assert!(matches!(refused, Err(MembersError::Restored)));
+    first.link.shutdown().await;
+    restored.link.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_snapshot_of_the_last_run_is_refused_by_a_member_that_has_heard_of_later_writes() {
+    let hosts = Hosts::new();
+    let first = hosts.start(1, 1).await;
+    hosts.join(2, 1);
+    let second = hosts.start(2, 5).await;
+    first.reaches(&[1, 2]).await;
+    let snapshot = std::fs::read(hosts.file(2)).unwrap();
+    second.membership.advance_life();
+    // An advance wakes no watcher.
+    while first.membership.members().borrow()[1]
+        .member
+        .record
+        .life
+        .incarnation
+        == 5
+    {
+        tokio::task::yield_now().await;
+    }
+    assert_ne!(std::fs::read(hosts.file(2)).unwrap(), snapshot);
+    second.link.shutdown().await;
+    std::fs::write(hosts.file(2), snapshot).unwrap();
+    let restored = hosts.start(2, 6).await;
+    restored.is_outdated().await;
     first.link.shutdown().await;
     restored.link.shutdown().await;
 }

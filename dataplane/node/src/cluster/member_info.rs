@@ -45,12 +45,14 @@ pub(super) fn remote_stores(
 /// The state of a member's disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Disk {
+pub(crate) enum Disk {
     #[default]
     Ok,
     NearlyFull,
     Full,
     Slow,
+    /// From [`ClusterLevel::COMPARED_REPLICAS`] on.
+    Damaged,
 }
 
 /// What a member tells the others about itself. It travels as JSON, so that later versions can add fields. New values of an enum need a new level.

@@ -48,6 +48,9 @@ impl Serving {
         loop {
             let in_use = served.follow(&self.view.layout(), self.view.draining.is_cancelled());
             if self.engine.disk_wait() >= SLOW_WRITE {
+                if Instant::now() >= slow_until {
+                    tracing::warn!(waited = ?self.engine.disk_wait(), "the disk of this node's data folder is slow, so the node lets others lead");
+                }
                 slow_until = Instant::now() + SLOW_FOR;
             }
             self.tell_others(in_use, Instant::now() < slow_until);
@@ -125,7 +128,10 @@ impl Serving {
         } else {
             PlacementGroups::NONE
         };
+        let is_damaged = self.engine.damage().found().is_some()
+            && self.engine.level().allows(ClusterLevel::COMPARED_REPLICAS);
         let disk = match *self.engine.disk_state().borrow() {
+            _ if is_damaged => Disk::Damaged,
             DiskState::Full => Disk::Full,
             DiskState::Normal | DiskState::High if is_slow => Disk::Slow,
             DiskState::High => Disk::NearlyFull,

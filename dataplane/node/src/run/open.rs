@@ -6,7 +6,10 @@ use std::sync::Arc;
 use tessera_cluster::Link;
 use tessera_config::Config;
 use tessera_frontend::Stores;
-use tessera_shard::{ClusterClock, Engine, EngineOptions, NodeIdentity, release_reserve};
+use tessera_shard::{
+    ClusterClock, DamageMonitor, Engine, EngineOptions, NodeIdentity, check_log_exists,
+    release_reserve,
+};
 use tracing::info;
 
 use crate::acceptance::{Acceptance, Verdict};
@@ -14,7 +17,10 @@ use crate::cluster::ClusterMember;
 use crate::disk::ConfigDisk;
 use crate::error::NodeError;
 use crate::options::NodeOptions;
-use crate::{clock, identity};
+use crate::{clock, identity, repair};
+
+/// The configuration. It is created when the stores are open for the first time.
+const CONFIG_FILE: &str = "config.redb";
 
 /// A node whose data is open.
 pub(super) struct Node {
@@ -30,10 +36,14 @@ pub(super) struct Node {
 
 impl Node {
     /// `None`: the node has left its cluster before it could serve.
-    pub(super) async fn open(options: &NodeOptions) -> Result<Option<Self>, NodeError> {
+    pub(super) async fn open(
+        options: &NodeOptions,
+        damage: &DamageMonitor,
+    ) -> Result<Option<Self>, NodeError> {
         let shards = shards_folder(&options.data_dir);
         // Frees some room: on a full disk the identity could not be written.
         release_reserve(&shards).map_err(not_opened)?;
+        repair::finish_setting_aside(&options.data_dir).map_err(not_opened)?;
         let identity = identity::open(options).await?;
         let clock = clock::open(&options.data_dir);
         info!(node = %identity.node, cluster = %identity.cluster,
@@ -41,7 +51,7 @@ impl Node {
             push_key = ?options.push_key.short_fingerprints(), "opening");
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
         let link = member.as_ref().map(|member| &member.link);
-        let engine = open_engine(shards, identity, &clock, link)?;
+        let engine = open_engine(options, damage, identity, &clock, link)?;
         let stores = if let Some(member) = &member {
             let opening = async {
                 member.open(&engine, options.initial_ranges).await?;
@@ -62,7 +72,8 @@ impl Node {
             Some(member) => engine.keep_time(member.timekeeping_members()),
             None => engine.keep_time(Vec::new),
         }
-        let disk = engine.open_local_store(&options.data_dir.join("config.redb"));
+        engine.keep_scrubbing();
+        let disk = engine.open_local_store(&options.data_dir.join(CONFIG_FILE));
         let disk = disk.map_err(not_opened)?;
         let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
         Ok(Some(Self {
@@ -83,11 +94,18 @@ pub(crate) fn shards_folder(data_dir: &Path) -> PathBuf {
 }
 
 fn open_engine(
-    folder: PathBuf,
+    node: &NodeOptions,
+    damage: &DamageMonitor,
     identity: NodeIdentity,
     clock: &ClusterClock,
     link: Option<&Link>,
 ) -> Result<Engine, NodeError> {
+    let folder = shards_folder(&node.data_dir);
+    if node.data_dir.join(CONFIG_FILE).exists() {
+        check_log_exists(&folder)
+            .inspect_err(|error| error.report_to(damage))
+            .map_err(not_opened)?;
+    }
     let mut options = EngineOptions::new(
         folder,
         identity.node,
@@ -97,6 +115,8 @@ fn open_engine(
     )
     .with_cluster_clock(clock);
     options.has_reserve = true;
+    options.has_power_loss_protection = node.has_power_loss_protection;
+    options.damage = damage.clone();
     if let Some(link) = link {
         options.level = link.level().clone();
         options.transport = Some(link.transport());

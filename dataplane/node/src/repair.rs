@@ -1,0 +1,121 @@
+//! Repairs a member whose data is damaged or outdated, from the copies of the others.
+//!
+//! The member may have forgotten votes and entries, so it never votes again. Its machine joins as a new member instead, which
+//! Raft fills like any other. So one mechanism serves for a damaged row, a lost file, a restored snapshot and an emptied folder.
+//!
+//! ```text
+//! damage ─> stop ─> can the others do without it? ─ yes ─> `set_aside` ─> new process ─> `predecessor` is removed
+//!                   (`redundancy`)                └ no ──> new process, with the same data
+//! ```
+
+mod predecessor;
+mod redundancy;
+mod set_aside;
+
+use std::path::Path;
+use std::time::Duration;
+
+use tessera_cluster::{Admission, MemberFolder, MembersError};
+use tessera_shard::{DamageMonitor, NodeIdentity};
+use tessera_tenancy::NodeId;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{error, warn};
+
+pub(crate) use self::predecessor::{note_predecessors, remove_predecessors};
+use self::redundancy::{Obstacle, Redundancy};
+pub(crate) use self::set_aside::{count_set_aside, finish_setting_aside};
+use crate::cluster::{ClusterError, join_token};
+use crate::error::NodeError;
+use crate::options::NodeOptions;
+
+/// The pause before the others are asked again.
+const ASK_EVERY: Duration = Duration::from_secs(1);
+/// A node that serves with damaged data asks less often, because that can last for days.
+const ASK_EVERY_WHILE_SERVING: Duration = Duration::from_secs(10);
+/// After this time, a stopped node tries its own data again. With only a damaged row, it can still give the others a majority.
+const STOPPED_MAX: Duration = Duration::from_secs(20);
+const TOKEN_LASTS: Duration = Duration::from_mins(1);
+
+/// Returns when a serving node has found damage, and can stop for its repair without stopping a range.
+pub(crate) async fn until_repairable(options: &NodeOptions, node: NodeId, damage: &DamageMonitor) {
+    damage.until_found().await;
+    if options.cluster.is_none() || options.is_ephemeral() {
+        return std::future::pending().await;
+    }
+    // Of several damaged members, only one may stop. So they must have heard of each other.
+    sleep(ASK_EVERY).await;
+    let check = async || {
+        set_aside::check_room(&options.data_dir)?;
+        Redundancy::ask(&options.data_dir).await?.may_stop(node)
+    };
+    let mut logged = None;
+    while let Err(obstacle) = check().await {
+        if logged.replace(obstacle.clone()).as_ref() != Some(&obstacle) {
+            warn!(%obstacle, "this node goes on with damaged data, because it cannot be repaired now");
+        }
+        sleep(ASK_EVERY_WHILE_SERVING).await;
+    }
+}
+
+/// Prepares the repair, if a node has ended because of its data. Returns how its process ends.
+pub(crate) async fn after_failure(
+    options: &NodeOptions,
+    damage: &DamageMonitor,
+    failure: NodeError,
+) -> NodeError {
+    let what = match (&failure, damage.found()) {
+        (NodeError::Cluster(ClusterError::Members(MembersError::Restored)), _) => {
+            failure.to_string()
+        }
+        (NodeError::Cluster(ClusterError::Members(_)), _) | (_, None) => return failure,
+        (_, Some(what)) => what.to_string(),
+    };
+    let members = MemberFolder::new(&options.data_dir)
+        .addresses()
+        .unwrap_or_default();
+    let address = match &options.cluster {
+        Some(cluster) if cluster.is_ephemeral => return failure,
+        Some(cluster) if members.len() > 1 => &cluster.advertise,
+        Some(_) | None => return NodeError::Damaged(what),
+    };
+    match prepare(&options.data_dir, address, &members).await {
+        Ok(()) => {
+            warn!(%what, "this node sets its data aside, and copies everything from the other members");
+        }
+        Err(obstacle) if obstacle.is_final() => {
+            return NodeError::Setup(format!("{what}. It is not repaired, because {obstacle}"));
+        }
+        Err(obstacle) => error!(%what, %obstacle, "this node cannot be repaired now"),
+    }
+    NodeError::MustRestart
+}
+
+async fn prepare(data_dir: &Path, address: &str, members: &[String]) -> Result<(), Obstacle> {
+    set_aside::check_room(data_dir)?;
+    let node = NodeIdentity::open(data_dir).map_err(Obstacle::files)?.node;
+    let admitted = async || {
+        Redundancy::ask(data_dir)
+            .await?
+            .may_replace(node, address)?;
+        admission(data_dir, members).await
+    };
+    let deadline = Instant::now() + STOPPED_MAX;
+    loop {
+        match admitted().await {
+            Ok(admission) => return set_aside::begin(data_dir, &admission, address),
+            Err(obstacle) if obstacle.is_final() || Instant::now() >= deadline => {
+                return Err(obstacle);
+            }
+            Err(_) => sleep(ASK_EVERY).await,
+        }
+    }
+}
+
+/// The present keys and members. A member needs no token from an operator, because it has the key.
+async fn admission(data_dir: &Path, members: &[String]) -> Result<Admission, Obstacle> {
+    let token = join_token(data_dir, TOKEN_LASTS).map_err(Obstacle::files)?;
+    let joined = timeout(STOPPED_MAX, tessera_cluster::join(members, &token)).await;
+    joined
+        .map_err(Obstacle::no_answer)?
+        .map_err(Obstacle::no_answer)
+}

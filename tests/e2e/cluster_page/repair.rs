@@ -1,0 +1,201 @@
+//! Members repair damaged files without an operator, and a node without others says what is damaged.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use rumqttc::QoS;
+use rustix::process::Signal;
+
+use super::Operator;
+use crate::clients::v311;
+use crate::dev::{TESSERA, text, until};
+use crate::installation::Postgres;
+
+fn copy(from: &Path, to: &Path) {
+    let copied = Command::new("cp")
+        .args(["-a", "--sparse=always"])
+        .args([from, to])
+        .status();
+    assert!(copied.unwrap().success());
+}
+
+/// Flips a bit of the first message in each state file that has it.
+fn damage_a_message(shards: &Path) {
+    let mut flipped = 0;
+    for file in fs::read_dir(shards).unwrap().map(Result::unwrap) {
+        if file
+            .file_name()
+            .to_string_lossy()
+            .starts_with("state-inbox")
+        {
+            let mut bytes = fs::read(file.path()).unwrap();
+            for at in 0..bytes.len() {
+                if bytes[at] == b'k' && bytes[at..].starts_with(b"kept/0") {
+                    bytes[at] ^= 1;
+                    flipped += 1;
+                }
+            }
+            fs::write(file.path(), bytes).unwrap();
+        }
+    }
+    assert!(flipped > 0);
+}
+
+impl Operator {
+    async fn with_a_keeper(postgres: &Postgres) -> Self {
+        let mut operator = Self::new(postgres).await;
+        operator.start(1, "--init-cluster").await;
+        operator
+            .keeper()
+            .await
+            .subscribe("kept/#", QoS::AtLeastOnce)
+            .await;
+        operator
+    }
+
+    fn data_dir(&self, machine: u8) -> PathBuf {
+        self.installation
+            .sandbox
+            .path(&format!("machine-{machine}"))
+    }
+
+    /// Starts a machine, and waits until it is a new member that votes in place of the former one.
+    async fn start_and_await_repair(&mut self, machine: u8, part: &str, cause: &str) {
+        self.spawn(machine, part);
+        let log = || fs::read_to_string(self.log(machine)).unwrap();
+        until("the former member is removed", async || {
+            log().contains("replaces the former member")
+        })
+        .await;
+        assert!(log().contains(cause));
+        self.settle().await;
+        let cluster = self.cluster().await;
+        let answering = cluster.members.iter().filter(|member| member.is_reachable);
+        let answering = Vec::from_iter(answering.map(|member| member.node.clone()));
+        assert_eq!(answering.len(), 3);
+        assert!(cluster.ranges.iter().all(|range| range.voters == answering));
+        self.publish_through_each_node().await;
+    }
+
+    async fn assert_all_arrive_through(&mut self, machine: u8) {
+        let mut keeper = v311::Client::connect(&self.running[&machine].1, "keeper", false).await;
+        while !self.published.is_empty() {
+            let arrived = text(&keeper.next().await.payload);
+            self.published.retain(|topic| *topic != arrived);
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_operator() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::with_a_keeper(&postgres).await;
+    operator.add(&[2, 3]).await;
+    operator.publish_through_each_node().await;
+    operator.settle().await;
+
+    operator.stop(1, Signal::TERM).await;
+    damage_a_message(&operator.data_dir(1).join("shards"));
+    operator
+        .start_and_await_repair(1, "--init-cluster", "wrong checksum")
+        .await;
+    assert!(
+        operator
+            .data_dir(1)
+            .join("set-aside/1/shards/log.redb")
+            .exists()
+    );
+
+    operator.stop(2, Signal::KILL).await;
+    fs::write(operator.data_dir(2).join("shards/log.journal"), "").unwrap();
+    operator
+        .start_and_await_repair(2, "--join", "journal has lost its end")
+        .await;
+
+    operator.stop(3, Signal::TERM).await;
+    copy(&operator.data_dir(3), &operator.data_dir(4));
+    operator.start(3, "--join").await;
+    operator
+        .assert_cannot_join(4, "this node runs already")
+        .await;
+    operator.publish_through_each_node().await;
+    operator.stop(3, Signal::TERM).await;
+    fs::remove_dir_all(operator.data_dir(3)).unwrap();
+    fs::rename(operator.data_dir(4), operator.data_dir(3)).unwrap();
+    operator
+        .start_and_await_repair(3, "--join", "restored from a snapshot")
+        .await;
+
+    operator.stop(2, Signal::TERM).await;
+    fs::remove_dir_all(operator.data_dir(2)).unwrap();
+    operator.start_and_await_repair(2, "--join", "").await;
+    operator.assert_all_arrive_through(1).await;
+}
+
+#[tokio::test]
+async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::with_a_keeper(&postgres).await;
+    operator.publish_through_each_node().await;
+    operator.stop(1, Signal::KILL).await;
+    let journal = operator.data_dir(1).join("shards/log.journal");
+    let bytes = fs::read(&journal).unwrap();
+    let end = bytes
+        .chunks(4096)
+        .position(|block| block.starts_with(b"end of"));
+    fs::write(&journal, &bytes[..end.unwrap() * 4096]).unwrap();
+
+    let refused = operator.run(1, "--init-cluster", &[]).await.unwrap_err();
+    assert!(refused.contains("tessera salvage"), "{refused}");
+    let salvage = format!(
+        "salvage --data-dir {} --yes",
+        operator.data_dir(1).display()
+    );
+    let report = text(&operator.installation.tessera(&salvage).await);
+    assert!(
+        report.contains("the end of the file is missing"),
+        "{report}"
+    );
+    operator.start(1, "--init-cluster").await;
+    operator.assert_all_arrive_through(1).await;
+}
+
+#[tokio::test]
+async fn a_backup_of_the_only_node_names_the_damaged_tenant_and_has_the_others() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::with_a_keeper(&postgres).await;
+    operator.json("tenant create intact").await;
+    operator.publish_through_each_node().await;
+    operator.stop(1, Signal::TERM).await;
+    damage_a_message(&operator.data_dir(1).join("shards"));
+    operator.start(1, "--init-cluster").await;
+
+    let place = operator.installation.sandbox.path("backup");
+    let mut backup = tokio::process::Command::new(TESSERA);
+    backup.args(["backup", "node", "--to"]).arg(&place);
+    let ended = backup
+        .envs(operator.installation.client_environment())
+        .output()
+        .await
+        .unwrap();
+    assert_eq!(ended.status.code(), Some(1));
+    let errors = text(&ended.stderr);
+    assert!(
+        errors.contains("stored data is damaged") && errors.contains("unavailable tenant ten_"),
+        "{errors}"
+    );
+    let restored = operator
+        .json(&format!("restore node --from {} --yes", place.display()))
+        .await;
+    assert_eq!(
+        Vec::from_iter(
+            restored
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|tenant| &tenant["slug"])
+        ),
+        ["intact"]
+    );
+}
