@@ -24,7 +24,10 @@ use super::{ControlPlane, nonce};
 
 /// Requests that are handled at once. While there are so many, no more are fetched.
 const HANDLED_MAX: usize = RequestBatch::REQUESTS_MAX;
-/// Longest wait for requests. The control plane ends a poll after 20 s, also if it has none.
+/// Longest wait for the start of a response. The control plane ends a poll after 2 s, also if it has no request. One that does not
+/// may be frozen, and no other one reaches this node until it polls again.
+const SILENCE_MAX: Duration = Duration::from_secs(4);
+/// Longest time of a poll, with the transfer of its requests.
 const POLL_TIMEOUT: Duration = Duration::from_secs(30);
 /// Longest wait until a response is delivered. Nobody waits for it any longer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -109,7 +112,11 @@ impl<H: RequestHandler> RequestPoller<H> {
         let sent = self
             .control_plane
             .post_signed("/internal/v1/questions", &poll, POLL_TIMEOUT);
-        let mut response = sent.await?;
+        // Control planes up to 0.3.0 are silent for 20 s, so this is no failure, and no pause follows.
+        let Ok(response) = tokio::time::timeout(SILENCE_MAX, sent).await else {
+            return Ok(Vec::new());
+        };
+        let mut response = response?;
         if response.status() != StatusCode::OK {
             return Err(PollError::Status(response.status()));
         }
@@ -173,6 +180,21 @@ mod tests {
             self.0.fetch_add(1, Ordering::Relaxed);
             NodeResponse::Done
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_poll_at_a_frozen_control_plane_is_given_up_soon() {
+        let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", frozen.local_addr().unwrap());
+        let endpoint = Endpoint::new(&url, None).unwrap();
+        let poller = RequestPoller {
+            control_plane: ControlPlane::new(endpoint, FrameKey::from_bytes([1; 32])).unwrap(),
+            node: NodeId(1),
+            handler: CountingHandler(Arc::default()),
+        };
+        let began = tokio::time::Instant::now();
+        assert!(poller.poll().await.unwrap().is_empty());
+        assert_eq!(began.elapsed().as_secs(), 4);
     }
 
     #[tokio::test]
