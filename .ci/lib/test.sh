@@ -8,6 +8,8 @@ cd "$(dirname "$script")/.." || exit
 source .ci/lib/tools.sh
 # No test may reach an installation of the user.
 unset DATABASE_URL "${!TESSERA_@}"
+# By default a control plane gives its database under two seconds, which a busy machine exceeds.
+export TESSERA_DATABASE_TIMEOUT_MS=20000
 
 # Creates $folder. At the end, background jobs are stopped and, after a failure, its logs are shown.
 begin() {

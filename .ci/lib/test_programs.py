@@ -16,17 +16,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 CORES = len(os.sched_getaffinity(0))
+# These run first, one at a time. They start whole clusters, whose leases and elections follow the real time.
+ALONE = ("e2e",)
 # The tests of these packages only compute. They get the processor time that the others leave.
 COMPUTING = ("domain", "login-methods", "mqtt", "session", "sim", "tenancy")
 PROGRAMS_AT_ONCE = 2
-# These start first, so that none of them runs alone at the end.
-LONGEST = ("e2e", "api", "serving", "tessera_shard", "ports")
+# These start next, so that none of them runs alone at the end.
+LONGEST = ("api", "serving", "tessera_shard", "ports")
 # A program that runs longer hangs.
 SECONDS_MAX = 1200
-# One that only computes may get no processor time until all others have ended.
-COMPUTING_SECONDS_MAX = 3 * SECONDS_MAX
-# Control planes that tests start inherit this. By default they give their database under two seconds, which a busy machine exceeds.
-LONG_DATABASE_TIMEOUT = {"TESSERA_DATABASE_TIMEOUT_MS": "20000"}
 MEMORY_FOLDER = "/dev/shm"
 MEMORY_BYTES_NEEDED = 4 << 30
 
@@ -86,8 +84,8 @@ def memory_folder() -> str | None:
 
 def run(program: Program) -> Result:
     begin = time.monotonic()
-    niceness, seconds_max = ("19", COMPUTING_SECONDS_MAX) if program.only_computes() else ("0", SECONDS_MAX)
-    command = ["nice", "-n", niceness, "timeout", "--foreground", str(seconds_max), str(program.executable)]
+    niceness = "19" if program.only_computes() else "0"
+    command = ["nice", "-n", niceness, "timeout", "--foreground", str(SECONDS_MAX), str(program.executable)]
     # A file instead of a pipe, which a process that a failed test has left behind would keep open.
     with (
         tempfile.TemporaryFile("w+", errors="replace") as output,
@@ -98,7 +96,7 @@ def run(program: Program) -> Result:
         status = subprocess.call(
             [*command, f"--test-threads={program.threads()}"],
             cwd=program.package,
-            env={**LONG_DATABASE_TIMEOUT, **os.environ, "TMPDIR": folder},
+            env={**os.environ, "TMPDIR": folder},
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=output,
@@ -111,11 +109,14 @@ def run(program: Program) -> Result:
 
 
 def run_all(programs: list[Program]) -> list[Result]:
+    alone = [program for program in programs if program.name in ALONE]
     computing = [program for program in programs if program.only_computes()]
-    others = [program for program in programs if not program.only_computes()]
+    others = [program for program in programs if program not in alone + computing]
     with ThreadPoolExecutor(1) as background, ThreadPoolExecutor(PROGRAMS_AT_ONCE) as pool:
+        results = [run(program) for program in alone]
+        # Beside those, these would get so little processor time that they could be taken for hanging.
         computed = background.map(run, computing)
-        return [*pool.map(run, others), *computed]
+        return [*results, *pool.map(run, others), *computed]
 
 
 def main() -> int:
