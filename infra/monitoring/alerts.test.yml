@@ -143,3 +143,30 @@ tests:
       - expr: *fired
         eval_time: 17m
         exp_samples: [{ labels: '{alertname="TesseraMeteringStalled", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_disk_damaged{instance="a"}', values: "1x30" }
+      - { series: 'tessera_disk_damaged{instance="b"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraDataDamaged", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_disk_folders_set_aside{instance="a"}', values: "1x30" }
+      - { series: 'tessera_disk_folders_set_aside{instance="b"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraDataSetAside", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_raft_replicas_at_risk{instance="a"}', values: "1x30" }
+      - { series: 'tessera_raft_replicas_at_risk{instance="b"}', values: "1x5 0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraRangesAtRisk", instance="a"}', value: 1 }]

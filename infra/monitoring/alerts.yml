@@ -49,6 +49,28 @@ groups:
           summary: The disk of {{ $labels.instance }} is full.
           runbook: docs/alerts.md#tesseradiskfull
 
+      - alert: TesseraDataDamaged
+        expr: tessera_disk_damaged > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data that it could not repair yet."
+          runbook: docs/alerts.md#tesseradatadamaged
+
+      - alert: TesseraDataSetAside
+        expr: tessera_disk_folders_set_aside > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has replaced damaged or diverged data."
+          runbook: docs/alerts.md#tesseradatasetaside
+
+      - alert: TesseraRangesAtRisk
+        expr: tessera_raft_replicas_at_risk > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Ranges of {{ $labels.instance }} would stop if one more node failed."
+          runbook: docs/alerts.md#tesserarangesatrisk
+
       - alert: TesseraMeteringStalled
         expr: tessera_usage_batches_waiting > 0
         for: 15m

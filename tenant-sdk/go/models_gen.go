@@ -279,7 +279,7 @@ type ClusterMember struct {
 	ConnectionsPassedOn int64 `json:"connections_passed_on"`
 	// The id of the only tenant that it has, if it is a dedicated node.
 	DedicatedTo string `json:"dedicated_to,omitzero"`
-	// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
+	// `ok`, `nearly_full`, `full`, `slow` or `damaged`. With the last three, it lets others lead.
 	Disk string `json:"disk"`
 	// Committed log entries that it has not applied, in the range where these are most.
 	EntriesBehind int64 `json:"entries_behind"`

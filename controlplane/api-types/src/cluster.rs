@@ -46,7 +46,7 @@ pub struct ClusterMember {
     /// The id of the only tenant that it has, if it is a dedicated node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dedicated_to: Option<String>,
-    /// `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead.
+    /// `ok`, `nearly_full`, `full`, `slow` or `damaged`. With the last three, it lets others lead.
     pub disk: String,
     /// Devices that it serves.
     pub connections: u64,

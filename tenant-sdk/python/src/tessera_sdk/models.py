@@ -479,7 +479,7 @@ class ClusterMember(TypedDict):
     dedicated_to: NotRequired[str | None]
     """The id of the only tenant that it has, if it is a dedicated node."""
     disk: str
-    """`ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead."""
+    """`ok`, `nearly_full`, `full`, `slow` or `damaged`. With the last three, it lets others lead."""
     entries_behind: int
     """Committed log entries that it has not applied, in the range where these are most."""
     is_behind: NotRequired[bool]

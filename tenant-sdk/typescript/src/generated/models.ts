@@ -361,7 +361,7 @@ export interface ClusterMember {
   connections_passed_on: number;
   /** The id of the only tenant that it has, if it is a dedicated node. */
   dedicated_to?: string | null | undefined;
-  /** `ok`, `nearly_full`, `full` or `slow`. With the last two, it lets others lead. */
+  /** `ok`, `nearly_full`, `full`, `slow` or `damaged`. With the last three, it lets others lead. */
   disk: string;
   /** Committed log entries that it has not applied, in the range where these are most. */
   entries_behind: number;

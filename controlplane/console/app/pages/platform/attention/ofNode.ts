@@ -25,6 +25,14 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
     },
   ],
   [
+    "damaged",
+    {
+      tone: "warn",
+      title: "has damaged data",
+      advice: "It repairs itself as soon as the other nodes can do without it. Its log says what it waits for.",
+    },
+  ],
+  [
     "slow",
     {
       tone: "warn",
