@@ -61,8 +61,8 @@ impl Operator {
     }
 
     /// Starts a machine, and waits until it is a new member that votes in place of the former one.
-    async fn start_and_await_repair(&mut self, machine: u8, part: &str, cause: &str) {
-        self.spawn(machine, part);
+    async fn start_and_await_repair(&mut self, machine: u8, cause: &str) {
+        self.spawn(machine, "--join");
         let log = || fs::read_to_string(self.log(machine)).unwrap();
         until("the former member is removed", async || {
             log().contains("replaces the former member")
@@ -97,9 +97,7 @@ async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_opera
 
     operator.stop(1, Signal::TERM).await;
     damage_a_message(&operator.data_dir(1).join("shards"));
-    operator
-        .start_and_await_repair(1, "--init-cluster", "wrong checksum")
-        .await;
+    operator.start_and_await_repair(1, "wrong checksum").await;
     assert!(
         operator
             .data_dir(1)
@@ -110,7 +108,7 @@ async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_opera
     operator.stop(2, Signal::KILL).await;
     fs::write(operator.data_dir(2).join("shards/log.journal"), "").unwrap();
     operator
-        .start_and_await_repair(2, "--join", "journal has lost its end")
+        .start_and_await_repair(2, "journal has lost its end")
         .await;
 
     operator.stop(3, Signal::TERM).await;
@@ -124,12 +122,12 @@ async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_opera
     fs::remove_dir_all(operator.data_dir(3)).unwrap();
     fs::rename(operator.data_dir(4), operator.data_dir(3)).unwrap();
     operator
-        .start_and_await_repair(3, "--join", "restored from a snapshot")
+        .start_and_await_repair(3, "restored from a snapshot")
         .await;
 
     operator.stop(2, Signal::TERM).await;
     fs::remove_dir_all(operator.data_dir(2)).unwrap();
-    operator.start_and_await_repair(2, "--join", "").await;
+    operator.start_and_await_repair(2, "").await;
     operator.assert_all_arrive_through(1).await;
 }
 
