@@ -63,12 +63,8 @@ pub(crate) async fn after_failure(
     damage: &DamageMonitor,
     failure: NodeError,
 ) -> NodeError {
-    let what = match (&failure, damage.found()) {
-        (NodeError::Cluster(ClusterError::Members(MembersError::Restored)), _) => {
-            failure.to_string()
-        }
-        (NodeError::Cluster(ClusterError::Members(_)), _) | (_, None) => return failure,
-        (_, Some(what)) => what.to_string(),
+    let Some(what) = damage_behind(&failure, damage) else {
+        return failure;
     };
     let members = MemberFolder::new(&options.data_dir)
         .addresses()
@@ -88,6 +84,22 @@ pub(crate) async fn after_failure(
         Err(obstacle) => error!(%what, %obstacle, "this node cannot be repaired now"),
     }
     NodeError::MustRestart
+}
+
+/// `None` if the failure has another cause, such as a port in use. A damaged row that was found earlier must not hide that.
+fn damage_behind(failure: &NodeError, damage: &DamageMonitor) -> Option<String> {
+    if matches!(
+        failure,
+        NodeError::Cluster(ClusterError::Members(MembersError::Restored))
+    ) {
+        return Some(failure.to_string());
+    }
+    let is_of_storage = matches!(
+        failure,
+        NodeError::Open(_) | NodeError::Fenced { .. } | NodeError::MustRestart
+    );
+    let found = damage.found().filter(|_| is_of_storage);
+    found.map(|what| what.to_string())
 }
 
 async fn prepare(data_dir: &Path, address: &str, members: &[String]) -> Result<(), Obstacle> {
@@ -118,4 +130,18 @@ async fn admission(data_dir: &Path, members: &[String]) -> Result<Admission, Obs
     joined
         .map_err(Obstacle::no_answer)?
         .map_err(Obstacle::no_answer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_row_does_not_hide_a_failure_with_another_cause() {
+        let damage = DamageMonitor::default();
+        damage.report(&"a row");
+        let behind = |failure| damage_behind(&failure, &damage);
+        assert_eq!(behind(NodeError::Setup("no certificate".to_owned())), None);
+        assert_eq!(behind(NodeError::MustRestart).as_deref(), Some("a row"));
+    }
 }
