@@ -9,6 +9,7 @@
 use std::fs::{self, File};
 use std::io;
 use std::ops::Bound;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -16,19 +17,25 @@ use parking_lot::Mutex;
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
 use rustix::fs::{FallocateFlags, fallocate};
+use rustix::io::Errno;
 use tokio::time::Instant;
 
+use crate::folder::folder_of;
 use crate::space::SharedDiskGauge;
 use crate::writeback::{SyncSteps, Writeback};
 
 const RESERVE_FILE: &str = "reserve";
 /// A smaller rest of the reserve is freed whole.
 const PART_MIN: u64 = 256 * 1024;
+/// A reserve that has to be written grows by this much at a time, so that commits do not wait for it.
+const WRITTEN_STEP: usize = 4 * 1024 * 1024;
 
 /// Frees the space that the engine has reserved in its folder. Call it at the start of the process,
 /// before anything else is written to the same disk.
 pub fn release_reserve(folder: &Path) -> io::Result<()> {
-    remove(&folder.join(RESERVE_FILE))
+    remove(&folder.join(RESERVE_FILE))?;
+    commit_freed_space(folder);
+    Ok(())
 }
 
 fn remove(path: &Path) -> io::Result<()> {
@@ -79,13 +86,10 @@ impl Reserve {
         };
         let mut held_bytes = held.held_bytes.lock();
         if *held_bytes < held.bytes && free > held.bytes / 4 * 5 {
-            *held_bytes = 0;
-            let file = File::create(&held.path)?;
-            if let Err(error) = fallocate(&file, FallocateFlags::empty(), 0, held.bytes) {
-                remove(&held.path)?;
-                return Err(error.into());
+            match grow(&held.path, std::mem::take(&mut *held_bytes), held.bytes) {
+                Ok(bytes) => *held_bytes = bytes,
+                Err(error) => return remove(&held.path).and(Err(error)),
             }
-            *held_bytes = held.bytes;
         }
         Ok(())
     }
@@ -122,6 +126,7 @@ impl Reserve {
             0
         };
         held.gauge.set_full();
+        commit_freed_space(folder_of(&held.path));
         let left = *held_bytes;
         tracing::warn!(
             bytes = before - left,
@@ -131,6 +136,49 @@ impl Reserve {
         Ok(true)
     }
 }
+
+/// Returns how many bytes the file reserves now.
+fn grow(path: &Path, held: u64, wanted: u64) -> io::Result<u64> {
+    let file = File::options()
+        .write(true)
+        .create(true)
+        .truncate(held == 0)
+        .open(path)?;
+    match fallocate(&file, FallocateFlags::empty(), 0, wanted) {
+        Ok(()) if file.metadata()?.blocks() * 512 >= wanted => Ok(wanted),
+        // ZFS accepts the call and reserves nothing. ext3 refuses it.
+        Ok(()) | Err(Errno::OPNOTSUPP) => grow_by_writing(&file, held, wanted),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// The bytes are random, because the file system may compress them.
+fn grow_by_writing(file: &File, held: u64, wanted: u64) -> io::Result<u64> {
+    let missing = usize::try_from(wanted - held).unwrap_or(usize::MAX);
+    let mut filler = vec![0u8; missing.min(WRITTEN_STEP)];
+    rand::fill(filler.as_mut_slice());
+    file.set_len(held)?;
+    file.write_all_at(&filler, held)?;
+    file.sync_data()?;
+    Ok(held + filler.len() as u64)
+}
+
+/// A copy-on-write file system can use freed blocks only after its next commit. Others are not synced, because that waits for
+/// the writes of all programs.
+#[cfg(target_os = "linux")]
+fn commit_freed_space(folder: &Path) {
+    const BTRFS: i128 = 0x9123_683e;
+    const ZFS: i128 = 0x2fc1_2fc1;
+    let commit = |folder: File| match i128::from(rustix::fs::fstatfs(&folder)?.f_type) {
+        BTRFS | ZFS => Ok(rustix::fs::syncfs(&folder)?),
+        _ => io::Result::Ok(()),
+    };
+    // If this fails, the write that needs the space reports it.
+    drop(File::open(folder).and_then(commit));
+}
+
+#[cfg(not(target_os = "linux"))]
+const fn commit_freed_space(_folder: &Path) {}
 
 /// A quota counts reserved space too, so freeing that helps in both cases.
 fn is_out_of_space(error: &io::Error) -> bool {
@@ -233,7 +281,6 @@ impl StorageBackend for ReservedFile {
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
-    use std::os::unix::fs::MetadataExt as _;
 
     use super::*;
     use crate::space::DiskState;
@@ -266,6 +313,25 @@ mod tests {
         release_reserve(temp.path()).unwrap();
         release_reserve(temp.path()).unwrap();
         assert!(!path.exists());
+    }
+
+    #[test]
+    fn without_fallocate_the_reserve_is_written_in_steps() {
+        let (file, step) = (tempfile::tempfile().unwrap(), WRITTEN_STEP as u64);
+        let wanted = step + BYTES;
+        assert_eq!(grow_by_writing(&file, 0, wanted).unwrap(), step);
+        assert_eq!(grow_by_writing(&file, step, wanted).unwrap(), wanted);
+        assert!(file.metadata().unwrap().blocks() * 512 >= wanted);
+    }
+
+    #[test]
+    fn a_write_beyond_a_quota_uses_the_reserve() {
+        let temp = tempfile::tempdir().unwrap();
+        let write = || match temp.path().join(RESERVE_FILE).exists() {
+            true => Err(Errno::DQUOT.into()),
+            false => Ok(()),
+        };
+        taken(temp.path(), BYTES).with_room(write).unwrap();
     }
 
     fn full() -> io::Result<()> {
