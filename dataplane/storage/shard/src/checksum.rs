@@ -43,6 +43,29 @@ pub(crate) fn unseal<'a>(tag: Tag, key: &[u8], stored: &'a [u8]) -> Option<&'a [
     (check == checksum(tag, key, &[value])).then_some(value)
 }
 
+/// The key and the value, if one flipped bit explains the wrong checksum. Other damage is mistaken for that with a chance of
+/// one in 500,000 for each kibibyte of the row, so only a salvage uses this.
+pub(crate) fn correct_one_bit(tag: Tag, key: &[u8], stored: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    const POLYNOMIAL: u32 = 0xedb8_8320;
+    let (check, value) = stored.split_first_chunk::<CHECK_LEN>()?;
+    let difference = u32::from_le_bytes(*check) ^ u32::from_le_bytes(checksum(tag, key, &[value]));
+    let mut row = [key, value].concat();
+    // A difference of one bit is in the checksum itself.
+    if difference.count_ones() != 1 {
+        // What a flipped bit does to a CRC depends only on its distance from the end.
+        let effects = std::iter::successors(Some(POLYNOMIAL), |effect| {
+            Some((effect >> 1) ^ ((effect & 1) * POLYNOMIAL))
+        });
+        let (bit, _) = (0..row.len() * 8)
+            .rev()
+            .zip(effects)
+            .find(|(_, effect)| *effect == difference)?;
+        row[bit / 8] ^= 1 << (bit % 8);
+    }
+    let value = row.split_off(key.len());
+    Some((row, value))
+}
+
 /// Stores the concatenated `parts` with their checksum under `key`.
 pub(crate) fn insert_sealed(
     table: &mut SealedTable<'_>,
@@ -92,6 +115,16 @@ mod tests {
         fn a_value_with_a_checksum_can_be_read(key: Vec<u8>, value: Vec<u8>) {
             let stored = seal(Tag::Rows, &key, &value);
             prop_assert_eq!(unseal(Tag::Rows, &key, &stored), Some(&value[..]));
+        }
+
+        #[test]
+        fn one_flipped_bit_is_corrected_and_two_are_not(key: Vec<u8>, value: Vec<u8>, at: prop::sample::Index, bit in 0u32..8) {
+            for (mask, expected) in [(1u8, Some((key.clone(), value.clone()))), (3, None)] {
+                let mut row = [key.clone(), seal(Tag::Rows, &key, &value)].concat();
+                *at.get_mut(&mut row) ^= mask.rotate_left(bit);
+                let (key, stored) = row.split_at(key.len());
+                prop_assert_eq!(correct_one_bit(Tag::Rows, key, stored), expected);
+            }
         }
 
         #[test]

@@ -55,7 +55,7 @@ impl SharedDatabase {
     }
 }
 
-fn open_file(
+pub(crate) fn open_file(
     storage: &Storage,
     path: &Path,
     builder: &Builder,

@@ -2,11 +2,12 @@
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
 use crate::error::OpenError;
+use crate::range::StoreKind;
 
 /// The archive of the log.
 pub(crate) const ARCHIVE_FILE: &str = "log.redb";
@@ -181,6 +182,11 @@ pub(crate) fn folder_of(path: &Path) -> &Path {
 /// in a crash.
 pub(crate) fn sync_names(folder: &Path) -> io::Result<()> {
     File::open(folder)?.sync_all()
+}
+
+/// The path of a state file. The file of stripe 0 exists as soon as the store was opened once.
+pub(crate) fn stripe_path(folder: &Path, kind: StoreKind, stripe: u8) -> PathBuf {
+    folder.join(format!("state-{kind}-{stripe}.redb"))
 }
 
 #[cfg(test)]

@@ -36,7 +36,7 @@
 //! - [`ClusterClock`], `timekeeper`: the time of batches, and how the members agree on it.
 //! - [`recover_alone`]: lets one node go on when most others are lost for ever.
 //! - [`DamageMonitor`]: tells of damaged data. `scrub` looks for it in the background, `divergence` notices a leader that lacks
-//!   committed entries, and [`salvage_journal`] lets a node start without what its journal has lost.
+//!   committed entries, and [`salvage_journal`] and [`StateSalvage`] let a node go on without what its files have lost.
 //! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
 //!   same for the rows of one moment.
 //! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
@@ -240,6 +240,7 @@ pub use reserve::release_reserve;
 pub use runtime::Random;
 pub use slots::{Slot, Slots};
 pub use space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
+pub use state::{DamagedFile, LostTenants, StateSalvage};
 pub use status::{RangeStatus, ShardStatus};
 pub use store::{SteppedRead, Store};
 pub use submission::{DiskUse, Submission};

@@ -9,10 +9,10 @@ use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 
 use crate::error::OpenError;
-use crate::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE};
+use crate::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE, stripe_path};
 use crate::log::{read_owner, write_owner};
 use crate::measure::{MeasuredFile, measure_room};
-use crate::open_store::{OpenStore, stripe_path};
+use crate::open_store::OpenStore;
 use crate::range::{StoreKind, initial_ranges};
 use crate::replica::{Replica, ReplicaSetup};
 use crate::serve::serve;
@@ -156,7 +156,7 @@ impl OpenEngine {
             let reserve = storage.reserve();
             let kept = kept + reserve.held_and_missing().1;
             let room = measure_room(&storage, &folder, capacity, &files, kept)?;
-            // Some file systems cannot reserve space. The measurement still counts, or a full disk would stay full.
+            // The measurement counts even if no space can be reserved, or a full disk would stay full.
             if let Some(Err(error)) = room.as_ref().map(|room| reserve.take(room.free)) {
                 tracing::warn!(%error, "disk space could not be reserved");
             }

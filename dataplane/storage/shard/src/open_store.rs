@@ -4,7 +4,7 @@ mod removal;
 mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -16,6 +16,7 @@ use tokio::task::JoinHandle;
 
 use crate::disk::Storage;
 use crate::error::{OpenError, ProposeError, RowError};
+use crate::folder::stripe_path;
 use crate::frozen_views::FrozenViews;
 use crate::log::{self, NodeLog};
 use crate::machine::StateMachine;
@@ -421,11 +422,6 @@ pub(crate) fn stripes_in(
         }
     }
     Ok(stripes)
-}
-
-/// The path of a state file. The file of stripe 0 exists as soon as the store was opened once.
-pub(crate) fn stripe_path(folder: &Path, kind: StoreKind, stripe: u8) -> PathBuf {
-    folder.join(format!("state-{kind}-{stripe}.redb"))
 }
 
 /// Checks that no key has two replicas on this node.

@@ -24,12 +24,12 @@ use crate::disk::Storage;
 use crate::engine::open_folder;
 use crate::error::{OpenError, RowError};
 use crate::fence::Fence;
-use crate::folder::ARCHIVE_FILE;
+use crate::folder::{ARCHIVE_FILE, stripe_path};
 use crate::log::{
     GroupLog, LogEnd, LogOptions, NodeLog, read_owner, read_ranges, read_removal, write_alone,
 };
 use crate::machine::{ApplyContext, RowsMut, Scope, StateMachine};
-use crate::open_store::{stripe_path, stripes_in, unrecorded};
+use crate::open_store::{stripes_in, unrecorded};
 use crate::raft_types::Membership;
 use crate::range::{RangeRecord, ShardId, StoreKind, is_partition};
 use crate::replica::check_log_reaches_state;

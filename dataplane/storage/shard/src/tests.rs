@@ -27,6 +27,7 @@ mod rebalance;
 mod recover;
 mod remote;
 mod removal;
+mod salvage;
 mod silence;
 mod snapshots;
 mod space;

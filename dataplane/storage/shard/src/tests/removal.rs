@@ -10,8 +10,8 @@ use super::determinism::simulate;
 use super::kit::{key_of, tenant};
 use crate::disk::Storage;
 use crate::fence::Fence;
+use crate::folder::stripe_path;
 use crate::machine::Rows as _;
-use crate::open_store::stripe_path;
 use crate::state::{CheckpointPolicy, Extent, Stripe};
 use crate::{StoreKind, Workers};
 
