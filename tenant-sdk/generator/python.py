@@ -54,6 +54,7 @@ ITERABLES = {"list": "Pager", "text": "Download", "stream": "EventStream"}
 MODELS_HEAD = '''\
 """The JSON values of the API. At run time they are plain dictionaries, which may have members that are not listed here."""
 
+from datetime import datetime
 from typing import Any, Generic, Literal, NotRequired, TypeAlias, TypedDict, TypeVar
 
 _Item = TypeVar("_Item")
@@ -91,7 +92,8 @@ class {prefix}Operations:
 
 
 def files(api: Api) -> dict[Path, str]:
-    models = read_models(api)
+    bodies = {operation.body_schema_name for operation in api.operations} | OPTIONS.keys()
+    models = {name: as_body(model) if name in bodies else model for name, model in read_models(api).items()}
     options = [options_of(model) for name in OPTIONS if isinstance(model := models.get(name), Record)]
     secrets = json.dumps(secret_members(api, models))
     return {
@@ -102,6 +104,18 @@ def files(api: Api) -> dict[Path, str]:
         FOLDER / "operations.py": operations_text(api, models, ""),
         FOLDER / "async_operations.py": operations_text(api, models, "Async"),
     }
+
+
+def as_body(model: Model) -> Model:
+    """A body also takes times and bytes, which the SDK writes as text."""
+    if not isinstance(model, Record):
+        return model
+    further = {member.name: "datetime" for member in model.members if member.is_time}
+    further |= dict.fromkeys(model.binary_members(), "bytes")
+    members = [
+        replace(one, type=OneOf((Named(further[one.name]), one.type))) if one.name in further else one for one in model.members
+    ]
+    return replace(model, members=tuple(members))
 
 
 def options_of(record: Record) -> Record:

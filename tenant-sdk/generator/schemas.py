@@ -50,6 +50,7 @@ class Member:
     type: Type
     is_required: bool
     description: str
+    is_time: bool
 
 
 @dataclass(frozen=True)
@@ -58,6 +59,10 @@ class Record:
     description: str
     members: tuple[Member, ...]
     is_open: bool  # whether a request may have further members
+
+    def binary_members(self) -> list[str]:
+        """The members of text that have a twin in Base64, in which an SDK sends bytes."""
+        return [member.name.removesuffix("_base64") for member in self.members if member.name.endswith("_base64")]
 
 
 @dataclass(frozen=True)
@@ -98,7 +103,9 @@ def read_members(schema: Json, schemas: Json) -> Iterator[Member]:
         yield from read_members(schemas[name_of(part)] if "$ref" in part else part, schemas)
     for name, member in schema.get("properties", {}).items():
         description = next((form["description"] for form in [member, *member.get("oneOf", [])] if "description" in form), "")
-        yield Member(name, read_type(member), name in schema.get("required", []), description)
+        yield Member(
+            name, read_type(member), name in schema.get("required", []), description, member.get("format") == "date-time"
+        )
 
 
 def read_type(schema: Json) -> Type:

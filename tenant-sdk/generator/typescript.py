@@ -16,6 +16,7 @@ from .schemas import (
     Model,
     Named,
     OneOf,
+    Record,
     Scalar,
     Type,
     own_page_name,
@@ -44,6 +45,7 @@ RESULTS = {
 }
 
 OPERATIONS_HEAD = """\
+import type { WithDates, WithPayload } from "../body.js";
 import type { Call, CallOptions } from "../call.js";
 import { Download } from "../download.js";
 import { Pager } from "../pager.js";
@@ -63,7 +65,7 @@ export class Operations {
 
 def files(api: Api) -> dict[Path, str]:
     models = read_models(api)
-    methods = [Method(api, operation) for operation in api.operations]
+    methods = [Method(api, models, operation) for operation in api.operations]
     return {
         FOLDER / "models.ts": MARK + "\n".join(model_text(model) for _, model in sorted(models.items())),
         FOLDER / "operations.ts": MARK
@@ -110,12 +112,13 @@ class Method:
     """Its arguments are what the path and the query require, the body, and an object with all else."""
 
     api: Api
+    models: dict[str, Model]
     operation: Operation
 
     def definition(self) -> str:
         operation = self.operation
         arguments = [f"{camel(parameter.name)}: {parameter_type(parameter)}" for parameter in self.positional()]
-        arguments += [f"body: models.{operation.body_schema_name}"] if operation.body_schema_name else []
+        arguments += [f"body: {self.body_type()}"] if operation.body_schema_name else []
         arguments += [f"options: {self.options_name()}" + ("" if any(one.is_required for one in self.options()) else " = {}")]
         explained = "\n\n".join(f"@param {camel(parameter.name)} {explanation(parameter)}" for parameter in self.positional())
         returned, expression = RESULTS[operation.result.kind]
@@ -127,6 +130,16 @@ class Method:
             + "".join(textwrap.indent(f"{member},\n", "    ") for member in self.call_members())
             + f"  }};\n  return {expression.format(resumption)};\n}}\n"
         )
+
+    def body_type(self) -> str:
+        """A body also takes times and bytes, which the SDK writes as text."""
+        model = self.models[self.operation.body_schema_name or ""]
+        text = f"models.{model.name}"
+        if not isinstance(model, Record):
+            return text
+        if times := tuple(member.name for member in model.members if member.is_time):
+            text = f"WithDates<{text}, {type_text(Choice(times))}>"
+        return f"WithPayload<{text}>" if model.binary_members() else text
 
     def call_members(self) -> list[str]:
         operation = self.operation

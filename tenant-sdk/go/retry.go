@@ -11,6 +11,14 @@ import (
 	"time"
 )
 
+const (
+	// A pause is cut short so that the attempt after it has lastAttemptTime.
+	lastAttemptTime = time.Second
+	// republishWindow is below the minute for which nodes remember an idempotency key. A repetition that comes later would
+	// be delivered again.
+	republishWindow = 50 * time.Second
+)
+
 // RetryPolicy says how often a request is sent, and how long a call may take. A member that is zero has its default.
 //
 // A request that surely was not done is always sent again: no connection was made, or the server said that it is busy.
@@ -18,7 +26,8 @@ import (
 // that is harmless: a read, a PUT or PATCH without a condition, or a POST that has one Idempotency-Key in all attempts.
 // Otherwise the caller gets the error, and can read the resource to find out.
 type RetryPolicy struct {
-	// MaxAttempts includes the first attempt, so 1 never retries. Default: 4. Each further node adds one.
+	// MaxAttempts includes the first attempt, so 1 never retries. Each further node adds one. Default: 100, so that it is
+	// Timeout which ends a call.
 	MaxAttempts int
 	// FirstPause bounds the first random pause. The bound doubles with each attempt. Default: 100 ms.
 	FirstPause time.Duration
@@ -30,7 +39,7 @@ type RetryPolicy struct {
 
 func (p RetryPolicy) withDefaults() RetryPolicy {
 	return RetryPolicy{
-		MaxAttempts: cmp.Or(p.MaxAttempts, 4),
+		MaxAttempts: cmp.Or(p.MaxAttempts, 100),
 		FirstPause:  cmp.Or(p.FirstPause, 100*time.Millisecond),
 		MaxPause:    cmp.Or(p.MaxPause, 5*time.Second),
 		Timeout:     cmp.Or(p.Timeout, 30*time.Second),
@@ -47,6 +56,29 @@ func (p RetryPolicy) pauseAfter(attempt int, err error) time.Duration {
 		return rand.N(p.MaxPause)
 	}
 	return rand.N(p.FirstPause << (attempt - 1))
+}
+
+// pauseWithin is pauseAfter for a call that has only so much time left.
+func (p RetryPolicy) pauseWithin(left time.Duration, attempt int, err error) time.Duration {
+	pause := p.pauseAfter(attempt, err)
+	if refusal, is := errors.AsType[*APIError](err); is && refusal.RetryAfter != nil || left <= lastAttemptTime {
+		return pause
+	}
+	return min(pause, left-lastAttemptTime)
+}
+
+// isSurelyNotDone reports whether an attempt has failed for the moment, and without any effect.
+func (t *transport) isSurelyNotDone(err error) bool {
+	if lost, is := errors.AsType[*TransportError](err); is {
+		return lost.NeverSent
+	}
+	refusal, is := errors.AsType[*APIError](err)
+	// At a limit, one receiver's queue was full, and others may have the message.
+	if !is || refusal.Code == ErrLimitReached {
+		return false
+	}
+	return refusal.Code == ErrOverloaded || refusal.Code == ErrIdempotencyInProgress ||
+		refusal.StatusCode == http.StatusTooManyRequests || refusal.StatusCode == http.StatusServiceUnavailable && t.toNodes
 }
 
 // mayHelp reports whether another attempt is safe and could succeed.
@@ -67,17 +99,9 @@ func (t *transport) mayHelp(r *request, err error) bool {
 	if !is {
 		return false
 	}
-	switch status := refusal.StatusCode; {
-	case refusal.Code == ErrLimitReached:
-		// One receiver's queue was full, and others may have the message.
-		return r.isRepeatable()
-	case refusal.Code == ErrOverloaded, refusal.Code == ErrIdempotencyInProgress, status == http.StatusTooManyRequests:
-		return true
-	case status == http.StatusServiceUnavailable && t.toNodes:
-		return true
-	default:
-		return (status == http.StatusRequestTimeout || status >= http.StatusInternalServerError) && r.isRepeatable()
-	}
+	status := refusal.StatusCode
+	isTemporary := refusal.Code == ErrLimitReached || status == http.StatusRequestTimeout || status >= http.StatusInternalServerError
+	return t.isSurelyNotDone(err) || isTemporary && r.isRepeatable()
 }
 
 func isTLSMismatch(err error) bool {

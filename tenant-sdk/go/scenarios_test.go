@@ -22,6 +22,7 @@ import (
 type scenario struct {
 	Name      string
 	URLs      []string
+	Attempts  int
 	Call      string
 	ReportURL string `json:"report_url"`
 	Arguments struct {
@@ -40,7 +41,7 @@ type scenario struct {
 
 type outcome = map[string]any
 
-var quickRetries = tessera.WithRetry(tessera.RetryPolicy{FirstPause: time.Millisecond})
+var quickRetries = tessera.WithRetry(tessera.RetryPolicy{MaxAttempts: 4, FirstPause: time.Millisecond})
 
 func TestScenarios(t *testing.T) {
 	for _, s := range startScriptedServer(t) {
@@ -82,8 +83,9 @@ func (s scenario) run(t *testing.T) (outcome, error) {
 	if s.Call == "verify_webhook" {
 		return s.verifyWebhook()
 	}
-	api := must(tessera.NewClient(s.URLs[0], "tsk_test", quickRetries))
-	nodes := must(tessera.NewNodeClient(s.URLs, tessera.Login{Username: "acme.backend", Password: "secret"}, quickRetries))
+	retry := tessera.WithRetry(tessera.RetryPolicy{MaxAttempts: s.Attempts, FirstPause: time.Millisecond})
+	api := must(tessera.NewClient(s.URLs[0], "tsk_test", retry))
+	nodes := must(tessera.NewNodeClient(s.URLs, tessera.Login{Username: "acme.backend", Password: "secret"}, retry))
 	switch s.Call {
 	case "get_tenant":
 		return withETag(api.GetTenant(ctx, args.Tenant))

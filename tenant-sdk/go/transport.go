@@ -109,8 +109,9 @@ func (t *transport) withRetries(ctx context.Context, r *request, deadline time.T
 	if own, has := ctx.Deadline(); has && own.Before(deadline) {
 		deadline = own
 	}
+	mayBeDone := false
 	for attempt := 1; ; attempt++ {
-		index := t.current.Load()
+		index, begun := t.current.Load(), time.Now()
 		response, err := t.sendOnce(ctx, r, t.servers[index])
 		if err == nil {
 			err = read(response)
@@ -125,7 +126,14 @@ func (t *transport) withRetries(ctx context.Context, r *request, deadline time.T
 			// Of the calls that fail together, only the first moves on.
 			t.current.CompareAndSwap(index, (index+1)%int64(len(t.servers)))
 		}
-		pause := t.retry.pauseAfter(attempt, err)
+		mayBeDone = mayBeDone || !t.isSurelyNotDone(err)
+		if mayBeDone && t.toNodes && deadline.Sub(begun) > republishWindow {
+			deadline = begun.Add(republishWindow)
+		}
+		if lost, is := errors.AsType[*TransportError](err); is && mayBeDone {
+			lost.NeverSent = false
+		}
+		pause := t.retry.pauseWithin(time.Until(deadline), attempt, err)
 		if ctx.Err() != nil || attempt >= t.retry.MaxAttempts || pause >= time.Until(deadline) || !t.mayHelp(r, err) {
 			return nil, afterAttempts(attempt, err)
 		}

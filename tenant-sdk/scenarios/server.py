@@ -180,6 +180,7 @@ def task(number: int, script: Json, ports: dict[str, int]) -> Json:
     return {
         "name": script["name"],
         "urls": [f"http://127.0.0.1:{ports[state]}/{number}/{index}" for index, state in servers],
+        "attempts": script.get("attempts"),
         "call": script["call"],
         "arguments": signed_arguments(script["arguments"], script["signing"]) if "signing" in script else script["arguments"],
         "report_url": f"http://127.0.0.1:{ports['up']}/{number}/report",

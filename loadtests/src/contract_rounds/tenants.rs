@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::Context as _;
 use futures_util::future::try_join_all;
 use serde::Deserialize;
-use tessera_sdk::rest::{Client, Wait};
+use tessera_sdk::rest::{Client, RetryPolicy, Wait};
 use tessera_sdk::types::{CredentialCreate, NewTenant};
 
 use crate::target::Target;
@@ -54,7 +54,10 @@ struct ReadyFile {
 /// The API of an installation, for its administrator.
 pub(crate) fn api(ready: &Path) -> anyhow::Result<Client> {
     let (url, key) = api_url_and_key(ready)?;
-    Ok(Client::builder(url).api_key(key).build()?)
+    Ok(Client::builder(url)
+        .retry(RetryPolicy::QUICK)
+        .api_key(key)
+        .build()?)
 }
 
 pub(crate) fn api_url_and_key(ready: &Path) -> anyhow::Result<(String, String)> {

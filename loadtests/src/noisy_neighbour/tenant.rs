@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde::Deserialize;
-use tessera_sdk::rest::{self, TenantClient, Wait};
+use tessera_sdk::rest::{self, RetryPolicy, TenantClient, Wait};
 use tessera_sdk::types::{
     ApiKeyCreate, CredentialCreate, QuotaOverride, QuotasPut, Role, TenantEnsure, TenantPatch,
 };
@@ -86,7 +86,9 @@ impl Installation {
     pub(crate) fn open(ready_file: &Path) -> anyhow::Result<Self> {
         let broker = TargetOptions::from_ready_file(ready_file)?;
         let file: ReadyFile = serde_json::from_slice(&std::fs::read(ready_file)?)?;
-        let platform = rest::Client::builder(file.api_url).api_key(file.platform_api_key);
+        let platform = rest::Client::builder(file.api_url)
+            .retry(RetryPolicy::QUICK)
+            .api_key(file.platform_api_key);
         Ok(Self {
             platform: platform.build()?,
             broker,
@@ -165,7 +167,9 @@ impl Installation {
             role: Role::TenantViewer,
         };
         let key = tenant.create_api_key(&key).await?;
-        let client = rest::Client::builder(self.platform.address()).api_key(key.secret.expose());
+        let client = rest::Client::builder(self.platform.address())
+            .retry(RetryPolicy::QUICK)
+            .api_key(key.secret.expose());
         Ok(client.build()?)
     }
 

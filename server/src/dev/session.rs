@@ -169,6 +169,7 @@ impl<'a> Session<'a> {
         self.end_remaining().await?;
         let ports = self.chosen_ports.choose_all(self.args, &mut self.state)?;
         let platform = Client::builder(ports.api_url())
+            .retry(RetryPolicy::QUICK)
             .api_key(self.keys.platform_key.expose())
             .build()?;
         let control = probe(&ports.api_url())?;
@@ -285,7 +286,9 @@ impl<'a> Session<'a> {
             );
         }
         let revision = seeded?;
-        let visitor = Client::builder(ports.api_url()).build()?;
+        let visitor = Client::builder(ports.api_url())
+            .retry(RetryPolicy::QUICK)
+            .build()?;
         let users = ensure_users(platform, &visitor, &self.folder).await?;
         let nodes = self.node_roles().count();
         let applied = seed::until_applied(platform, revision, nodes).await?;

@@ -15,7 +15,6 @@ import pytest
 import tessera_sdk as sdk
 
 SERVER = Path(__file__).resolve().parents[2] / "scenarios/server.py"
-RETRY = sdk.RetryPolicy(first_pause=0.001)
 API_KEY = "tsk_test"
 LOGIN = ("acme.backend", "secret")
 
@@ -33,8 +32,8 @@ def scenarios() -> Iterator[list[Json]]:
 
 def test_the_blocking_clients_pass(scenarios: list[Json]) -> None:
     def run(scenario: Json, http: httpx.Client) -> Json:
-        api = sdk.Tessera(scenario["urls"][0], api_key=API_KEY, retry=RETRY, http_client=http)
-        nodes = sdk.MessageClient(scenario["urls"], LOGIN, retry=RETRY, http_client=http)
+        api = sdk.Tessera(scenario["urls"][0], api_key=API_KEY, retry=retry(scenario), http_client=http)
+        nodes = sdk.MessageClient(scenario["urls"], LOGIN, retry=retry(scenario), http_client=http)
         try:
             result = call(api, nodes, scenario["call"], scenario["arguments"])
             if isinstance(result, Iterable):
@@ -50,8 +49,8 @@ def test_the_blocking_clients_pass(scenarios: list[Json]) -> None:
 
 def test_the_async_clients_pass(scenarios: list[Json]) -> None:
     async def run(scenario: Json, http: httpx.AsyncClient) -> Json:
-        api = sdk.AsyncTessera(scenario["urls"][0], api_key=API_KEY, retry=RETRY, http_client=http)
-        nodes = sdk.AsyncMessageClient(scenario["urls"], LOGIN, retry=RETRY, http_client=http)
+        api = sdk.AsyncTessera(scenario["urls"][0], api_key=API_KEY, retry=retry(scenario), http_client=http)
+        nodes = sdk.AsyncMessageClient(scenario["urls"], LOGIN, retry=retry(scenario), http_client=http)
         try:
             result = call(api, nodes, scenario["call"], scenario["arguments"])
             if isinstance(result, AsyncIterable):
@@ -65,6 +64,10 @@ def test_the_async_clients_pass(scenarios: list[Json]) -> None:
             return [await run(scenario, http) for scenario in scenarios]
 
     assert faults(scenarios, asyncio.run(run_all())) == {}
+
+
+def retry(scenario: Json) -> sdk.RetryPolicy:
+    return sdk.RetryPolicy(attempts=scenario["attempts"] or sdk.RetryPolicy().attempts, first_pause=0.001)
 
 
 def call(

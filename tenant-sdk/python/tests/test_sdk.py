@@ -70,6 +70,9 @@ def test_a_query_has_times_and_truth_values_and_a_single_page_has_the_size_of_th
         lambda api: api.get_client_by_query("acme", client_id="\ud800"),
         lambda api: api.get_client_by_query("acme", client_id="x" * 100_000),
         lambda api: api.get_tenant(None),
+        lambda api: api.put_ban("acme", "old", expires_at=datetime(2027, 1, 1)),
+        lambda api: api.publish_message("acme", topic="a", payload=b"a", payload_base64="Yg=="),
+        lambda api: api.publish_message("acme", topic="a", payload_base64=b"Yg=="),
         lambda api: api.patch_tenant("acme", if_match=""),
         lambda api: api.create_tenant(slug="acme", plan="pro", idempotency_key="a\r\nb: c"),
         lambda api: api.create_tenant(slug=b"acme", plan="pro"),
@@ -120,6 +123,36 @@ def test_pauses_double_up_to_their_bound(monkeypatch: pytest.MonkeyPatch) -> Non
     monkeypatch.setattr("random.uniform", lambda _low, high: high)
     pauses = [sdk.RetryPolicy().pause(failures, sdk.TesseraError()) for failures in (1, 2, 6, 7, 5000)]
     assert pauses == [0.1, 0.2, 3.2, 5, 5]
+
+
+@pytest.mark.parametrize(("timeout", "is_lost", "seconds"), [(30, False, 29), (70, False, 69), (70, True, 49)])
+def test_a_call_tries_until_its_last_second_but_not_after_the_nodes_forget_its_key(
+    monkeypatch: pytest.MonkeyPatch, timeout: int, is_lost: bool, seconds: int
+) -> None:
+    pauses: list[float] = []
+    monkeypatch.setattr("time.sleep", pauses.append)
+    monkeypatch.setattr("time.monotonic", lambda: sum(pauses))
+    monkeypatch.setattr("random.uniform", lambda _low, high: high)
+
+    def fail(_: httpx.Request) -> httpx.Response:
+        raise httpx.ReadError("lost") if is_lost and not pauses else httpx.ConnectError("refused")
+
+    http = httpx.Client(transport=httpx.MockTransport(fail))
+    with pytest.raises(sdk.TransportError) as raised:
+        sdk.MessageClient(URL, LOGIN, timeout=timeout, http_client=http).publish("a", "b", qos=2)
+    assert (round(sum(pauses)), raised.value.never_sent) == (seconds, not is_lost)
+
+
+def test_a_body_takes_times_and_bytes() -> None:
+    server = Server(b"{}")
+    server.api.put_ban("acme", "old", expires_at=datetime(2027, 1, 1, 2, tzinfo=timezone(timedelta(hours=2))))
+    message: sdk.models.NewMessage = {"topic": "a", "payload": b"\xff\x00", "correlation_data": b""}
+    server.api.publish_message("acme", **message)
+    sdk.MessageClient(URL, LOGIN, http_client=server.http).publish_batch([message])
+    sent = {"topic": "a", "payload_base64": "/wA=", "correlation_data_base64": ""}
+    bodies = [json.loads(request.content) for request in server.requests]
+    assert bodies == [{"expires_at": "2027-01-01T00:00:00Z"}, sent, {"messages": [sent]}]
+    assert sdk.payload_bytes(message) == b"\xff\x00"
 
 
 def test_a_response_that_comes_too_slowly_ends_at_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -25,6 +25,7 @@
 
 #[cfg(feature = "tls")]
 mod authorities;
+mod json;
 pub mod mqtt;
 pub mod rest;
 pub mod webhook;

@@ -70,9 +70,9 @@ impl Verifier {
         self.verify(headers, body)?;
         // A webhook with the format `single` gets an event without a list around it.
         let events = if body.trim_ascii_start().starts_with(b"{") {
-            serde_json::from_slice(body).map(|event| vec![event])
+            crate::json::read(body).map(|event| vec![event])
         } else {
-            serde_json::from_slice(body)
+            crate::json::read(body)
         };
         events.map_err(|error| InvalidRequest::Body(error.to_string()))
     }

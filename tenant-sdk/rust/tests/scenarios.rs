@@ -15,16 +15,11 @@ use tessera_sdk::webhook::{HeaderMap, Verifier};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-const RETRY: RetryPolicy = RetryPolicy {
-    attempts_max: 4,
-    pause_first: Duration::from_millis(1),
-    pause_max: Duration::from_secs(5),
-};
-
 #[derive(Deserialize)]
 struct Scenario {
     name: String,
     urls: Vec<String>,
+    attempts: Option<u32>,
     call: String,
     arguments: Value,
     report_url: String,
@@ -85,7 +80,7 @@ impl Scenario {
     async fn call_api(&self) -> Result<Value, Error> {
         let client = Client::builder(&self.urls[0])
             .api_key("tsk_test")
-            .retry(RETRY)
+            .retry(self.retry())
             .build()?;
         let api = client.api();
         let text = |name| self.text(name).unwrap();
@@ -155,7 +150,7 @@ impl Scenario {
     async fn call_nodes(&self) -> Result<Value, Error> {
         let nodes = NodeClient::builder(&self.urls)
             .login("acme.backend", "secret")
-            .retry(RETRY)
+            .retry(self.retry())
             .build()?;
         Ok(match (self.call.as_str(), self.text("idempotency_key")) {
             ("publish", None) => json!(nodes.publish(&self.argument("body")).await?),
@@ -178,6 +173,15 @@ impl Scenario {
         match verifier.events(&headers, self.text("body").unwrap().as_bytes()) {
             Ok(events) => json!({"items": events}),
             Err(_) => json!({"error": {"kind": "invalid_signature"}}),
+        }
+    }
+
+    fn retry(&self) -> RetryPolicy {
+        let default = RetryPolicy::default();
+        RetryPolicy {
+            attempts_max: self.attempts.unwrap_or(default.attempts_max),
+            pause_first: Duration::from_millis(1),
+            ..default
         }
     }
 

@@ -1,3 +1,5 @@
+import { encodeBody, timeText } from "./body.js";
+import { isDate } from "./builtins.js";
 import { InvalidArgumentError } from "./errors.js";
 
 /** The options that every method takes. */
@@ -13,7 +15,7 @@ export interface Call extends CallOptions {
   method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   path: readonly string[];
   query?: Readonly<Record<string, QueryValue>>;
-  body?: unknown;
+  body?: object;
   ifMatch?: string | undefined;
   ifNoneMatch?: string | undefined;
   idempotencyKey?: string | undefined;
@@ -49,7 +51,7 @@ export function encodeCall(call: Call): EncodedCall {
       "idempotency-key": call.idempotencyKey ?? (needsKey ? randomKey() : undefined),
       "last-event-id": call.lastEventId,
     }),
-    body: call.body === undefined ? null : JSON.stringify(call.body),
+    body: call.body === undefined ? null : encodeBody(call.body),
     // The first attempt of a conditional write may itself have changed the ETag.
     isRepeatable: call.isRepeatable && call.ifMatch === undefined && call.ifNoneMatch === undefined,
   };
@@ -98,13 +100,8 @@ function encodeSegment(name: string): string {
 function encodeQuery(query: Readonly<Record<string, QueryValue>>): string {
   const pairs = Object.entries(query)
     .filter(([, value]) => value !== undefined && value !== null)
-    .map(([name, value]) => `${name}=${encodeText(value instanceof Date ? timeText(name, value) : String(value))}`);
+    .map(([name, value]) => `${name}=${encodeText(isDate(value) ? timeText(name, value) : String(value))}`);
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
-}
-
-function timeText(name: string, time: Date): string {
-  if (Number.isNaN(time.getTime())) throw new InvalidArgumentError(`${name} is an invalid date`);
-  return time.toISOString();
 }
 
 /** Percent-encodes all but the unreserved characters of RFC 3986. */

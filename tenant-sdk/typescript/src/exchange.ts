@@ -1,3 +1,4 @@
+import { isError } from "./builtins.js";
 import { ApiError, TransportError, UnexpectedResponseError } from "./errors.js";
 import type { Problem } from "./generated/models.js";
 import { TIMER_MS_MAX } from "./retry.js";
@@ -114,9 +115,10 @@ function parseObject(text: string): object | undefined {
 function transportError(url: string, cause: unknown): TransportError {
   // The outer errors say only "fetch failed". A host with several addresses has an error for each.
   let inner = cause;
-  while (inner instanceof Error && inner.cause instanceof Error) inner = inner.cause;
-  const causes: unknown[] = inner instanceof AggregateError ? inner.errors : [inner];
-  const reason = causes.map((one) => (one instanceof Error ? one.message : String(one))).join("; ");
+  while (isError(inner) && isError(inner.cause)) inner = inner.cause;
+  const { errors }: { errors?: unknown } = Object(inner);
+  const causes: unknown[] = Array.isArray(errors) ? errors : [inner];
+  const reason = causes.map((one) => (isError(one) ? one.message : String(one))).join("; ");
   return new TransportError(url, reason, { cause, neverSent: causes.length > 0 && causes.every(isFailureToConnect) });
 }
 

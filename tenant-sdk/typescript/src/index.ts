@@ -1,3 +1,4 @@
+export type { WithDates, WithPayload } from "./body.js";
 export type { CallOptions } from "./call.js";
 export { Tessera, type TesseraOptions } from "./client.js";
 export type { Download } from "./download.js";

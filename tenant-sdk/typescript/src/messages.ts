@@ -1,4 +1,5 @@
 import { decodeBase64, encodeBase64 } from "./base64.js";
+import { type WithPayload, withBase64 } from "./body.js";
 import { type Call, type CallOptions, parseUrl } from "./call.js";
 import { InvalidArgumentError } from "./errors.js";
 import type {
@@ -14,9 +15,6 @@ import { type Result, Transport, type TransportOptions } from "./transport.js";
 
 /** The longest time that a node waits for a device's response. */
 const REQUEST_WAIT_MS_MAX = 30_000;
-
-/** A message or a request whose payload may also be bytes. */
-export type WithPayload<T> = Omit<T, "payload"> & { payload?: string | Uint8Array | null | undefined };
 
 export interface MessageClientOptions extends TransportOptions {
   /** The nodes: their URLs, or the list of `getEndpoints`, of which those that take HTTP are used. */
@@ -49,7 +47,7 @@ export class MessageClient {
    * With QoS 2, it is sent again after any temporary failure, and is delivered once.
    */
   publish(message: WithPayload<NewMessage>, options: PublishOptions = {}): Promise<Result<PublishResult>> {
-    return this.#transport.json(publishing(["v1", "messages"], withTextPayload(message), [message], options));
+    return this.#transport.json(publishing(["v1", "messages"], message, [message], options));
   }
 
   /** Publishes up to 100 messages in order. Each has its own result, so look at all of them. */
@@ -57,7 +55,7 @@ export class MessageClient {
     messages: readonly WithPayload<NewMessage>[],
     options: PublishOptions = {},
   ): Promise<Result<BatchResults>> {
-    const body = { messages: messages.map(withTextPayload) };
+    const body = { messages: messages.map(withBase64) };
     return this.#transport.json(publishing(["v1", "messages", "batch"], body, messages, options));
   }
 
@@ -69,7 +67,7 @@ export class MessageClient {
     return this.#transport.json({
       method: "POST",
       path: ["v1", "requests"],
-      body: withTextPayload(request),
+      body: request,
       isRepeatable: false,
       waitMs: REQUEST_WAIT_MS_MAX,
       signal: options.signal,
@@ -90,11 +88,6 @@ function publishing(
   { idempotencyKey, signal }: PublishOptions,
 ): Call {
   return { method: "POST", path, body, idempotencyKey, isRepeatable: messages.some(({ qos }) => qos === 2), signal };
-}
-
-function withTextPayload(message: { payload?: string | Uint8Array | null | undefined }): object {
-  const { payload, ...rest } = message;
-  return payload instanceof Uint8Array ? { ...rest, payload_base64: encodeBase64(payload) } : message;
 }
 
 /** A port for MQTT over WebSocket also takes HTTP. */

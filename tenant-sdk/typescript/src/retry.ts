@@ -2,7 +2,7 @@ import { ApiError, TransportError, UnexpectedResponseError } from "./errors.js";
 
 /** How often a client sends a request, and how long it pauses in between. */
 export interface RetryPolicy {
-  /** How often a request is sent at most. Default 4; with 1, it is never repeated. */
+  /** How often a request is sent at most. With 1, it is never repeated. Default 100, so the timeout comes first. */
   attempts: number;
   /** The first pause is a random part of this, which doubles each time. Default 100. */
   firstPauseMs: number;
@@ -10,7 +10,13 @@ export interface RetryPolicy {
   maxPauseMs: number;
 }
 
-export const DEFAULT_RETRY: RetryPolicy = { attempts: 4, firstPauseMs: 100, maxPauseMs: 5_000 };
+export const DEFAULT_RETRY: RetryPolicy = { attempts: 100, firstPauseMs: 100, maxPauseMs: 5_000 };
+
+/** A pause is cut short so that the attempt after it has this much time. */
+const LAST_ATTEMPT_MS = 1_000;
+
+/** Nodes remember an idempotency key for a minute. A repetition that comes later would be delivered again. */
+export const REPUBLISH_MS_MAX = 50_000;
 
 /** A longer delay would make a timer fire at once. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -38,6 +44,13 @@ export function blamesServer(error: unknown): boolean {
 export function pauseMs(policy: RetryPolicy, failures: number, error: unknown, random = Math.random()): number {
   if (error instanceof ApiError && error.retryAfterSeconds !== undefined) return error.retryAfterSeconds * 1000;
   return random * Math.min(policy.firstPauseMs * 2 ** Math.min(failures - 1, 32), policy.maxPauseMs);
+}
+
+/** The same for a call that has only so much time left. */
+export function pauseMsWithin(leftMs: number, policy: RetryPolicy, failures: number, error: unknown): number {
+  const pause = pauseMs(policy, failures, error);
+  const isAskedFor = error instanceof ApiError && error.retryAfterSeconds !== undefined;
+  return isAskedFor || leftMs <= LAST_ATTEMPT_MS ? pause : Math.min(pause, leftMs - LAST_ATTEMPT_MS);
 }
 
 export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {

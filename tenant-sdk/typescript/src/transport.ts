@@ -1,7 +1,15 @@
 import { type Call, checkedHeaders, encodeCall } from "./call.js";
-import { InvalidArgumentError } from "./errors.js";
+import { InvalidArgumentError, TransportError } from "./errors.js";
 import { Exchange, type Fetch } from "./exchange.js";
-import { blamesServer, DEFAULT_RETRY, mayRepeat, pauseMs, type RetryPolicy, sleep } from "./retry.js";
+import {
+  blamesServer,
+  DEFAULT_RETRY,
+  mayRepeat,
+  pauseMsWithin,
+  REPUBLISH_MS_MAX,
+  type RetryPolicy,
+  sleep,
+} from "./retry.js";
 import { hide } from "./secrets.js";
 
 /** A successful response. */
@@ -95,7 +103,10 @@ export class Transport {
     const init = { method, body, headers: { ...this.#headers, ...headers } };
     const { urls, areNodes } = this.#servers;
     const deadline = performance.now() + this.timeoutMs + (call.waitMs ?? 0);
+    let repeatUntil = deadline;
+    let mayBeDone = false;
     for (let attempt = 1; ; attempt++) {
+      const begun = performance.now();
       const server = this.#current;
       const exchange = new Exchange(`${urls[server]}${target}`, call.signal);
       try {
@@ -105,8 +116,12 @@ export class Transport {
         exchange.close();
         // Calls that fail together move on by one server, not by one each.
         if (blamesServer(error) && server === this.#current) this.#current = (server + 1) % urls.length;
-        const pause = pauseMs(this.retry, attempt, error);
-        const isOver = attempt >= this.retry.attempts + urls.length - 1 || performance.now() + pause >= deadline;
+        mayBeDone ||= !mayRepeat(error, { isRepeatable: false, isToNode: areNodes });
+        if (mayBeDone && areNodes) repeatUntil = Math.min(repeatUntil, begun + REPUBLISH_MS_MAX);
+        if (mayBeDone && error instanceof TransportError) Object.assign(error, { neverSent: false });
+        const left = repeatUntil - performance.now();
+        const pause = pauseMsWithin(left, this.retry, attempt, error);
+        const isOver = attempt >= this.retry.attempts + urls.length - 1 || pause >= left;
         if (isOver || !mayRepeat(error, { isRepeatable, isToNode: areNodes })) throw error;
         await sleep(pause, call.signal);
       }

@@ -1,4 +1,5 @@
 import { Webhook, WebhookVerificationError } from "standardwebhooks";
+import { isBytes } from "./builtins.js";
 import { InvalidArgumentError, InvalidSignatureError } from "./errors.js";
 import type { Event } from "./generated/models.js";
 import { hide } from "./secrets.js";
@@ -31,7 +32,7 @@ export function verifyLoginWebhook(
 }
 
 function verify(secret: string, headers: WebhookHeaders, body: string | Uint8Array): unknown {
-  if (typeof body !== "string" && !(body instanceof Uint8Array)) {
+  if (typeof body !== "string" && !isBytes(body)) {
     throw new InvalidArgumentError("the signature covers the raw body, so pass its text or its bytes");
   }
   const pairs = Symbol.iterator in headers ? [...(headers as Headers)] : Object.entries(headers);

@@ -10,6 +10,7 @@ import * as sdk from "../src/index.js";
 interface Scenario {
   name: string;
   urls: [string, ...string[]];
+  attempts: number | null;
   call: string;
   arguments: Arguments;
   report_url: string;
@@ -49,8 +50,8 @@ test("the scenarios pass", async (t) => {
   }
 });
 
-async function run({ urls, call, arguments: given }: Scenario): Promise<object> {
-  const retry = { firstPauseMs: 1 };
+async function run({ urls, attempts, call, arguments: given }: Scenario): Promise<object> {
+  const retry = { firstPauseMs: 1, ...(attempts !== null && { attempts }) };
   const api = new sdk.Tessera({ url: urls[0], apiKey: "tsk_test", retry });
   const login = { username: "acme.backend", password: "secret" };
   const nodes = new sdk.MessageClient({ endpoints: urls, login, retry });

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
+import { runInNewContext } from "node:vm";
 import { Webhook } from "standardwebhooks";
 import { FRAME_LENGTH_MAX } from "../src/frames.js";
 import * as sdk from "../src/index.js";
@@ -38,6 +39,9 @@ test("what cannot be sent as it is, is not sent", async () => {
   for (const call of [
     api.getClientByQuery("acme", "\ud800"),
     api.getTenant(undefined as never),
+    api.putBan("acme", "old", { expires_at: new Date(Number.NaN) }),
+    api.publishMessage("acme", { topic: "a", payload: Buffer.from("a"), payload_base64: "Yg==" }),
+    api.publishMessage("acme", { topic: "a", payload_base64: Buffer.from("a") as never }),
     api.patchTenant("acme", {}, { ifMatch: "" }),
     api.createTenant({ slug: "acme", plan: "pro" }, { idempotencyKey: "a\r\nb: c" }),
     api.getTenantUsage("acme", { from: new Date(Number.NaN) }).page(),
@@ -77,6 +81,57 @@ test("a call ends at its timeout, or with the reason of its signal", async () =>
   const call = new sdk.Tessera({ url: URL, fetch }).whoami({ signal: controller.signal });
   controller.abort(new Error("enough"));
   await assert.rejects(call, /^Error: enough$/);
+});
+
+test("a call tries until its last second, but not after the nodes forget its key", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  t.mock.method(Math, "random", () => 1);
+  // The timer of an attempt is cleared before its turn, so only pauses advance the time.
+  t.mock.method(globalThis, "clearTimeout", clearImmediate);
+  t.mock.method(globalThis, "setTimeout", (fire: () => void, ms: number) =>
+    setImmediate(() => {
+      now += ms;
+      fire();
+    }),
+  );
+  for (const [timeoutMs, isLost, end] of [
+    [undefined, false, 29_000],
+    [70_000, false, 69_000],
+    [70_000, true, 49_000],
+  ] as const) {
+    now = 0;
+    const fetch: sdk.Fetch = () => Promise.reject({ syscall: isLost && now === 0 ? "read" : "connect" });
+    const nodes = new sdk.MessageClient({ endpoints: [URL], timeoutMs, fetch });
+    await assert.rejects(nodes.publish({ topic: "a", qos: 2 }), { neverSent: !isLost });
+    assert.equal(now, end);
+  }
+});
+
+test("a failure to connect is recognized in the errors of another context, as under Jest", async () => {
+  const refused = 'Object.assign(new Error("refused"), { syscall: "connect" })';
+  for (const cause of [refused, `new AggregateError([${refused}])`]) {
+    const fetch: sdk.Fetch = () => Promise.reject(runInNewContext(`new TypeError("failed", { cause: ${cause} })`));
+    const api = new sdk.Tessera({ url: URL, retry: { attempts: 1 }, fetch });
+    await assert.rejects(api.deleteTenant("acme"), { neverSent: true, message: /: refused$/ });
+  }
+});
+
+test("times and bytes are taken, also those of another context", async () => {
+  const [time, bytes]: [Date, Uint8Array] = runInNewContext("[new Date(0), Uint8Array.of(255, 0)]");
+  const { api, fetch, requests } = server(() => json({ data: [] }));
+  const message = { topic: "a", payload: bytes, correlation_data: Buffer.from("b") };
+  await api.getTenantUsage("acme", { from: time }).page();
+  await api.putBan("acme", "old", { expires_at: time });
+  await api.publishMessage("acme", message);
+  await new sdk.MessageClient({ endpoints: [URL], fetch }).publishBatch([message]);
+  const sent = { topic: "a", payload_base64: "/wA=", correlation_data_base64: "Yg==" };
+  assert.match(requests[0]?.url ?? "", /from=1970-01-01T/);
+  assert.deepEqual(
+    requests.map(({ body }) => body),
+    [null, { expires_at: "1970-01-01T00:00:00.000Z" }, sent, { messages: [sent] }],
+  );
+  assert.throws(() => sdk.verifyEventWebhook(WEBHOOK_SECRET, {}, bytes), sdk.InvalidSignatureError);
 });
 
 test("pauses double up to their bound", () => {

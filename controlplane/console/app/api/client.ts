@@ -3,7 +3,12 @@ import { Tessera } from "tessera-sdk";
 /** Pass this to a write that concerns nodes. Its response then says how many nodes have applied it. */
 export const APPLIED = { wait: "applied" } as const;
 
-let client = new Tessera({ url: location.origin });
+/** A person waits for each call, so the client gives up after a few attempts. */
+export function newClient(apiKey?: string): Tessera {
+  return new Tessera({ url: location.origin, apiKey, retry: { attempts: 4 } });
+}
+
+let client = newClient();
 let hasKey = false;
 
 /** The client of whoever uses the console. Components get it from `useRead` and `useWrite`. */
@@ -18,6 +23,6 @@ export function hasApiKey(): boolean {
 
 /** Makes requests carry an API key, or the cookie again. A key is kept only in this page's memory. */
 export function setApiKey(apiKey: string | undefined): void {
-  client = new Tessera({ url: location.origin, apiKey });
+  client = newClient(apiKey);
   hasKey = apiKey !== undefined;
 }

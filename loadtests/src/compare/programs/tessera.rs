@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 use serde::Deserialize;
-use tessera_sdk::rest::{Client, Wait};
+use tessera_sdk::rest::{Client, RetryPolicy, Wait};
 use tessera_sdk::types::{CredentialCreate, QuotaOverride, QuotasPut, TenantEnsure};
 use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
@@ -225,6 +225,7 @@ impl Tessera {
 impl Tenants {
     async fn create(ready: ReadyFile, count: usize) -> anyhow::Result<Self> {
         let api = Client::builder(ready.api_url)
+            .retry(RetryPolicy::QUICK)
             .api_key(ready.platform_api_key)
             .build()?;
         let run = std::process::id();

@@ -3,9 +3,11 @@
 import json
 import re
 import secrets
+from base64 import b64encode
 from collections.abc import Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import UTC, datetime
+from typing import Any
 from urllib.parse import quote
 
 import httpx
@@ -13,6 +15,9 @@ import httpx
 from tessera_sdk._errors import InvalidArgumentError
 
 QueryValue = str | int | bool | datetime | None
+
+# The members of a message that have a twin in Base64.
+_BINARY_MEMBERS = ("payload", "correlation_data")
 
 
 @dataclass(frozen=True)
@@ -58,11 +63,34 @@ class Call:
         if self.body is None:
             return None
         try:
-            return json.dumps(self.body, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+            body = with_base64(self.body)
+            text = json.dumps(body, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_json_value)
+            return text.encode()
         except (TypeError, ValueError) as error:
             reason = str(error)
         # It is raised out here because the `repr` of a `UnicodeEncodeError` has the whole body, with any password.
         raise InvalidArgumentError(f"the body cannot be written as JSON: {reason}")
+
+
+def with_base64(message: Mapping[str, Any]) -> dict[str, Any]:
+    """A copy in which bytes have moved to the members that end in `_base64`."""
+    copy = dict(message)
+    for name in _BINARY_MEMBERS:
+        if isinstance(value := copy.get(name), bytes | bytearray | memoryview):
+            if copy.get(f"{name}_base64") is not None:
+                raise InvalidArgumentError(f"give either {name} or {name}_base64")
+            del copy[name]
+            copy[f"{name}_base64"] = b64encode(bytes(value)).decode()
+    return copy
+
+
+def _json_value(value: object) -> str:
+    if isinstance(value, datetime):
+        return _text("a datetime", value)
+    # In a member that ends in `_base64`, nobody can tell raw bytes from the result of `b64encode`.
+    if isinstance(value, bytes | bytearray | memoryview):
+        raise TypeError(f"only {' and '.join(_BINARY_MEMBERS)} take bytes")
+    raise TypeError(f"it has a value of the type {type(value).__name__}")
 
 
 def checked_headers(headers: Mapping[str, str | None]) -> dict[str, str]:

@@ -6,7 +6,7 @@ from typing import Any, Self, Unpack
 
 import httpx
 
-from tessera_sdk._call import Call, checked_headers, parse_url
+from tessera_sdk._call import Call, checked_headers, parse_url, with_base64
 from tessera_sdk._errors import InvalidArgumentError
 from tessera_sdk._login import Login, username_and_password
 from tessera_sdk._response import Response, read_json
@@ -143,6 +143,7 @@ def new_message(topic: str, payload: str | bytes, **options: Unpack[MessageOptio
 
 def payload_bytes(message: Mapping[str, Any]) -> bytes:
     """The payload of a message as bytes, whether it has come as text or in Base64."""
+    message = with_base64(message)
     encoded: str | None = message.get("payload_base64")
     text: str = message.get("payload") or ""
     return text.encode() if encoded is None else b64decode(encoded)
@@ -159,7 +160,8 @@ def _publish(message: NewMessage, key: str | None) -> Call:
 
 def _publish_batch(messages: list[NewMessage], key: str | None) -> Call:
     path, is_repeatable = ("v1", "messages", "batch"), any(message.get("qos") == 2 for message in messages)
-    return Call("POST", path, body={"messages": messages}, idempotency_key=key, is_repeatable=is_repeatable)
+    body = {"messages": [with_base64(message) for message in messages]}
+    return Call("POST", path, body=body, idempotency_key=key, is_repeatable=is_repeatable)
 
 
 def _request(topic: str, payload: str | bytes, options: RequestOptions) -> Call:

@@ -14,14 +14,18 @@ from tessera_sdk._errors import ApiError, InvalidArgumentError, TesseraError, Tr
 _CONNECT_SECONDS_MAX = 5
 # A timeout of 0 would make a socket non-blocking.
 _TIMEOUT_SECONDS_MIN = 0.001
+# A pause is cut short so that the attempt after it has this much time.
+_LAST_ATTEMPT_SECONDS = 1
+# Nodes remember an idempotency key for a minute. A repetition that comes later would be delivered again.
+_REPUBLISH_SECONDS_MAX = 50
 
 
 @dataclass(frozen=True, kw_only=True)
 class RetryPolicy:
     """How often a client sends a request, and for how many seconds it pauses in between."""
 
-    attempts: int = 4
-    """How often a request is sent at most. With 1, it is never repeated."""
+    attempts: int = 100
+    """How often a request is sent at most. With 1, it is never repeated. By default, the timeout comes first."""
     first_pause: float = 0.1
     """The first pause is a random part of this, which doubles each time."""
     max_pause: float = 5
@@ -93,11 +97,15 @@ class Attempts:
         self._headers = {**servers.headers, **call.new_headers()}
         self._content = call.content()
         self._deadline = time.monotonic() + servers.timeout + call.wait
+        self._repeat_until = self._deadline
+        self._begun = 0.0
+        self._may_be_done = False
         self._count = 0
         self._server = servers.current
 
     def next_request(self, http: httpx.Client | httpx.AsyncClient) -> httpx.Request:
         self._count += 1
+        self._begun = time.monotonic()
         self._server = self._servers.current
         left = max(self.seconds_left(), _TIMEOUT_SECONDS_MIN)
         timeout = httpx.Timeout(left, connect=min(left, _CONNECT_SECONDS_MAX))
@@ -120,8 +128,20 @@ class Attempts:
             servers.current = (self._server + 1) % len(servers.urls)
         # The first attempt of a conditional write may itself have changed the ETag.
         is_repeatable = self._call.is_repeatable and self._call.if_match is None and self._call.if_none_match is None
-        pause = servers.retry.pause(self._count, error)
-        is_over = self._count >= servers.retry.attempts + len(servers.urls) - 1 or pause >= self.seconds_left()
+        self._note_outcome(error)
+        pause, left = servers.retry.pause(self._count, error), self._repeat_until - time.monotonic()
+        is_asked_for = isinstance(error, ApiError) and error.retry_after is not None
+        if not is_asked_for and left > _LAST_ATTEMPT_SECONDS:
+            pause = min(pause, left - _LAST_ATTEMPT_SECONDS)
+        is_over = self._count >= servers.retry.attempts + len(servers.urls) - 1 or pause >= left
         if is_over or not may_repeat(error, is_repeatable=is_repeatable, is_to_node=servers.are_nodes):
             return None
         return pause
+
+    def _note_outcome(self, error: TesseraError) -> None:
+        """Once an attempt may have been done, that holds for the whole call."""
+        self._may_be_done |= not may_repeat(error, is_repeatable=False, is_to_node=self._servers.are_nodes)
+        if self._may_be_done and self._servers.are_nodes:
+            self._repeat_until = min(self._repeat_until, self._begun + _REPUBLISH_SECONDS_MAX)
+        if self._may_be_done and isinstance(error, TransportError):
+            error.never_sent = False

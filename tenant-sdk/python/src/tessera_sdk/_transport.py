@@ -14,38 +14,53 @@ from tessera_sdk._response import Head
 from tessera_sdk._retry import Attempts, Servers
 
 T = TypeVar("T")
+ClientT = TypeVar("ClientT", httpx.Client, httpx.AsyncClient)
 
 # The largest body that is read whole. The largest page of the API is far smaller.
 _BODY_BYTES_MAX = 16 << 20
 _HEADERS = {"User-Agent": "tessera-sdk-python"}
 
 
+def _own_clients(kind: type[ClientT]) -> tuple[ClientT, ClientT]:
+    """A client for calls, which take turns at httpx's 100 connections, and one for streams and downloads.
+
+    Those keep their connections for as long as the program likes, so nothing may wait for one of them.
+    """
+    tls = httpx.create_ssl_context()
+    calls = kind(headers=_HEADERS, verify=tls)
+    limits = httpx.Limits(max_connections=None, max_keepalive_connections=0)
+    return calls, kind(headers=_HEADERS, verify=tls, cookies=calls.cookies.jar, limits=limits)
+
+
 class Transport:
     def __init__(self, servers: Servers, http: httpx.Client | None) -> None:
         self.servers = servers
-        self._http = http or httpx.Client(headers=_HEADERS)
+        self._http, self._streaming = (http, http) if http else _own_clients(httpx.Client)
         self._owns_http = http is None
 
     def send(self, call: Call, read: Callable[[Head, bytes], T]) -> T:
         """Makes a call whose response is read whole."""
-        return self.open(call, lambda body: read(body.head, body.read_all()))
+        return self._call(self._http, call, lambda body: read(body.head, body.read_all()))
 
     def open(self, call: Call, begin: Callable[["Body"], T]) -> T:
         """Makes a call. `begin` is part of each attempt. A body that it leaves unread is the caller's to close."""
+        return self._call(self._streaming, call, begin)
+
+    def _call(self, http: httpx.Client, call: Call, begin: Callable[["Body"], T]) -> T:
         attempts = Attempts(self.servers, call)
         while True:
             try:
-                return self._attempt(attempts, begin)
+                return self._attempt(http, attempts, begin)
             except TesseraError as error:
                 if (pause := attempts.pause_after(error)) is None:
                     raise
             time.sleep(pause)
 
-    def _attempt(self, attempts: Attempts, begin: Callable[["Body"], T]) -> T:
-        request = attempts.next_request(self._http)
+    def _attempt(self, http: httpx.Client, attempts: Attempts, begin: Callable[["Body"], T]) -> T:
+        request = attempts.next_request(http)
         with _transport_errors(str(request.url)):
             # A redirect would carry the body to wherever it points.
-            body = Body(self._http.send(request, stream=True, follow_redirects=False), attempts)
+            body = Body(http.send(request, stream=True, follow_redirects=False), attempts)
         try:
             if not body.is_success:
                 raise body.head.refusal(body.read_all())
@@ -57,34 +72,40 @@ class Transport:
     def close(self) -> None:
         if self._owns_http:
             self._http.close()
+            self._streaming.close()
 
 
 class AsyncTransport:
     def __init__(self, servers: Servers, http: httpx.AsyncClient | None) -> None:
         self.servers = servers
-        self._http = http or httpx.AsyncClient(headers=_HEADERS)
+        self._http, self._streaming = (http, http) if http else _own_clients(httpx.AsyncClient)
         self._owns_http = http is None
 
     async def send(self, call: Call, read: Callable[[Head, bytes], T]) -> T:
         async def read_whole(body: AsyncBody) -> T:
             return read(body.head, await body.read_all())
 
-        return await self.open(call, read_whole)
+        return await self._call(self._http, call, read_whole)
 
     async def open(self, call: Call, begin: Callable[["AsyncBody"], Awaitable[T]]) -> T:
+        return await self._call(self._streaming, call, begin)
+
+    async def _call(self, http: httpx.AsyncClient, call: Call, begin: Callable[["AsyncBody"], Awaitable[T]]) -> T:
         attempts = Attempts(self.servers, call)
         while True:
             try:
-                return await self._attempt(attempts, begin)
+                return await self._attempt(http, attempts, begin)
             except TesseraError as error:
                 if (pause := attempts.pause_after(error)) is None:
                     raise
             await asyncio.sleep(pause)
 
-    async def _attempt(self, attempts: Attempts, begin: Callable[["AsyncBody"], Awaitable[T]]) -> T:
-        request = attempts.next_request(self._http)
+    async def _attempt(
+        self, http: httpx.AsyncClient, attempts: Attempts, begin: Callable[["AsyncBody"], Awaitable[T]]
+    ) -> T:
+        request = attempts.next_request(http)
         with _transport_errors(str(request.url)):
-            body = AsyncBody(await self._http.send(request, stream=True, follow_redirects=False), attempts)
+            body = AsyncBody(await http.send(request, stream=True, follow_redirects=False), attempts)
         try:
             if not body.is_success:
                 raise body.head.refusal(await body.read_all())
@@ -96,6 +117,7 @@ class AsyncTransport:
     async def aclose(self) -> None:
         if self._owns_http:
             await self._http.aclose()
+            await self._streaming.aclose()
 
 
 class _BaseBody:
@@ -163,6 +185,9 @@ class AsyncBody(_BaseBody):
 def _transport_errors(url: str) -> Iterator[None]:
     try:
         yield
+    except httpx.PoolTimeout as error:
+        reason = "all connections are in use; pass an http_client whose limits have more max_connections"
+        raise TransportError(url, reason, never_sent=True) from error
     except httpx.RequestError as error:
-        never_sent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout)
+        never_sent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout)
         raise TransportError(url, str(error) or type(error).__name__, never_sent) from error

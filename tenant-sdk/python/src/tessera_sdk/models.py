@@ -1,6 +1,7 @@
 # Written by tenant-sdk/generate. Do not edit.
 """The JSON values of the API. At run time they are plain dictionaries, which may have members that are not listed here."""
 
+from datetime import datetime
 from typing import Any, Generic, Literal, NotRequired, TypeAlias, TypedDict, TypeVar
 
 _Item = TypeVar("_Item")
@@ -87,7 +88,7 @@ DisplayName: TypeAlias = str
 class ApiKeyCreate(TypedDict):
     """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
 
-    expires_at: NotRequired[str | None]
+    expires_at: NotRequired[datetime | str | None]
     """A time in the future from which it is refused."""
     name: DisplayName
     """For people. 1 to 128 characters."""
@@ -242,7 +243,7 @@ class BanPut(TypedDict):
     """IP addresses, or networks such as `192.0.2.0/24`; at most 50."""
     client_ids: NotRequired[list[str]]
     """Whole client identifiers; at most 50."""
-    expires_at: NotRequired[str | None]
+    expires_at: NotRequired[datetime | str | None]
     """When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is
     deleted.
     """
@@ -975,7 +976,7 @@ class EventResend(TypedDict):
 
     after: NotRequired[str]
     """Behind the event with this `cursor`."""
-    from_time: NotRequired[str]
+    from_time: NotRequired[datetime | str]
     """At the first event of this time or later."""
 
 
@@ -1538,13 +1539,13 @@ class NewMessage(TypedDict):
 
     content_type: NotRequired[str | None]
     """The Content Type of MQTT 5."""
-    correlation_data: NotRequired[str | None]
+    correlation_data: NotRequired[bytes | str | None]
     """The Correlation Data of MQTT 5, as text."""
     correlation_data_base64: NotRequired[str | None]
     """The same in Base64, in place of `correlation_data`."""
     expiry_seconds: NotRequired[int | None]
     """After this time it is not delivered any more."""
-    payload: NotRequired[str | None]
+    payload: NotRequired[bytes | str | None]
     """The payload as text. Give either this or `payload_base64`."""
     payload_base64: NotRequired[str | None]
     """The payload in Base64, with padding."""
@@ -1784,7 +1785,7 @@ class OrganizationCreate(TypedDict):
 class OrganizationKeyCreate(TypedDict):
     """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
 
-    expires_at: NotRequired[str | None]
+    expires_at: NotRequired[datetime | str | None]
     """A time in the future from which it is refused."""
     name: DisplayName
     """For people. 1 to 128 characters."""
@@ -2044,7 +2045,7 @@ class PlatformInvitationCreate(TypedDict):
 class PlatformKeyCreate(TypedDict):
     """A new API key. It can neither have a scope that its creator lacks, nor outlive the key that creates it."""
 
-    expires_at: NotRequired[str | None]
+    expires_at: NotRequired[datetime | str | None]
     """A time in the future from which it is refused."""
     name: DisplayName
     """For people. 1 to 128 characters."""
@@ -2483,13 +2484,13 @@ class RetainedMessagePut(TypedDict):
 
     content_type: NotRequired[str | None]
     """The Content Type of MQTT 5."""
-    correlation_data: NotRequired[str | None]
+    correlation_data: NotRequired[bytes | str | None]
     """The Correlation Data of MQTT 5, as text."""
     correlation_data_base64: NotRequired[str | None]
     """The same in Base64, in place of `correlation_data`."""
     expiry_seconds: NotRequired[int | None]
     """After this time it is removed."""
-    payload: NotRequired[str | None]
+    payload: NotRequired[bytes | str | None]
     """The payload as text; not empty. Give either this or `payload_base64`."""
     payload_base64: NotRequired[str | None]
     """The payload in Base64, with padding."""
@@ -3232,7 +3233,7 @@ class NewRequest(TypedDict):
 
     topic: str
     """The topic name. It has no wildcard, and does not begin with `$SYS`."""
-    payload: NotRequired[str]
+    payload: NotRequired[bytes | str]
     """The payload as text. Give either this or `payload_base64`."""
     payload_base64: NotRequired[str]
     """The payload in Base64, with padding."""
@@ -3271,7 +3272,7 @@ class MessageOptions(TypedDict):
 
     content_type: NotRequired[str | None]
     """The Content Type of MQTT 5."""
-    correlation_data: NotRequired[str | None]
+    correlation_data: NotRequired[bytes | str | None]
     """The Correlation Data of MQTT 5, as text."""
     correlation_data_base64: NotRequired[str | None]
     """The same in Base64, in place of `correlation_data`."""

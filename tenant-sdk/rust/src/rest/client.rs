@@ -33,7 +33,7 @@ struct Inner {
     origin: String,
     caller: Caller,
     deadline: Duration,
-    retry: RetryPolicy,
+    retry: Option<RetryPolicy>,
 }
 
 /// How requests say who sends them.
@@ -65,7 +65,7 @@ impl Client {
     pub(crate) async fn send(&self, request: Request) -> Result<Response, Error> {
         let send = |left| self.send_once(&request, left);
         with_retries(
-            self.inner.retry,
+            self.inner.retry.unwrap_or_default(),
             self.inner.deadline,
             request.repeat(),
             send,
@@ -73,11 +73,18 @@ impl Client {
         .await
     }
 
+    /// Asks how the server is now. So it does not wait for a restart, unless the client has a policy of its own.
+    pub(super) async fn probe(&self, request: Request) -> Result<Response, Error> {
+        let retry = self.inner.retry.unwrap_or(RetryPolicy::QUICK);
+        let send = |left| self.send_once(&request, left);
+        with_retries(retry, self.inner.deadline, request.repeat(), send).await
+    }
+
     /// Returns when a successful response begins.
     pub(crate) async fn stream(&self, request: Request) -> Result<StreamedBody, Error> {
         let send = |left| self.stream_once(&request, left);
         with_retries(
-            self.inner.retry,
+            self.inner.retry.unwrap_or_default(),
             self.inner.deadline,
             request.repeat(),
             send,
@@ -94,6 +101,7 @@ impl Client {
     pub(super) fn pause_of_stream(&self, failures: u32, error: &Error) -> Option<Duration> {
         self.inner
             .retry
+            .unwrap_or_default()
             .backoff((failures, Repeat::Always), error, jitter())
     }
 

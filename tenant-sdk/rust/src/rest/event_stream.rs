@@ -198,7 +198,7 @@ impl Connection {
     }
 
     fn parse<T: DeserializeOwned>(&self, data: &str) -> Result<T, Error> {
-        serde_json::from_str(data).map_err(|error| self.unexpected(error.to_string()))
+        crate::json::read(data.as_bytes()).map_err(|error| self.unexpected(error.to_string()))
     }
 
     fn unexpected(&self, detail: String) -> Error {

@@ -183,7 +183,7 @@ impl NodeClient {
         deadline: Duration,
     ) -> Result<T, Error> {
         let repeat = match request.repeat() {
-            Repeat::Always => Repeat::Always,
+            Repeat::Always | Repeat::WhileRemembered => Repeat::WhileRemembered,
             Repeat::IfNotDone | Repeat::IfNotPublished => Repeat::IfNotPublished,
         };
         let send = |left| self.inner.send_once(&request, left);

@@ -1,11 +1,17 @@
 //! When a request is sent again, and after how long. Time and random numbers are arguments.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use tessera_api_types::ErrorCode;
 use tokio::time::Instant;
 
 use super::error::Error;
+
+/// A pause is cut short so that the attempt after it has this much time.
+const LAST_ATTEMPT_TIME: Duration = Duration::from_secs(1);
+/// Nodes remember an idempotency key for a minute. A repetition that comes later would be delivered again.
+const REPUBLISH_WINDOW: Duration = Duration::from_secs(50);
 
 /// How often a client repeats a request, and how long it pauses.
 ///
@@ -18,7 +24,8 @@ use super::error::Error;
 /// - a publish, which could be delivered twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
-    /// How often a request is sent at most, the first time included. Default 4; 1 never repeats.
+    /// How often a request is sent at most, the first time included; 1 never repeats. Default 100, so that it is
+    /// the deadline which ends a call.
     pub attempts_max: u32,
     /// The first pause is a random part of this; it doubles each time.
     /// Default 100 ms.
@@ -30,9 +37,8 @@ pub struct RetryPolicy {
 impl Default for RetryPolicy {
     fn default() -> Self {
         Self {
-            attempts_max: 4,
-            pause_first: Duration::from_millis(100),
-            pause_max: Duration::from_secs(5),
+            attempts_max: 100,
+            ..Self::QUICK
         }
     }
 }
@@ -46,9 +52,18 @@ pub(crate) enum Repeat {
     IfNotDone,
     /// The same for a request to a node, where each 503 says so.
     IfNotPublished,
+    /// At any time while the nodes remember its idempotency key.
+    WhileRemembered,
 }
 
 impl RetryPolicy {
+    /// Four attempts, which end within a second if nothing listens. It is for programs that a person waits for.
+    pub const QUICK: Self = Self {
+        attempts_max: 4,
+        pause_first: Duration::from_millis(100),
+        pause_max: Duration::from_secs(5),
+    };
+
     /// The pause before the next sending; `None` gives the error to the caller. `attempt` counts the
     /// sendings so far, `random` is uniform over its range, `left` is what remains of the deadline.
     pub(crate) fn pause(
@@ -58,7 +73,10 @@ impl RetryPolicy {
         random: u32,
         left: Duration,
     ) -> Option<Duration> {
-        let pause = self.backoff((attempt, repeat), error, random)?;
+        let mut pause = self.backoff((attempt, repeat), error, random)?;
+        if asked_for(error).is_none() && left > LAST_ATTEMPT_TIME {
+            pause = pause.min(left.saturating_sub(LAST_ATTEMPT_TIME));
+        }
         (attempt < self.attempts_max && pause < left).then_some(pause)
     }
 
@@ -76,15 +94,14 @@ impl RetryPolicy {
 }
 
 fn may_help(error: &Error, repeat: Repeat) -> bool {
+    let is_harmless = matches!(repeat, Repeat::Always | Repeat::WhileRemembered);
     match error {
         Error::Options(_) => false,
-        Error::Transport { never_sent, .. } => *never_sent || repeat == Repeat::Always,
-        Error::UnexpectedAnswer { status, .. } => {
-            matches!(status, 502..=504) && repeat == Repeat::Always
-        }
+        Error::Transport { never_sent, .. } => *never_sent || is_harmless,
+        Error::UnexpectedAnswer { status, .. } => matches!(status, 502..=504) && is_harmless,
         Error::Api(refusal) => match refusal.problem.status {
             // Some receivers may have got the message.
-            429 if refusal.problem.code == ErrorCode::LimitReached => repeat == Repeat::Always,
+            429 if refusal.problem.code == ErrorCode::LimitReached => is_harmless,
             // Refused before anything was done.
             429 => true,
             503 if refusal.problem.code == ErrorCode::Overloaded
@@ -93,7 +110,7 @@ fn may_help(error: &Error, repeat: Repeat) -> bool {
                 true
             }
             409 => refusal.problem.code == ErrorCode::IdempotencyInProgress,
-            408 | 500..=599 => repeat == Repeat::Always,
+            408 | 500..=599 => is_harmless,
             _ => false,
         },
     }
@@ -111,6 +128,54 @@ fn part(ceiling: Duration, random: u32) -> Duration {
     ceiling.mul_f64(f64::from(random) / f64::from(u32::MAX))
 }
 
+/// The attempts of one call. Its times count from the start of the call.
+struct Attempts {
+    retry: RetryPolicy,
+    repeat: Repeat,
+    /// No attempt begins after this.
+    until: Duration,
+    count: u32,
+    may_be_done: bool,
+}
+
+impl Attempts {
+    const fn new(retry: RetryPolicy, repeat: Repeat, until: Duration) -> Self {
+        Self {
+            retry,
+            repeat,
+            until,
+            count: 0,
+            may_be_done: false,
+        }
+    }
+
+    /// The pause after an attempt that has failed `during` this time, or the error of the call.
+    fn pause_after(
+        &mut self,
+        mut error: Error,
+        during: Range<Duration>,
+        random: u32,
+    ) -> Result<Duration, Error> {
+        self.count += 1;
+        let unrepeatable = match self.repeat {
+            Repeat::Always | Repeat::IfNotDone => Repeat::IfNotDone,
+            Repeat::WhileRemembered | Repeat::IfNotPublished => Repeat::IfNotPublished,
+        };
+        self.may_be_done |= !may_help(&error, unrepeatable);
+        if self.may_be_done && self.repeat == Repeat::WhileRemembered {
+            self.until = self.until.min(during.start + REPUBLISH_WINDOW);
+        }
+        if let Error::Transport { never_sent, .. } = &mut error {
+            *never_sent &= !self.may_be_done;
+        }
+        let left = self.until.saturating_sub(during.end);
+        let pause = self
+            .retry
+            .pause((self.count, self.repeat), &error, random, left);
+        pause.ok_or(error)
+    }
+}
+
 /// `attempt` is given the time that is left of the deadline.
 pub(super) async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
     retry: RetryPolicy,
@@ -119,18 +184,14 @@ pub(super) async fn with_retries<T, F: Future<Output = Result<T, Error>>>(
     attempt: impl Fn(Duration) -> F,
 ) -> Result<T, Error> {
     let start = Instant::now();
-    let left = || deadline.saturating_sub(start.elapsed());
-    let mut attempts = 1;
+    let mut attempts = Attempts::new(retry, repeat, deadline);
     loop {
-        let error = match attempt(left()).await {
+        let begun = start.elapsed();
+        let pause = match attempt(deadline.saturating_sub(begun)).await {
             Ok(response) => return Ok(response),
-            Err(error) => error,
-        };
-        let Some(pause) = retry.pause((attempts, repeat), &error, jitter(), left()) else {
-            return Err(error);
+            Err(error) => attempts.pause_after(error, begun..start.elapsed(), jitter())?,
         };
         tokio::time::sleep(pause).await;
-        attempts += 1;
     }
 }
 
@@ -203,6 +264,34 @@ mod tests {
                 "{error:?}"
             );
         }
+    }
+
+    /// After how many seconds a call ends whose further connections are refused, and whether it says that nothing was sent.
+    fn outage(retry: RetryPolicy, repeat: Repeat, seconds: u64, first: Error) -> (u64, bool) {
+        let mut attempts = Attempts::new(retry, repeat, Duration::from_secs(seconds));
+        let (mut now, mut error) = (Duration::ZERO, first);
+        loop {
+            match attempts.pause_after(error, now..now, u32::MAX) {
+                Ok(pause) => now += pause,
+                Err(Error::Transport { never_sent, .. }) => return (now.as_secs(), never_sent),
+                Err(other) => panic!("{other}"),
+            }
+            error = lost(true);
+        }
+    }
+
+    #[test]
+    fn a_call_tries_until_its_last_second_unless_it_is_to_be_quick() {
+        let end = |retry| outage(retry, Repeat::IfNotDone, 30, lost(true));
+        assert_eq!(end(RetryPolicy::default()), (29, true));
+        assert_eq!(end(RetryPolicy::QUICK), (0, true));
+    }
+
+    #[test]
+    fn a_publish_that_may_be_done_is_not_repeated_after_the_nodes_forget_its_key() {
+        let end = |first| outage(RetryPolicy::default(), Repeat::WhileRemembered, 120, first);
+        assert_eq!(end(lost(false)), (49, false));
+        assert_eq!(end(lost(true)), (119, true));
     }
 
     #[test]

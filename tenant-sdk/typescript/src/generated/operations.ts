@@ -1,5 +1,6 @@
 // Written by tenant-sdk/generate. Do not edit.
 
+import type { WithDates, WithPayload } from "../body.js";
 import type { Call, CallOptions } from "../call.js";
 import { Download } from "../download.js";
 import { Pager } from "../pager.js";
@@ -447,7 +448,7 @@ export class Operations {
    */
   createOrganizationApiKey(
     organization: string,
-    body: models.OrganizationKeyCreate,
+    body: WithDates<models.OrganizationKeyCreate, "expires_at">,
     options: CreateOrganizationApiKeyParams = {},
   ): Promise<Versioned<models.ApiKeyWithSecret>> {
     const call: Call = {
@@ -997,7 +998,7 @@ export class Operations {
    * `POST /v1/platform/api-keys`
    */
   createPlatformApiKey(
-    body: models.PlatformKeyCreate,
+    body: WithDates<models.PlatformKeyCreate, "expires_at">,
     options: CreatePlatformApiKeyParams = {},
   ): Promise<Versioned<models.ApiKeyWithSecret>> {
     const call: Call = {
@@ -2147,7 +2148,7 @@ export class Operations {
    */
   createApiKey(
     tenant: string,
-    body: models.ApiKeyCreate,
+    body: WithDates<models.ApiKeyCreate, "expires_at">,
     options: CreateApiKeyParams = {},
   ): Promise<Versioned<models.ApiKeyWithSecret>> {
     const call: Call = {
@@ -2323,7 +2324,12 @@ export class Operations {
    * @param tenant Its id or slug.
    * @param ban Its name.
    */
-  putBan(tenant: string, ban: string, body: models.BanPut, options: PutBanParams = {}): Promise<Versioned<models.Ban>> {
+  putBan(
+    tenant: string,
+    ban: string,
+    body: WithDates<models.BanPut, "expires_at">,
+    options: PutBanParams = {},
+  ): Promise<Versioned<models.Ban>> {
     const call: Call = {
       method: "PUT",
       path: ["v1", "tenants", tenant, "bans", ban],
@@ -3338,7 +3344,7 @@ export class Operations {
   resendEvents(
     tenant: string,
     eventWebhook: string,
-    body: models.EventResend,
+    body: WithDates<models.EventResend, "from_time">,
     options: ResendEventsParams = {},
   ): Promise<Result<undefined>> {
     const call: Call = {
@@ -3662,7 +3668,7 @@ export class Operations {
    */
   publishMessage(
     tenant: string,
-    body: models.NewMessage,
+    body: WithPayload<models.NewMessage>,
     options: PublishMessageParams = {},
   ): Promise<Result<models.PublishResult>> {
     const call: Call = {
@@ -4097,7 +4103,7 @@ export class Operations {
   putRetainedMessage(
     tenant: string,
     topic: string,
-    body: models.RetainedMessagePut,
+    body: WithPayload<models.RetainedMessagePut>,
     options: CallOptions = {},
   ): Promise<Result<undefined>> {
     const call: Call = {

@@ -1,7 +1,8 @@
 import { Link, useRouter } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useState } from "react";
-import { type SignInOptions, Tessera } from "tessera-sdk";
+import type { SignInOptions } from "tessera-sdk";
 import { changeCaller, useCallerRead } from "../../api/caller";
+import { newClient } from "../../api/client";
 import { type Search, searchLink, useSearchParam } from "../../api/search";
 import { useSignInOptions } from "../../parts/people/signInOptions";
 import { useDraft } from "../../ui/draft";
@@ -136,7 +137,7 @@ function KeySignIn({ isOnlyWay }: { isOnlyWay: boolean }): ReactNode {
       footer={!isOnlyWay && <WayLink way={{}}>Sign in with a password</WayLink>}
     >
       <Form
-        send={() => new Tessera({ url: location.origin, apiKey }).whoami()}
+        send={() => newClient(apiKey).whoami()}
         onDone={() => changeCaller(apiKey)}
         submit="Sign in"
         isForBrowser

@@ -24,7 +24,7 @@ pub struct ClientBuilder {
     authorities: Option<Vec<u8>>,
     caller: Caller,
     deadline: Duration,
-    retry: RetryPolicy,
+    retry: Option<RetryPolicy>,
 }
 
 impl Client {
@@ -36,7 +36,7 @@ impl Client {
             authorities: None,
             caller: Caller::Anonymous,
             deadline: DEADLINE_DEFAULT,
-            retry: RetryPolicy::default(),
+            retry: None,
         }
     }
 }
@@ -76,7 +76,7 @@ impl ClientBuilder {
     /// How often a call is repeated.
     #[must_use]
     pub const fn retry(mut self, retry: RetryPolicy) -> Self {
-        self.retry = retry;
+        self.retry = Some(retry);
         self
     }
 

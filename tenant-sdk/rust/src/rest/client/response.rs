@@ -54,7 +54,7 @@ impl Response {
     }
 
     pub(crate) fn json<T: DeserializeOwned>(self) -> Result<T, Error> {
-        serde_json::from_slice(&self.body).map_err(|error| Error::UnexpectedAnswer {
+        crate::json::read(&self.body).map_err(|error| Error::UnexpectedAnswer {
             status: self.status.as_u16(),
             detail: error.to_string(),
             url: self.url,

@@ -305,6 +305,30 @@ async fn a_server_that_is_not_there_is_told_in_one_line() {
 }
 
 #[tokio::test]
+async fn a_probe_does_not_wait_until_the_server_is_ready() {
+    let busy =
+        problem(ErrorCode::StoreUnavailable, "").replacen("\r\n", "\r\nretry-after: 0\r\n", 1);
+    let mut answers = vec![busy; 4];
+    answers.push(answer(200, "", ""));
+    let (other, _served) = serve(answers).await;
+    let client = Client::builder(other.address()).build().unwrap();
+    assert_eq!(client.is_ready().await.unwrap_err().status(), Some(503));
+    client.is_ready().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_list_of_events_tolerates_known_names_with_other_types() {
+    let page = r#"{"next_cursor":null,"data":[{"specversion":"1.0","id":"e1","source":"/","type":"tessera.future.v1",
+        "time":"2027-01-01T00:00:00Z","datacontenttype":"application/json","data":{"count":-1,"value":7}}]}"#;
+    let (client, _served) = serve(vec![answer(200, "", page)]).await;
+    let events = client.api().list_events("acme").collect(9).await.unwrap();
+    assert_eq!(
+        (events[0].data.count, events[0].data.value),
+        (None, Some(7))
+    );
+}
+
+#[tokio::test]
 async fn the_deadline_bounds_a_call_with_all_its_retries() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
