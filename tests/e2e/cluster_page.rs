@@ -1,5 +1,6 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
+mod config_file;
 mod dedicated;
 mod ephemeral;
 mod repair;
@@ -243,6 +244,14 @@ impl Operator {
         assert!(refused.contains(why), "{refused}");
     }
 
+    async fn fail_to_start(&mut self, machine: u8) {
+        let port = self.configure(machine).port;
+        let _taken = std::net::TcpListener::bind(("127.0.0.1", port)).unwrap();
+        let refused = self.run(machine, "--join", &[]).await.unwrap_err();
+        assert!(refused.contains("cannot listen"), "{refused}");
+        assert_eq!(self.cluster().await.members.len(), self.running.len());
+    }
+
     async fn look_and_move_a_leader(&mut self) {
         let range = self.cluster().await.ranges.remove(0);
         let other = range
@@ -283,7 +292,14 @@ impl Operator {
         assert!(refused.contains("the node answers"), "{refused}");
         self.stop(1, Signal::KILL).await;
         self.run(0, "cluster remove", &[&node]).await.unwrap();
+        let cluster = self.cluster().await;
+        assert_eq!(cluster.ranges_at_risk, Some(cluster.ranges.len() as u64));
+        let status = self.command(0, "cluster status", &[]).output().await;
+        assert!(text(&status.unwrap().stderr).contains("would stop if one more node failed"));
+        self.run(0, "rotate-key", &[]).await.unwrap();
+        self.assert_cannot_join(1, "have another cluster key").await;
         self.add(&[4, 5]).await;
+        assert_eq!(self.cluster().await.ranges_at_risk, Some(0));
         let is_spread = async || {
             let Cluster {
                 members, ranges, ..
@@ -357,6 +373,7 @@ async fn every_command_of_the_page_works_and_no_message_is_lost() {
         .await;
     operator.upgrade().await;
     operator.add(&[2, 3]).await;
+    operator.fail_to_start(7).await;
     operator.publish_through_each_node().await;
     operator.run(0, "rotate-key", &[]).await.unwrap();
     operator

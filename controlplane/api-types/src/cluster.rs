@@ -12,7 +12,12 @@ pub struct Cluster {
     /// of the members. This version knows the levels up to 5.
     pub level: u16,
     /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
+    /// Dispensable members do not count.
     pub is_settled: bool,
+    /// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing if a node of
+    /// release 0.3.0 or earlier has answered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ranges_at_risk: Option<u64>,
     /// All nodes that belong to the cluster, or did.
     pub members: Vec<ClusterMember>,
     /// The ranges of which a member that answers has a replica.
@@ -22,6 +27,10 @@ pub struct Cluster {
 /// A member of a cluster. Its figures are 0 if it does not answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "these are the fields of its JSON"
+)]
 pub struct ClusterMember {
     /// Its id: a number of 64 bits, as text.
     pub node: String,
@@ -31,6 +40,9 @@ pub struct ClusterMember {
     pub state: MemberState,
     /// Whether it has answered.
     pub is_reachable: bool,
+    /// Whether it is down, and no range has a replica on it. Replacing the cluster's key removes such a member.
+    #[serde(default)]
+    pub is_dispensable: bool,
     /// The version of its program.
     pub version: String,
     /// The highest level at which it can work.

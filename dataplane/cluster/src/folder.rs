@@ -79,11 +79,11 @@ impl MemberFolder {
             .stored_members()?
             .into_iter()
             .find(|(one, _)| *one == node);
-        let former = former.map_or(0, |(_, own)| own.record.life.incarnation);
-        Ok(Life::new(
-            incarnation.max(Incarnation(former.saturating_add(1))),
+        let former = former.map_or(0, |(_, own)| own.record.life.disk_version);
+        Ok(Life {
+            disk_version: incarnation.0.max(former.saturating_add(1)),
             start,
-        ))
+        })
     }
 
     /// The former address of this folder's node, if a process there proves to be that node. Then this folder is a copy.

@@ -87,7 +87,7 @@ fn write(frames: &[Frame]) -> Vec<u8> {
 /// Inputs that [`check`] accepts.
 pub fn seeds() -> Vec<Vec<u8>> {
     let life = Life {
-        incarnation: 3,
+        disk_version: 3,
         start: 4,
     };
     let hello = Hello {

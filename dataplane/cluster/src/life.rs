@@ -10,15 +10,15 @@ use tessera_tenancy::{Incarnation, NodeId};
 
 /// One run of a node's process.
 ///
-/// A restored disk counts incarnations again that it has used before. The number that each start draws
-/// tells such runs apart. The incarnation also grows while the node writes, so a disk snapshot of the
+/// A restored disk counts versions again that it has used before. The number that each start draws
+/// tells such runs apart. Unlike the [`Incarnation`], the version also grows while the node writes, so a disk snapshot of the
 /// last run counts one again, too.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Life {
     /// Larger at each start, and after each [advance](crate::Membership::advance_life).
-    pub incarnation: u64,
+    pub disk_version: u64,
     /// Drawn at each start.
     pub start: u64,
 }
@@ -29,33 +29,33 @@ const ADVANCE_MIN: u64 = 1 << 20;
 impl Life {
     /// What is known of a node that was removed. No run continues it.
     pub(crate) const REMOVED: Self = Self {
-        incarnation: u64::MAX,
+        disk_version: u64::MAX,
         start: u64::MAX,
     };
 
-    /// The same run with a larger incarnation. It follows the date, so that a restored disk which a majority has taken back and
+    /// The same run with a larger disk version. It follows the date, so that a restored disk which a majority has taken back and
     /// written to is not refused later: that would stop the history that the cluster has gone on with.
-    pub(crate) fn advanced(self, since_epoch: Duration) -> Self {
+    pub fn advanced(self, since_epoch: Duration) -> Self {
         let micros = u64::try_from(since_epoch.as_micros()).unwrap_or(0);
         Self {
-            incarnation: micros.max(self.incarnation.saturating_add(ADVANCE_MIN)),
+            disk_version: micros.max(self.disk_version.saturating_add(ADVANCE_MIN)),
             ..self
         }
     }
 
-    /// A new run with this incarnation. `start` is a random number.
+    /// A new run whose disk version is its incarnation, as before the first advance. `start` is a random number.
     pub const fn new(incarnation: Incarnation, start: u64) -> Self {
         Self {
-            incarnation: incarnation.0,
+            disk_version: incarnation.0,
             start,
         }
     }
 
     /// Whether a node in this run can be the one that was in the `known` run before, with the same
     /// disk.
-    pub(crate) const fn continues(self, known: Self) -> bool {
-        self.incarnation > known.incarnation
-            || (self.incarnation == known.incarnation && self.start == known.start)
+    pub const fn continues(self, known: Self) -> bool {
+        self.disk_version > known.disk_version
+            || (self.disk_version == known.disk_version && self.start == known.start)
     }
 }
 
@@ -70,10 +70,11 @@ pub enum Outdated {
 
 /// The newest run of each node that this one has heard of.
 #[derive(Debug, Default)]
-pub(crate) struct KnownLives(Mutex<HashMap<NodeId, Life>>);
+pub struct KnownLives(Mutex<HashMap<NodeId, Life>>);
 
 impl KnownLives {
-    pub(crate) fn get(&self, node: NodeId) -> Life {
+    /// The default, which every run continues, if nothing was heard.
+    pub fn get(&self, node: NodeId) -> Life {
         self.0.lock().get(&node).copied().unwrap_or_default()
     }
 
@@ -84,7 +85,7 @@ impl KnownLives {
 
     /// Notes a run. `false`: a newer one is known.
     #[must_use]
-    pub(crate) fn admit(&self, node: NodeId, life: Life) -> bool {
+    pub fn admit(&self, node: NodeId, life: Life) -> bool {
         let mut lives = self.0.lock();
         let known = lives.entry(node).or_default();
         if life.continues(*known) {
@@ -92,7 +93,7 @@ impl KnownLives {
             return true;
         }
         // A call can arrive after the news that its sender has advanced.
-        life.start == known.start && known.incarnation - life.incarnation >= ADVANCE_MIN
+        life.start == known.start && known.disk_version - life.disk_version >= ADVANCE_MIN
     }
 }
 
@@ -103,7 +104,10 @@ mod tests {
     #[test]
     fn a_node_with_a_restored_disk_is_not_admitted() {
         let lives = KnownLives::default();
-        let life = |incarnation, start| Life { incarnation, start };
+        let life = |disk_version, start| Life {
+            disk_version,
+            start,
+        };
         for (admitted, life) in [
             (true, life(4, 70)),
             (true, life(4, 70)),

@@ -190,9 +190,9 @@ impl Membership {
     }
 }
 
-fn without_incarnation(status: &MemberStatus) -> MemberStatus {
+fn without_disk_version(status: &MemberStatus) -> MemberStatus {
     let mut status = status.clone();
-    status.member.record.life.incarnation = 0;
+    status.member.record.life.disk_version = 0;
     status
 }
 
@@ -375,8 +375,8 @@ impl Inner {
             // Lives advance every few seconds, which concerns nobody who watches the members.
             let is_news = !former
                 .iter()
-                .map(without_incarnation)
-                .eq(members.iter().map(without_incarnation));
+                .map(without_disk_version)
+                .eq(members.iter().map(without_disk_version));
             *former = members;
             is_news
         });

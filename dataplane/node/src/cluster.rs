@@ -3,6 +3,7 @@
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
+//! - `locked_out`: ends a node that has missed a replacement of the key.
 //! - `threads`: where the link and Raft run. `writes` lets the others notice an older copy of this disk.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status` and `tenant_placement`:
 //!   what operators see.
@@ -13,6 +14,7 @@ mod forward;
 mod golden;
 mod layout;
 mod leave;
+mod locked_out;
 mod member_info;
 mod operator;
 mod requests;
@@ -39,8 +41,10 @@ use tessera_cluster::{
     Membership, Service, TlsError,
 };
 use tessera_config::Config;
-use tessera_frontend::{Frontend, Stores, StoresError};
-use tessera_shard::{Engine, NodeIdentity, OpenError, Role, Slots, StoreKind};
+use tessera_frontend::{Frontend, OpeningStores, Stores, StoresError};
+use tessera_shard::{
+    Engine, IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity, OpenError, Role, Slots, StoreKind,
+};
 use tessera_tenancy::{ClusterId, NodeId, TenantId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -49,6 +53,7 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::catch_up::{CatchUp, Ports};
 use self::forward::ConnectionForwarder;
+use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
 pub(crate) use self::member_info::Disk;
 use self::member_info::{MemberInfo, OwnMemberInfo};
@@ -57,7 +62,7 @@ pub(crate) use self::requests::OperatorRequests;
 use self::serving::Serving;
 use self::threads::ClusterThreads;
 pub(crate) use self::view::ClusterView;
-use crate::acceptance::Acceptance;
+use crate::acceptance::{Acceptance, Verdict};
 use crate::load::DevicesLoad;
 
 /// How long the last message of a node that leaves may travel. If it is lost, an operator has to remove the node.
@@ -152,6 +157,14 @@ pub enum ClusterError {
         "this node runs already, at {0}: its data folder is in use by another process, or was copied. Let a new node join with an empty folder"
     )]
     RunsAlready(String),
+    /// The node has missed a replacement of the key.
+    #[error(
+        "the other members have another cluster key: it was replaced after this node was removed, or they have begun a new cluster. Let this node join again with an empty folder and a new token"
+    )]
+    LockedOut,
+    /// The identity of a new node was not stored.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
     /// Members of the cluster may not know ephemeral nodes.
     #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::EPHEMERAL_NODES.0)]
     LevelTooLowForEphemeral(ClusterLevel),
@@ -203,6 +216,21 @@ pub(crate) async fn join(
     let admission = tessera_cluster::join(&options.through, &token).await?;
     MemberFolder::new(data_dir).store(&admission)?;
     Ok(admission.cluster)
+}
+
+/// Stores the identity of a new node, with a random id. Without a `cluster`, it begins a new one.
+pub(crate) fn create_identity(
+    data_dir: &Path,
+    cluster: Option<ClusterId>,
+) -> Result<NodeIdentity, ClusterError> {
+    let mut random = [0; IDENTITY_RANDOM_LEN];
+    getrandom::fill(&mut random).map_err(ClusterError::Random)?;
+    if let Some(cluster) = cluster {
+        // The last bytes name the cluster.
+        let cluster = cluster.as_bytes();
+        random[IDENTITY_RANDOM_LEN - cluster.len()..].copy_from_slice(cluster);
+    }
+    Ok(NodeIdentity::create(data_dir, random)?)
 }
 
 /// Forgets that a node began to join a cluster, but never did.
@@ -351,9 +379,8 @@ impl ClusterMember {
         )
     }
 
-    /// Opens the stores, once the engine [answers other nodes](Self::open). `None`: the node was told to leave before it
-    /// had its first replicas.
-    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<Option<Stores>, StoresError> {
+    /// Opens the stores, once the engine [answers other nodes](Self::open).
+    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<OpeningStores, StoresError> {
         let mut remote = Vec::new();
         for kind in self.info.get().remote_stores {
             // The first node has made the ranges of all stores, whatever its roles are.
@@ -364,11 +391,25 @@ impl ClusterMember {
         self.info
             .change(|info| info.remote_stores.clone_from(&remote));
         let layouts = self.view.layouts.clone();
-        let opening = Stores::open_with_remote(engine, &remote, layouts).await?;
+        Stores::open_with_remote(engine, &remote, layouts).await
+    }
+
+    /// `None`: the node was told to leave before it had its first replicas.
+    pub(crate) async fn until_first_replicas(
+        &self,
+        engine: &Engine,
+        opening: OpeningStores,
+    ) -> Result<Option<Stores>, ClusterError> {
         tokio::select! {
             stores = opening.until_first_replicas() => Ok(Some(stores)),
             () = leave::until_left_unstarted(&self.view, engine) => Ok(None),
+            error = until_excluded(&self.link, &self.membership, || true) => Err(error),
         }
+    }
+
+    /// Returns when the other members will never talk to this node again.
+    pub(crate) async fn until_excluded(&self, acceptance: &Acceptance) -> ClusterError {
+        until_excluded(&self.link, &self.membership, || is_refused(acceptance)).await
     }
 
     /// A function that returns the members whose clocks count. Ephemeral ones do not, because there may be many with the same
@@ -423,15 +464,31 @@ impl ServingMember {
     /// takes no more devices.
     pub(crate) async fn until_over(&self, ports: &CancellationToken) -> Result<(), ClusterError> {
         let (membership, level_max) = (&self.requests.membership, self.level_max);
-        let (mut outdated, mut members) = (membership.outdated(), membership.members());
+        let (acceptance, mut members) = (&self.requests.serving.acceptance, membership.members());
         let too_high = members.wait_for(|members| layout::level_of(members) > level_max);
         let too_high = too_high.map(|members| members.map(|members| layout::level_of(&members)));
         tokio::select! {
             () = leave::until_left(&self.requests.serving, membership, ports) => Ok(()),
-            Some(why) = outdated.wait_for(Option::is_some).map(|why| *why.ok()?) => Err(MembersError::from(why).into()),
+            error = until_excluded(&self.requests.link, membership, || is_refused(acceptance)) => Err(error),
             Ok(level) = too_high => Err(ClusterError::LevelTooHigh { level, level_max }),
         }
     }
+}
+
+async fn until_excluded(
+    link: &Link,
+    membership: &Membership,
+    cannot_serve: impl Fn() -> bool + Send,
+) -> ClusterError {
+    let mut outdated = membership.outdated();
+    tokio::select! {
+        Some(why) = outdated.wait_for(Option::is_some).map(|why| *why.ok()?) => MembersError::from(why).into(),
+        () = until_locked_out(link, membership, cannot_serve) => ClusterError::LockedOut,
+    }
+}
+
+fn is_refused(acceptance: &Acceptance) -> bool {
+    matches!(acceptance.verdict(), Verdict::Refused(_))
 }
 
 /// What a node says about itself when it starts.

@@ -52,6 +52,11 @@ pub(crate) struct ControlPlane {
 }
 
 impl ControlPlane {
+    /// Whether the check-ins have been failing.
+    pub(crate) fn is_down(&self) -> bool {
+        self.outage.is_failing()
+    }
+
     pub(crate) fn new(endpoint: Endpoint, key: FrameKey) -> Result<Self, reqwest::Error> {
         let http = endpoint.http().build()?;
         Ok(Self {

@@ -1,15 +1,12 @@
 //! Which node this is.
 
 use tessera_cluster::MemberFolder;
-use tessera_shard::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
+use tessera_shard::{IdentityError, NodeIdentity};
 
 use crate::cluster::{self, ClusterError};
 use crate::error::NodeError;
 use crate::options::NodeOptions;
 use crate::repair::{note_predecessors, remove_predecessors};
-
-/// The bytes of a new identity that name the cluster are the last ones.
-const CLUSTER_AT: usize = IDENTITY_RANDOM_LEN - 16;
 
 /// Returns the identity, unless another process has it. The members that this machine was before are removed.
 pub(crate) async fn open(options: &NodeOptions) -> Result<NodeIdentity, NodeError> {
@@ -34,9 +31,7 @@ async fn read_or_create(options: &NodeOptions) -> Result<NodeIdentity, NodeError
         Err(IdentityError::Missing { .. }) => {}
         opened => return Ok(opened?),
     }
-    let mut random = [0; IDENTITY_RANDOM_LEN];
-    getrandom::fill(&mut random).map_err(ClusterError::Random)?;
-    if let Some(member) = &options.cluster
+    let joined = if let Some(member) = &options.cluster
         && let Some(join) = &member.join
     {
         let cluster = cluster::join(data_dir, join).await?;
@@ -44,12 +39,13 @@ async fn read_or_create(options: &NodeOptions) -> Result<NodeIdentity, NodeError
             let noted = note_predecessors(data_dir, &member.advertise);
             noted.map_err(|error| NodeError::Setup(format!("{}: {error}", data_dir.display())))?;
         }
-        random[CLUSTER_AT..].copy_from_slice(cluster.as_bytes());
+        Some(cluster)
     } else if options.init_cluster {
         cluster::forget_joining(data_dir)?;
+        None
     } else {
         return Err(NodeError::NotInitialised(data_dir.clone()));
-    }
+    };
     // Written last: until then the next start does all of this again.
-    Ok(NodeIdentity::create(data_dir, random)?)
+    Ok(cluster::create_identity(data_dir, joined)?)
 }

@@ -23,7 +23,9 @@ use tracing::{error, warn};
 
 pub(crate) use self::predecessor::{note_predecessors, remove_predecessors};
 use self::redundancy::{Obstacle, Redundancy};
-pub(crate) use self::set_aside::{count_set_aside, finish_setting_aside};
+pub(crate) use self::set_aside::{
+    count_set_aside, finish_setting_aside, may_set_aside, set_file_aside,
+};
 use crate::cluster::{ClusterError, join_token};
 use crate::error::NodeError;
 use crate::options::NodeOptions;

@@ -1,5 +1,8 @@
 //! Starts a node, serves, and stops it. The parts stop in the reverse order of their start.
 
+mod before_joining;
+mod config_file;
+mod lost_config;
 mod open;
 mod ports;
 mod tasks;
@@ -67,6 +70,7 @@ async fn run_until(
     mut shutdown: BoxFuture<'static, ()>,
 ) -> Result<(), NodeError> {
     let _folder = use_ephemeral_folder(&mut options)?;
+    before_joining::check_options(&options)?;
     let damage = DamageMonitor::default();
     let Err(failure) = open_and_serve(&options, &damage, on_ready, &mut shutdown).await else {
         return Ok(());
@@ -90,12 +94,13 @@ async fn open_and_serve(
         () = shutdown.as_mut() => return Ok(()),
     };
     let Some(node) = node else { return Ok(()) };
-    let served = node.serve(options, on_ready, shutdown).await;
+    let served = node.configure_and_serve(options, on_ready, shutdown).await;
     node.engine.shutdown().await;
     if let Some(member) = &node.member {
         match served {
             Ok(Ending::Left) => member.leave().await,
-            Ok(Ending::Stopped) if options.is_ephemeral() => member.leave().await,
+            // Its next start is that of a new member, also after a failure.
+            _ if options.is_ephemeral() => member.leave().await,
             Ok(Ending::Stopped) | Err(_) => member.link.shutdown().await,
         }
     }
@@ -128,6 +133,25 @@ enum Ending {
 }
 
 impl Node {
+    async fn configure_and_serve(
+        &self,
+        options: &NodeOptions,
+        on_ready: fn(),
+        shutdown: &mut BoxFuture<'static, ()>,
+    ) -> Result<Ending, NodeError> {
+        tokio::select! {
+            fetched = self.fetch_lost_config(options) => fetched?,
+            () = shutdown.as_mut() => return Ok(Ending::Stopped),
+        }
+        match self.serve(options, on_ready, shutdown).await {
+            Err(NodeError::ConfigDisk) if self.config_damage.found().is_some() => {
+                config_file::set_aside(&options.data_dir)?;
+                Err(NodeError::MustRestart)
+            }
+            served => served,
+        }
+    }
+
     async fn serve(
         &self,
         options: &NodeOptions,
@@ -175,7 +199,7 @@ impl Node {
         let publisher = Arc::new(Publisher::new(frontend.clone()));
         self.start_requests(
             options,
-            control_plane,
+            control_plane.clone(),
             (&frontend, &publisher),
             &collectors,
             member.as_ref(),
@@ -201,6 +225,7 @@ impl Node {
             ending = until_over(member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
             () = repair::until_repairable(options, self.identity.node, self.engine.damage()) => Err(NodeError::MustRestart),
+            () = config_file::until_replaceable(&options.data_dir, &self.config_damage, control_plane) => Err(NodeError::ConfigDisk),
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
             cause = fenced.wait_for(Option::is_some) => Err(fence_error(cause.ok().as_deref())),
         };
@@ -307,13 +332,7 @@ impl Node {
         .map_err(|error| NodeError::Setup(error.to_string()))
     }
 
-    /// Starts the check-ins, and the sender of all other reports.
-    fn start_reports(
-        &self,
-        options: &NodeOptions,
-        control_plane: &ControlPlane,
-        tasks: &Tasks,
-    ) -> Reporter {
+    fn start_check_ins(&self, options: &NodeOptions, control_plane: &ControlPlane, tasks: &Tasks) {
         let check_ins = CheckInClient {
             control_plane: control_plane.clone(),
             identity: self.identity,
@@ -324,6 +343,16 @@ impl Node {
             acceptance: self.acceptance.clone(),
         };
         tasks.spawn_until_stop(check_ins.run());
+    }
+
+    /// Starts the check-ins, and the sender of all other reports.
+    fn start_reports(
+        &self,
+        options: &NodeOptions,
+        control_plane: &ControlPlane,
+        tasks: &Tasks,
+    ) -> Reporter {
+        self.start_check_ins(options, control_plane, tasks);
         let (reporter, sender) = ReportSender::new(
             control_plane.clone(),
             self.acceptance.clone(),

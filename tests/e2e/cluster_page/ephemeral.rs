@@ -44,11 +44,17 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     assert!(listed.contains("keeper"), "{listed}");
     operator.publish_through_each_node().await;
 
-    let killed = operator.member(2).await.node;
     operator.stop(2, Signal::KILL).await;
     drop(keeper);
     operator.publish_through_each_node().await;
-    operator.run(0, "cluster remove", &[&killed]).await.unwrap();
+    until("the killed node is known to be down", async || {
+        operator.member(2).await.is_dispensable
+    })
+    .await;
+    operator.settle().await;
+    operator.run(0, "rotate-key", &[]).await.unwrap();
+    assert_eq!(operator.member(2).await.state, MemberState::Removed);
+    operator.run(1, "--minutes", &[]).await.unwrap();
     // The same folder and address make a new member.
     operator.start(2, "--ephemeral").await;
     let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;

@@ -125,7 +125,7 @@ async fn put_cluster_level(
 
 /// Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
 ///
-/// The members agree on a new key first, so devices notice nothing. All members must answer.
+/// The members agree on a new key first, so devices notice nothing. All members must answer, except dispensable ones, which are removed.
 #[utoipa::path(delete, path = "/v1/platform/cluster/key", tag = "cluster",
     responses((status = 204, description = "No member accepts the old key any more")))]
 async fn replace_cluster_key(read: Read) -> Result<StatusCode, ApiError> {

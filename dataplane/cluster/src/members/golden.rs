@@ -12,7 +12,7 @@ use super::{COMPARE, DETECT, Member, Record, Standing, TELL};
 use crate::life::Life;
 
 const LIFE: Life = Life {
-    incarnation: 2,
+    disk_version: 2,
     start: 3,
 };
 const LEAVING: Standing = Standing::Member {
@@ -55,7 +55,7 @@ fn lists_of_members_have_the_released_bytes() {
 /// The library decides about these bytes, so an update of it could change them.
 #[test]
 fn detectors_greet_each_other_with_the_released_bytes() {
-    // The sender and its incarnation, the receiver, the kind, and in an answer the number of further members.
+    // The sender and foca's count of its refuted suspicions, the receiver, the kind, and in an answer the number of further members.
     const ANNOUNCE: &[u8] = &[1, 2, 3, 0, 0, 9, 0, 0, 0, 6];
     const FEED: &[u8] = &[9, 2, 3, 0, 0, 1, 2, 3, 0, 7, 0, 0];
     let detector = |node| Detector::new(NodeId(node), LIFE, StdRng::seed_from_u64(0));

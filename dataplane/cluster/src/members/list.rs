@@ -93,13 +93,23 @@ impl MemberList {
         if member.is_removed_ephemeral() {
             return false;
         }
-        let fits = self.members.len() < MEMBERS_MAX;
+        let fits = self.members.len() < MEMBERS_MAX || self.forget_oldest_removed();
         if fits {
             self.members.insert(node, member);
         } else {
             tracing::error!(%node, "the list of members is full");
         }
         fits
+    }
+
+    /// Frees the place of a removed ephemeral member, if there is one. A node that fails at each start leaves many.
+    fn forget_oldest_removed(&mut self) -> bool {
+        let oldest = self.removed_at.iter().min_by_key(|(_, since)| **since);
+        let Some((&node, _)) = oldest else {
+            return false;
+        };
+        self.removed_at.remove(&node);
+        self.members.remove(&node).is_some()
     }
 
     /// Drops the ephemeral members that were removed long ago. Returns whether there were any.
@@ -230,10 +240,13 @@ mod tests {
             1 => Just(Standing::Removed),
         ];
         (0..3_u64, 0..2_u64, 0..2_u8, standing).prop_map(
-            |(incarnation, start, changes, standing)| {
-                let life = Life { incarnation, start };
+            |(disk_version, start, changes, standing)| {
+                let life = Life {
+                    disk_version,
+                    start,
+                };
                 // A node writes each version of its record once.
-                let address = format!("host-{incarnation}-{start}:7882");
+                let address = format!("host-{disk_version}-{start}:7882");
                 Member {
                     record: Record {
                         life,
@@ -301,6 +314,23 @@ mod tests {
         assert_eq!(own.news_for(&other.versions()).len(), 1);
         other.merge(own.all());
         assert!(other.members.keys().eq([&permanent, &OWN]));
+    }
+
+    #[test]
+    fn a_full_list_gives_a_new_member_the_place_of_a_removed_ephemeral_one() {
+        let mut own = list();
+        let mut ephemeral = own.members[&OWN].clone();
+        ephemeral.record.info = br#"{"ephemeral":true}"#.into();
+        let member = |number| (NodeId(number), ephemeral.clone());
+        own.merge((100..).take(MEMBERS_MAX - 1).map(member).collect());
+        assert!(own.merge(vec![member(1)]).changed.is_empty());
+        for (second, node) in [(0, 101), (1, 100)] {
+            own.change(NodeId(node), MemberChange::Remove);
+            own.forget_removed(Duration::from_secs(second));
+        }
+        own.merge(vec![member(1)]);
+        let is_listed = [1, 100, 101].map(|node| own.members.contains_key(&NodeId(node)));
+        assert_eq!(is_listed, [true, true, false]);
     }
 
     proptest! {
@@ -372,7 +402,7 @@ mod tests {
         let mut own = list.all();
         own[0].1.record.life.start = 7;
         assert!(list.merge(own.clone()).is_outdated);
-        own[0].1.record.life.incarnation = 1;
+        own[0].1.record.life.disk_version = 1;
         assert!(list.merge(own).is_outdated);
         assert_eq!(list.members()[&OWN].record.life, Life::default());
     }
@@ -381,7 +411,7 @@ mod tests {
     fn the_stored_form_stays_as_it_is() {
         let record = Record {
             life: Life {
-                incarnation: 3,
+                disk_version: 3,
                 start: 200,
             },
             changes: 4,

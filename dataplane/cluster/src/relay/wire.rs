@@ -81,7 +81,7 @@ impl Request {
         out.put_u8(call.service.code());
         out.put_u64_le(caller.node.0);
         for life in [caller.life, caller.known_life] {
-            out.put_u64_le(life.incarnation);
+            out.put_u64_le(life.disk_version);
             out.put_u64_le(life.start);
         }
         out.put_u8(u8::try_from(relays.len()).unwrap_or(u8::MAX));
@@ -130,7 +130,7 @@ fn read_node(bytes: &mut Bytes) -> Option<NodeId> {
 
 fn read_life(bytes: &mut Bytes) -> Option<Life> {
     Some(Life {
-        incarnation: bytes.try_get_u64_le().ok()?,
+        disk_version: bytes.try_get_u64_le().ok()?,
         start: bytes.try_get_u64_le().ok()?,
     })
 }
@@ -154,7 +154,10 @@ mod golden {
     use super::*;
 
     fn call_through(relays: Vec<NodeId>) -> Request {
-        let life = |incarnation, start| Life { incarnation, start };
+        let life = |disk_version, start| Life {
+            disk_version,
+            start,
+        };
         let call = Call {
             to: NodeId(9),
             lane: Lane::Messages,

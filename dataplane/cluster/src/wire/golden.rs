@@ -66,7 +66,10 @@ fn frames_have_the_released_bytes() {
 #[test]
 fn a_hello_has_the_released_bytes_and_offers_the_released_protocol() {
     assert!(PROTOCOLS.contains(&1));
-    let life = |incarnation, start| Life { incarnation, start };
+    let life = |disk_version, start| Life {
+        disk_version,
+        start,
+    };
     for (lane, code) in [
         (Lane::Urgent, "01"),
         (Lane::Log, "02"),

@@ -66,7 +66,7 @@ impl Hello {
         out.put_slice(self.cluster.as_bytes());
         out.put_u64_le(self.node.0);
         for life in [self.life, self.known_life] {
-            out.put_u64_le(life.incarnation);
+            out.put_u64_le(life.disk_version);
             out.put_u64_le(life.start);
         }
         out.put_u8(lane_code(self.lane));
@@ -107,7 +107,7 @@ impl Hello {
 
 fn read_life(bytes: &mut &[u8]) -> Option<Life> {
     Some(Life {
-        incarnation: u64::from_le_bytes(take(bytes)?),
+        disk_version: u64::from_le_bytes(take(bytes)?),
         start: u64::from_le_bytes(take(bytes)?),
     })
 }
@@ -124,9 +124,9 @@ mod tests {
 
     const CLUSTER: ClusterId = ClusterId::from_bytes([5; 16]);
 
-    const fn life(incarnation: u64) -> Life {
+    const fn life(disk_version: u64) -> Life {
         Life {
-            incarnation,
+            disk_version,
             start: 7,
         }
     }

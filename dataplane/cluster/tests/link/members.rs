@@ -177,7 +177,7 @@ async fn a_snapshot_of_the_last_run_is_refused_by_a_member_that_has_heard_of_lat
         .member
         .record
         .life
-        .incarnation
+        .disk_version
         == 5
     {
         tokio::task::yield_now().await;

@@ -151,14 +151,17 @@ impl OperatorRequests {
     }
 
     async fn status(self: &Arc<Self>) -> Status {
-        let members = self.members();
+        let (members, reports) = (self.members(), self.reports().await);
+        Status::new(&members, &reports, &self.serving.view.layout())
+    }
+
+    async fn reports(self: &Arc<Self>) -> Reports {
         let this = Arc::clone(self);
         let ask = move |node: NodeId| {
             let this = Arc::clone(&this);
             async move { this.report_of(node).await }
         };
-        let reports = Reports::collect(self.nodes(), ask).await;
-        Status::new(&members, &reports, &self.serving.view.layout())
+        Reports::collect(self.nodes(), ask).await
     }
 
     async fn placement(self: &Arc<Self>, tenant: TenantId) -> TenantPlacement {
@@ -236,10 +239,26 @@ impl OperatorRequests {
         Ok(())
     }
 
-    async fn rotate_key(self: &Arc<Self>) -> Result<(), Refused> {
-        if let Some(down) = present(&self.members()).find(|member| !member.is_reachable) {
+    /// A member that misses a new key can never come back. Removes nobody unless all others are up, so a minority cannot do it.
+    async fn remove_dispensable(self: &Arc<Self>) -> Result<(), Refused> {
+        if present(&self.members()).all(|member| member.is_reachable) {
+            return Ok(());
+        }
+        let (reports, members) = (self.reports().await, self.members());
+        let dispensable = reports.dispensable(&members);
+        let mut needed = present(&members).filter(|member| !dispensable.contains(&member.node));
+        if let Some(down) = needed.find(|member| !member.is_reachable) {
             return Err(Refused::NoAnswer(down.node));
         }
+        for node in dispensable {
+            tracing::warn!(%node, "a member that is down and has no replica is removed, because it cannot get the new key");
+            self.membership.change(node, MemberChange::Remove);
+        }
+        Ok(())
+    }
+
+    async fn rotate_key(self: &Arc<Self>) -> Result<(), Refused> {
+        self.remove_dispensable().await?;
         // Only the member with the lowest id does it, so that the steps of two replacements never cross.
         if let Some(first) = self
             .nodes()

@@ -11,12 +11,14 @@ use serde::{Deserialize, Serialize};
 use tessera_cluster::MemberStatus;
 use tessera_shard::{
     CAUGHT_UP_WITHIN, Layout, LogPosition, NODES_PER_SLICE, PlacementState, Role, ShardStatus,
+    StoreKind,
 };
 use tessera_tenancy::{NodeId, TenantId, Zone, encode_hex};
 use tokio::time::{Instant, sleep};
 
 use super::layout::{level_of, placement_state};
 use super::member_info::{ClusterLevel, Disk, MemberInfo};
+use super::rules::present;
 
 /// Pause before a member that lacks committed entries is asked again.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
@@ -53,6 +55,9 @@ impl RelayedMember {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct ReplicaReport {
     range: Range,
+    /// Where the next range begins. Empty: this is the last one. `None`: the member has an older version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    end_key: Option<String>,
     term: u64,
     committed: u64,
     applied: u64,
@@ -62,16 +67,22 @@ pub(super) struct ReplicaReport {
 pub(super) struct Status {
     level: ClusterLevel,
     is_settled: bool,
+    ranges_at_risk: usize,
     members: Vec<Member>,
     pub(super) ranges: Vec<Range>,
 }
 
 #[derive(Debug, Serialize)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "these are the fields of its JSON"
+)]
 struct Member {
     node: String,
     address: String,
     state: PlacementState,
     is_reachable: bool,
+    is_dispensable: bool,
     version: String,
     level_max: ClusterLevel,
     roles: Vec<Role>,
@@ -107,6 +118,12 @@ impl Range {
     pub(super) fn has_member(&self, node: &String) -> bool {
         self.voters.contains(node) || self.learners.contains(node)
     }
+
+    /// Whether it has several voters, and none to spare.
+    fn is_at_risk(&self, answering: &BTreeSet<&String>) -> bool {
+        let left = self.voters.iter().filter(|voter| answering.contains(voter));
+        self.voters.len() > 1 && left.count() <= self.voters.len() / 2 + 1
+    }
 }
 
 impl ReplicaReport {
@@ -133,6 +150,7 @@ impl ReplicaReport {
         };
         Self {
             range,
+            end_key: Some(encode_hex(shard.end.as_deref().unwrap_or_default())),
             term: shard.term,
             committed: index(shard.committed),
             applied: index(shard.applied),
@@ -168,6 +186,24 @@ fn newest_of<'r>(replicas: impl Iterator<Item = &'r ReplicaReport>) -> Newest<'r
         .into_iter()
         .map(|replica| (&*replica.range.id, replica));
     by_range.collect()
+}
+
+/// Whether each key of each store is in a range whose leader has reported. A range is missing if none of its replicas answers.
+fn has_all_leaders(newest: &Newest<'_>) -> bool {
+    StoreKind::ALL.iter().map(ToString::to_string).all(|store| {
+        let led = newest
+            .values()
+            .filter(|one| one.range.store == store && one.range.leader.is_some());
+        let ends = led.filter_map(|one| Some((&*one.range.first_key, one.end_key.as_deref()?)));
+        let (mut ends, mut key) = (ends.collect::<BTreeMap<_, _>>(), "");
+        while let Some(end) = ends.remove(key) {
+            if end.is_empty() {
+                return true;
+            }
+            key = end;
+        }
+        false
+    })
 }
 
 /// The reports of the members that have answered.
@@ -211,6 +247,21 @@ impl Reports {
             .extend(answered.filter_map(|(node, report)| Some((node, report?))));
     }
 
+    /// The members that are down, and certainly have no replica: ephemeral ones, those that failed before they got one, and
+    /// those whose replicas others have taken. One that is still starting sends no report, but is not down.
+    pub(super) fn dispensable(&self, members: &[MemberStatus]) -> BTreeSet<NodeId> {
+        let newest = newest(&self.latest);
+        let knows_all_ranges = has_all_leaders(&newest);
+        let has_no_replica = |status: &&MemberStatus| {
+            let node = status.node.to_string();
+            status.member.is_ephemeral()
+                || (knows_all_ranges && !newest.values().any(|one| one.range.has_member(&node)))
+        };
+        let down = present(members)
+            .filter(|one| !one.is_reachable && !self.latest.contains_key(&one.node));
+        down.filter(has_no_replica).map(|one| one.node).collect()
+    }
+
     /// The members of these ranges that have not applied what is committed there.
     fn lacking(&self, committed: &[ReplicaReport]) -> BTreeSet<NodeId> {
         let lacks_any = |node: String, report: &MemberReport| {
@@ -251,7 +302,10 @@ impl Status {
     pub(super) fn new(members: &[MemberStatus], reports: &Reports, layout: &Layout) -> Self {
         let newest = newest(&reports.latest);
         let ranges = ranges_of(newest.values().copied());
-        let member = |status: &MemberStatus| Member::new(status, reports, &newest);
+        let dispensable = reports.dispensable(members);
+        let member = |status: &MemberStatus| {
+            Member::new(status, reports, &newest, dispensable.contains(&status.node))
+        };
         let (level, members) = (
             level_of(members),
             members.iter().map(member).collect::<Vec<_>>(),
@@ -260,10 +314,20 @@ impl Status {
             && ranges
                 .iter()
                 .all(|range| range.leader.is_some() && range.is_placed)
-            && layout.placements().iter().all(|one| layout.is_ready(one));
+            && layout
+                .placements()
+                .iter()
+                .all(|one| dispensable.contains(&one.node) || layout.is_ready(one));
+        let answering = members.iter().filter(|member| member.is_reachable);
+        let answering = answering.map(|member| &member.node).collect();
+        let ranges_at_risk = ranges
+            .iter()
+            .filter(|range| range.is_at_risk(&answering))
+            .count();
         Self {
             level,
             is_settled,
+            ranges_at_risk,
             members,
             ranges,
         }
@@ -271,7 +335,12 @@ impl Status {
 }
 
 impl Member {
-    fn new(status: &MemberStatus, reports: &Reports, newest: &Newest<'_>) -> Self {
+    fn new(
+        status: &MemberStatus,
+        reports: &Reports,
+        newest: &Newest<'_>,
+        is_dispensable: bool,
+    ) -> Self {
         let report = reports.latest.get(&status.node);
         let (info, silent) = (MemberInfo::of(&status.member), MemberReport::default());
         let MemberReport {
@@ -292,6 +361,7 @@ impl Member {
             address: status.member.record.address.clone(),
             state: placement_state(status),
             is_reachable: report.is_some(),
+            is_dispensable,
             version: info.version,
             level_max: info.level_max,
             roles: info.roles,
@@ -313,6 +383,7 @@ impl Member {
 
     const fn is_settled(&self) -> bool {
         match self.state {
+            _ if self.is_dispensable => true,
             // Two members that need a relay would lose each other if that node were stopped.
             PlacementState::Active => {
                 self.relayed.is_empty() && self.is_reachable && !self.is_behind

@@ -7,13 +7,13 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use tessera_cluster::{Admission, MemberFolder};
-use tessera_shard::NodeIdentity;
 
 use super::predecessor::note_predecessors;
 use super::redundancy::Obstacle;
+use crate::cluster::create_identity;
 
 const UNDECIDED: &str = "repair.new";
 const DECIDED: &str = "repair";
@@ -29,8 +29,12 @@ pub(crate) fn count_set_aside(data_dir: &Path) -> usize {
     fs::read_dir(data_dir.join(SET_ASIDE)).map_or(0, Iterator::count)
 }
 
+pub(crate) fn may_set_aside(data_dir: &Path) -> bool {
+    count_set_aside(data_dir) < SET_ASIDE_MAX
+}
+
 pub(super) fn check_room(data_dir: &Path) -> Result<(), Obstacle> {
-    if count_set_aside(data_dir) < SET_ASIDE_MAX {
+    if may_set_aside(data_dir) {
         return Ok(());
     }
     let folder = data_dir.join(SET_ASIDE);
@@ -51,10 +55,7 @@ pub(super) fn begin(data_dir: &Path, admission: &Admission, address: &str) -> Re
         .store(admission)
         .map_err(Obstacle::files)?;
     note_predecessors(&successor, address).map_err(Obstacle::files)?;
-    let node = getrandom::u64().map_err(Obstacle::files)?.to_le_bytes();
-    let mut bytes = node.iter().chain(admission.cluster.as_bytes());
-    let identity = std::array::from_fn(|_| bytes.next().copied().unwrap_or_default());
-    NodeIdentity::create(&successor, identity).map_err(Obstacle::files)?;
+    create_identity(&successor, Some(admission.cluster)).map_err(Obstacle::files)?;
     move_if_there(&undecided, &data_dir.join(DECIDED)).map_err(Obstacle::files)
 }
 
@@ -76,16 +77,30 @@ pub(crate) fn finish_setting_aside(data_dir: &Path) -> io::Result<()> {
         }
         fs::remove_dir(successor)?;
     }
+    let folder = next_folder(data_dir)?;
+    move_if_there(&former, &folder)?;
+    tracing::warn!(folder = %folder.display(), "the former data of this node is kept here, until you delete it");
+    Ok(())
+}
+
+/// Moves a damaged file that the node can do without. It counts as a repair, so a failing disk causes no endless restarts.
+pub(crate) fn set_file_aside(data_dir: &Path, name: &str) -> io::Result<PathBuf> {
+    check_room(data_dir).map_err(io::Error::other)?;
+    let folder = next_folder(data_dir)?;
+    fs::create_dir(&folder)?;
+    move_if_there(&data_dir.join(name), &folder.join(name))?;
+    Ok(folder)
+}
+
+/// A path in `set-aside` that does not exist yet.
+fn next_folder(data_dir: &Path) -> io::Result<PathBuf> {
     let all = data_dir.join(SET_ASIDE);
     fs::create_dir_all(&all)?;
     let mut folders =
         (1..=count_set_aside(data_dir) + 1).map(|number| all.join(number.to_string()));
-    let folder = folders
+    Ok(folders
         .find(|folder| !folder.exists())
-        .ok_or(io::ErrorKind::AlreadyExists)?;
-    move_if_there(&former, &folder)?;
-    tracing::warn!(folder = %folder.display(), "the former data of this node is kept here, until you delete it");
-    Ok(())
+        .ok_or(io::ErrorKind::AlreadyExists)?)
 }
 
 /// Durable when this returns.

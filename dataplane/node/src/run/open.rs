@@ -1,7 +1,6 @@
 //! Opens what a node has on its disk, and joins its cluster.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use tessera_cluster::Link;
 use tessera_config::Config;
@@ -12,21 +11,19 @@ use tessera_shard::{
 };
 use tracing::info;
 
+use super::config_file::{self, CONFIG_FILE};
 use crate::acceptance::{Acceptance, Verdict};
 use crate::cluster::ClusterMember;
-use crate::disk::ConfigDisk;
 use crate::error::NodeError;
 use crate::options::NodeOptions;
 use crate::{clock, identity, repair};
-
-/// The configuration. It is created when the stores are open for the first time.
-const CONFIG_FILE: &str = "config.redb";
 
 /// A node whose data is open.
 pub(super) struct Node {
     pub(super) identity: NodeIdentity,
     pub(super) engine: Engine,
     pub(super) config: Config,
+    pub(super) config_damage: DamageMonitor,
     pub(super) stores: Stores,
     pub(super) clock: ClusterClock,
     /// `None`: the node is alone.
@@ -55,7 +52,8 @@ impl Node {
         let stores = if let Some(member) = &member {
             let opening = async {
                 member.open(&engine, options.initial_ranges).await?;
-                member.open_stores(&engine).await.map_err(not_opened)
+                let stores = member.open_stores(&engine).await.map_err(not_opened)?;
+                Ok::<_, NodeError>(member.until_first_replicas(&engine, stores).await?)
             };
             let Some(stores) = member.threads.host(opening).await? else {
                 engine.shutdown().await;
@@ -73,13 +71,12 @@ impl Node {
             None => engine.keep_time(Vec::new),
         }
         engine.keep_scrubbing();
-        let disk = engine.open_local_store(&options.data_dir.join(CONFIG_FILE));
-        let disk = disk.map_err(not_opened)?;
-        let config = Config::open(Arc::new(ConfigDisk(disk))).map_err(not_opened)?;
+        let (config, config_damage) = config_file::open(&engine, &options.data_dir)?;
         Ok(Some(Self {
             identity,
             engine,
             config,
+            config_damage,
             stores,
             clock,
             member,

@@ -150,11 +150,11 @@ impl ClusterArgs {
 
     async fn wait(&self, timeout: Duration) -> anyhow::Result<()> {
         let (begun, mut shown) = (Instant::now(), String::new());
-        loop {
+        let cluster = loop {
             // An order that was given just before has to reach all members first.
             tokio::time::sleep(ASK_EVERY).await;
             let progress = match self.status().await {
-                Ok(cluster) if cluster.is_settled => break,
+                Ok(cluster) if cluster.is_settled => break cluster,
                 Ok(cluster) => tables::progress(&cluster),
                 Err(error) if shown.is_empty() => return Err(error),
                 // The member that was asked may be the one that leaves.
@@ -168,8 +168,15 @@ impl ClusterArgs {
                 note(&progress);
                 shown = progress;
             }
-        }
-        note("settled: all nodes answer and have caught up, and all data is where it should be");
+        };
+        let nodes = match cluster.members.iter().any(|member| member.is_dispensable) {
+            true => "all nodes with data",
+            false => "all nodes",
+        };
+        note(&format!(
+            "settled: {nodes} answer and have caught up, and all data is where it should be"
+        ));
+        tables::missing_nodes(&cluster).for_each(|advice| note(&advice));
         Ok(())
     }
 

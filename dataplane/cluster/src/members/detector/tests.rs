@@ -8,9 +8,9 @@ use super::*;
 const LOST_PER_MILLE: u32 = 50;
 const DELAY_MAX_US: u64 = 5_000;
 
-fn life(incarnation: u64) -> Life {
+fn life(disk_version: u64) -> Life {
     Life {
-        incarnation,
+        disk_version,
         start: 1,
     }
 }

@@ -69,3 +69,71 @@ async fn the_reports_of_others_tell_which_stores_have_three_voters() {
     let status = Status::new(&members(&[true, true, false]), &reports, &Layout::default());
     assert_eq!(status.replicated_roles(), [Role::Inbox]);
 }
+
+/// Each store has two ranges, for which nodes 1 to 3 vote. `change` gets the replicas of node 1, which leads them.
+fn reports_of(answering: &[u64], change: fn(&mut Vec<ReplicaReport>)) -> Reports {
+    let mut replicas = Vec::new();
+    for store in StoreKind::ALL {
+        for (first, end) in [("", "80"), ("80", "")] {
+            let mut one = report(NodeId(1), 1, 1).replicas.remove(0);
+            (one.range.id, one.range.store) = (format!("{store}{first}"), store.to_string());
+            (one.range.first_key, one.end_key) = (first.to_owned(), Some(end.to_owned()));
+            replicas.push(one);
+        }
+    }
+    change(&mut replicas);
+    let mut reports = Reports::default();
+    for node in answering {
+        reports.latest.entry(NodeId(*node)).or_default();
+    }
+    reports.latest.entry(NodeId(1)).or_default().replicas = replicas;
+    reports
+}
+
+#[test]
+fn a_member_that_is_down_does_not_unsettle_a_cluster_whose_ranges_do_not_have_it() {
+    let placements = [1, 2, 3, 4].map(|node| NodePlacement {
+        is_reachable: node != 4,
+        ..NodePlacement::active(NodeId(node))
+    });
+    let layout = Layout::new(placements.into(), Replication::Everywhere);
+    let reports = reports_of(&[1, 2, 3], |_| ());
+    let is_settled = |are_up: &[bool]| Status::new(&members(are_up), &reports, &layout).is_settled;
+    assert!(is_settled(&[true, true, true, false]));
+    assert!(!is_settled(&[true; 4]), "the fourth one is starting");
+}
+
+#[test]
+fn a_permanent_member_is_not_dispensable_while_any_range_may_have_it() {
+    let mut members = members(&[true, true, true, false, false]);
+    members[4].member.record.info = br#"{"ephemeral":true}"#.into();
+    let doubts: [fn(&mut Vec<ReplicaReport>); 7] = [
+        |all| all[3].range.voters.push("4".to_owned()),
+        |all| all[3].range.learners.push("4".to_owned()),
+        |all| all[3].range.leader = None,
+        |all| all[3].end_key = None,
+        |all| drop(all.remove(0)),
+        |all| all.truncate(5),
+        |all| all.truncate(4),
+    ];
+    for doubt in doubts {
+        assert_eq!(
+            reports_of(&[1, 2, 3], doubt).dispensable(&members),
+            [NodeId(5)].into()
+        );
+    }
+    assert!(
+        reports_of(&[1, 2, 3, 4, 5], |_| ())
+            .dispensable(&members)
+            .is_empty()
+    );
+}
+
+#[test]
+fn a_range_with_several_voters_is_at_risk_when_it_has_none_to_spare() {
+    let at_risk = |answering: &[u64]| {
+        let reports = reports_of(answering, |all| all[0].range.voters.truncate(1));
+        Status::new(&members(&[true; 4]), &reports, &Layout::default()).ranges_at_risk
+    };
+    assert_eq!([at_risk(&[1, 2, 3]), at_risk(&[1, 2, 4])], [0, 5]);
+}

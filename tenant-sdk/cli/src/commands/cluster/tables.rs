@@ -122,7 +122,7 @@ pub(super) fn progress(cluster: &Cluster) -> String {
     )];
     let is_well =
         |member: &&ClusterMember| member.state == MemberState::Active && member.is_reachable;
-    let others = present(cluster).filter(|member| !is_well(member));
+    let others = present(cluster).filter(|member| !is_well(member) && !member.is_dispensable);
     parts.extend(others.map(|member| format!("node {} is {}", member.node, state(member))));
     let behind = present(cluster).filter(|member| member.is_behind);
     parts.extend(behind.map(|member| {
@@ -153,6 +153,7 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         let text = "Some nodes cannot reach each other directly. Repair the network between them before you stop a node.";
         advice.push(text.to_owned());
     }
+    advice.extend(missing_nodes(cluster));
     advice.extend(zones_with_a_majority(cluster));
     let possible = present(cluster).map(|member| member.level_max).min();
     if let Some(level) = possible.filter(|level| *level > cluster.level) {
@@ -161,6 +162,27 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
         ));
     }
     advice
+}
+
+/// What even a settled cluster can lack.
+pub(super) fn missing_nodes(cluster: &Cluster) -> impl Iterator<Item = String> {
+    let at_risk = cluster.ranges_at_risk.filter(|count| *count > 0).map(|count| {
+        format!(
+            "{count} of {} ranges would stop if one more node failed. Start or replace the missing voters before you stop a node.",
+            cluster.ranges.len()
+        )
+    });
+    let dispensable = present(cluster).filter(|member| member.is_dispensable);
+    at_risk.into_iter().chain(dispensable.map(|member| {
+        let next = match member.is_ephemeral {
+            true => "The cluster removes it after a minute",
+            false => "Start it, or see `tessera cluster remove`",
+        };
+        format!(
+            "Node {} is down, and no range needs it. {next}.",
+            member.node
+        )
+    }))
 }
 
 /// A sentence for each zone whose failure would stop some ranges.
