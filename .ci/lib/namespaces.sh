@@ -54,6 +54,14 @@ exec_in() {
         exec chroot "$0" /env -i "$@"' "${@:2}"
 }
 
+# Gives a root for exec_in the programs that backups run.
+# usage: add_backup_programs ROOT
+add_backup_programs() {
+    local programs=(/lib/postgresql/*/bin)
+    install -D /usr/bin/age "$1/usr/bin/age"
+    ln -sf "${programs[-1]}"/{psql,pg_dump} "$1/usr/bin"
+}
+
 # usage: make_keys FOLDER
 make_keys() {
     mkdir -p "$1"

@@ -3,6 +3,7 @@
 mod many_tenants;
 mod operator;
 mod s3;
+mod scheduled;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -34,17 +35,23 @@ const BACKUP_TO_S3: &str =
     "backup tenant acme --to s3://backups/acme/monday --s3-endpoint https://s3.example.com";
 const RESTORE_FROM_S3: &str = "restore tenant acme --from s3://backups/acme/monday --s3-endpoint https://s3.example.com --yes";
 
+const PUBLIC_KEY: &str = "age1kfj7pljmf2syvsaft46d0pkhlcqwmp8f6mswc32x8xwy9u3h35asprzkxl";
+
 #[test]
 fn the_tests_run_the_commands_of_the_page() {
     let tested = [
         BACKUP_NODE,
         BACKUP_TENANT,
         CHECK,
+        scheduled::BACKUP,
+        scheduled::CHECK,
         RESTORE_TENANT,
         RESTORE_DATA,
         RESTORE_COPY,
         RESTORE_WITHOUT_KEY,
         RESTORE_NODE,
+        scheduled::RESTORE_DATABASE,
+        scheduled::RESTORE_NODE,
         BACKUP_TO_S3,
         RESTORE_FROM_S3,
     ];
@@ -148,7 +155,37 @@ async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
         retained(&demo[2], "state").await,
         BTreeSet::from(["of demo".to_owned()])
     );
+    backs_up_from_the_only_usable_replica(&operator, &device).await;
     dev.stop().await;
+}
+
+/// Two of three nodes cannot export. In at least one of the two rounds, the node that is asked first is among them.
+async fn backs_up_from_the_only_usable_replica(operator: &Operator<'_>, device: &Login) {
+    // Only a tenant that is not small passes through the folder `backups`.
+    let mut writer = v311::Client::connect(device, "writer", true).await;
+    writer
+        .publish("large/a", QoS::AtLeastOnce, true, &"x".repeat(70_000))
+        .await;
+    let mut warnings = String::new();
+    for broken in [["node", "node-2"], ["node-2", "node-3"]] {
+        let folders = broken.map(|node| operator.sandbox.data().join(node).join("backups"));
+        for folder in &folders {
+            if folder.exists() {
+                fs::remove_dir_all(folder).unwrap();
+            }
+            fs::write(folder, "no folder").unwrap();
+        }
+        let place = format!("/var/backups/tessera/{}", broken[0]);
+        let ended = operator.output(&format!("backup node --to {place}")).await;
+        warnings += &text(&ended.stderr);
+        assert!(ended.status.success(), "{warnings}");
+        let checked = operator.run(&format!("backup check --from {place}")).await;
+        assert!(checked[0]["data"]["bytes"].as_u64().unwrap() > 70_000);
+        folders
+            .iter()
+            .for_each(|folder| fs::remove_file(folder).unwrap());
+    }
+    assert!(warnings.contains("is read from node"), "{warnings}");
 }
 
 #[tokio::test]
@@ -371,6 +408,8 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
     operator
         .is_refused(RESTORE_FROM_S3, "is not finished")
         .await;
+    let encrypted = format!("{BACKUP_TO_S3} --recipient {PUBLIC_KEY}");
+    operator.is_refused(&encrypted, "other recipients").await;
     writer
         .publish(
             "state/door",

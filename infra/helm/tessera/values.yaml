@@ -78,6 +78,30 @@ ephemeral:
   nodeSelector: {}
   tolerations: []
 
+# A CronJob that backs up the tenants and then PostgreSQL. It has the further volumes of the control plane.
+backup:
+  enabled: false
+  schedule: 30 2 * * *
+  timeZone: Etc/UTC
+  # How many complete backups are kept.
+  keep: 7
+  # Where they go: either a PersistentVolumeClaim that you create, so that it outlives the release, or s3://BUCKET/PREFIX.
+  volumeClaim: ""
+  s3Url: ""
+  # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.
+  s3Secret: ""
+  # Public keys from age-keygen. Without one, backups are not encrypted.
+  recipients: []
+  # Replaces secrets.platformKey, and has platform.key too.
+  apiKeySecret: ""
+  # Replaces secrets.database. If that one leads to PgBouncer, this one must lead to PostgreSQL itself.
+  databaseSecret: ""
+  # Further options of `tessera backup all`.
+  options: []
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+
 # The ports for devices, by name. Each gets a Service. Set one to null to remove it.
 listeners:
   mqtts:

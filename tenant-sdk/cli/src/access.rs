@@ -2,7 +2,7 @@
 //! comes from the session of `tessera sign-in`, and from the context file of a `tessera dev` that was started in the working
 //! folder or in a folder above it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use tessera_api_types::Secret;
@@ -82,6 +82,16 @@ impl ContextArgs {
 impl ApiArgs {
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
         self.access.client()
+    }
+
+    /// Takes the API key from a file, unless one is given.
+    pub(crate) fn default_to_key_in(&mut self, file: &Path) -> anyhow::Result<()> {
+        if !self.access.has_key() {
+            let key = std::fs::read_to_string(file);
+            let key = key.with_context(|| format!("reading {}", file.display()))?;
+            self.access.api_key = Some(key.trim().to_owned());
+        }
+        Ok(())
     }
 }
 

@@ -5,15 +5,23 @@
 //!                              contents                   └─> PostgreSQL
 //! ```
 //! `contents` is the form of a backup, and its check. `folder` has the files of one tenant, which may be in a pack.
+//! `all` adds a dump by `database`, and keeps its backups as a `series`. `encryption` is below `storage`.
 
+mod all;
 mod calls;
 mod contents;
+mod database;
+mod dedicated;
+mod encryption;
 mod folder;
+mod program;
 mod progress;
 mod restore;
+mod series;
 mod storage;
 mod take;
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use tessera_domain::backup_call::RestoreScope;
@@ -22,12 +30,15 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, print};
+use crate::output::{Format, Table, note, print};
 
+use all::AllArgs;
 use calls::Calls;
 use contents::{Backup, Summary};
+use database::DatabaseArgs;
 use restore::{RestoreOptions, restore};
-use storage::{S3Args, Storage};
+use series::Series;
+use storage::{S3Args, Storage, WriteArgs};
 use take::Source;
 
 #[derive(Debug, clap::Args)]
@@ -54,6 +65,8 @@ enum BackupAction {
         #[command(flatten)]
         to: ToArgs,
     },
+    /// Backs up all tenants and then PostgreSQL, and removes old backups. Run it from a timer. Needs `psql` and `pg_dump`.
+    All(AllArgs),
     /// Checks that a backup is finished and undamaged, and lists its tenants. Needs no installation.
     Check {
         #[command(flatten)]
@@ -100,6 +113,13 @@ enum RestoreAction {
         #[arg(long, required = true)]
         yes: bool,
     },
+    /// Fills an empty PostgreSQL database from a backup of `backup all`. Needs `psql` and `pg_restore`, and no control plane.
+    Database {
+        #[command(flatten)]
+        from: FromArgs,
+        #[command(flatten)]
+        database: DatabaseArgs,
+    },
 }
 
 #[derive(Debug, clap::Args)]
@@ -108,7 +128,7 @@ struct ToArgs {
     #[arg(long, value_name = "PLACE")]
     to: String,
     #[command(flatten)]
-    s3: S3Args,
+    write: WriteArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -116,32 +136,50 @@ struct FromArgs {
     /// The backup: a folder, or `s3://BUCKET/PREFIX`.
     #[arg(long, value_name = "PLACE")]
     from: String,
+    /// Takes the newest complete backup that `backup all` has made in this place.
+    #[arg(long)]
+    newest: bool,
+    /// The file with the private key of an encrypted backup, as `age-keygen` writes it.
+    #[arg(long, value_name = "FILE")]
+    identity: Option<PathBuf>,
     #[command(flatten)]
     s3: S3Args,
 }
 
 impl BackupArgs {
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
+    pub(crate) async fn run(mut self) -> anyhow::Result<()> {
         let (source, to) = match self.action {
             BackupAction::Check { from } => {
                 let backup = from.open().await?;
-                let checked = backup.check(&backup.index.tenants).await?;
+                let checked = backup.check_whole().await?;
                 return print_tenants(self.api.output, checked);
+            }
+            BackupAction::All(all) => {
+                let taken = Box::pin(all.run(&mut self.api)).await?;
+                return print_tenants(self.api.output, taken);
             }
             BackupAction::Tenant { tenant, to } => (Source::Tenant(tenant), to),
             BackupAction::Node { node, to } => (Source::Node(node.map(NodeId)), to),
         };
         let calls = Calls::new(self.api.client()?);
-        let storage = Storage::create(&to.to, &to.s3)?;
-        let taken = take::take(&calls, &storage, &source).await?;
+        let storage = to.write.create(&to.to).await?;
+        let taken = take::take(&calls, &storage, &source, None).await?;
+        let taken = taken.announce(&calls, &storage, &source).await?;
         print_tenants(self.api.output, taken)
     }
 }
 
 impl RestoreArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let calls = Calls::new(self.api.client()?);
+        let calls = || self.api.client().map(Calls::new);
         let restored = match self.action {
+            RestoreAction::Database { from, database } => {
+                let (backup, database) = (from.open().await?, database.connect().await?);
+                let folder = backup.check_dump().await?;
+                database.restore(&folder, &backup.index.database).await?;
+                note("the database is restored");
+                return Ok(());
+            }
             RestoreAction::Tenant {
                 tenant,
                 from,
@@ -160,7 +198,7 @@ impl RestoreArgs {
                     copy,
                 };
                 let backup = from.open().await?;
-                restore(&calls, &backup, &[backup.find(&tenant)?], options).await?
+                restore(&calls()?, &backup, &[backup.find(&tenant)?], options).await?
             }
             RestoreAction::Node { from, yes: _ } => {
                 let options = RestoreOptions {
@@ -169,7 +207,7 @@ impl RestoreArgs {
                     copy: None,
                 };
                 let backup = from.open().await?;
-                restore(&calls, &backup, &backup.index.tenants, options).await?
+                restore(&calls()?, &backup, &backup.index.tenants, options).await?
             }
         };
         print_tenants(self.api.output, restored)
@@ -178,7 +216,11 @@ impl RestoreArgs {
 
 impl FromArgs {
     async fn open(&self) -> anyhow::Result<Backup> {
-        Backup::open(Storage::open(&self.from, &self.s3)?).await
+        let mut storage = Storage::open(&self.from, &self.s3)?;
+        if self.newest {
+            storage = Series(storage).newest_complete().await?;
+        }
+        Backup::open(storage, self.identity.clone()).await
     }
 }
 

@@ -50,12 +50,14 @@ impl Operator<'_> {
         );
     }
 
-    async fn output(&self, line: &str) -> Output {
+    pub(super) async fn output(&self, line: &str) -> Output {
         let endpoint = self.s3.map_or("", |s3| &s3.endpoint);
         let line = line.replace("/var/backups/tessera", self.backups.to_str().unwrap());
         let line = line.replace("https://s3.example.com", endpoint);
         let mut command = Command::new(TESSERA);
         command.args(line.split(' ')).env_clear();
+        command.current_dir(self.backups);
+        command.env("PATH", std::env::var_os("PATH").unwrap());
         command.env("TESSERA_CONTEXT", self.sandbox.data().join("dev.json"));
         if self.s3.is_some() {
             command.envs([

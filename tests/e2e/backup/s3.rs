@@ -1,6 +1,6 @@
 //! As much of an S3 server as a backup needs, on loopback. It can refuse one request, which interrupts a command at an exact place.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -51,6 +51,16 @@ impl S3 {
         self.state.lock().unwrap().count(request)
     }
 
+    /// Adds an empty object.
+    pub(super) fn put(&self, path: &str) {
+        self.state.lock().unwrap().answer("PUT", path, Vec::new());
+    }
+
+    /// The paths of all objects.
+    pub(super) fn paths(&self) -> BTreeSet<String> {
+        self.state.lock().unwrap().objects.keys().cloned().collect()
+    }
+
     /// Answers one request.
     async fn serve(self, stream: TcpStream) {
         let (mut stream, mut head) = (BufReader::new(stream), String::new());
@@ -77,6 +87,9 @@ impl S3 {
 
 impl State {
     fn answer(&mut self, method: &str, path: &str, body: Vec<u8>) -> (&'static str, Vec<u8>) {
+        if let Some(query) = path.strip_prefix("/backups?") {
+            return ("200 OK", self.list(query).into_bytes());
+        }
         assert!(path.starts_with("/backups/"), "{path}");
         let request = format!("{method} {}", path.rsplit('/').next().unwrap());
         self.requests.push(request.clone());
@@ -87,9 +100,36 @@ impl State {
             self.objects.insert(path.to_owned(), body);
             return ("200 OK", Vec::new());
         }
+        if method == "DELETE" {
+            self.objects.remove(path);
+            return ("204 No Content", Vec::new());
+        }
         assert_eq!(method, "GET");
         let found = self.objects.get(path).cloned();
         found.map_or(("404 Not Found", Vec::new()), |object| ("200 OK", object))
+    }
+
+    /// The objects and folders directly below a prefix.
+    fn list(&self, query: &str) -> String {
+        let prefix = query
+            .split('&')
+            .find_map(|pair| pair.strip_prefix("prefix="));
+        let prefix = prefix.unwrap().replace("%2F", "/");
+        let start = format!("/backups/{prefix}");
+        let names = self
+            .objects
+            .keys()
+            .filter_map(|path| path.strip_prefix(&start));
+        let entries = BTreeSet::from_iter(names.map(|name| match name.split_once('/') {
+            Some((folder, _)) => format!("<CommonPrefixes><Prefix>{prefix}{folder}/</Prefix></CommonPrefixes>"),
+            None => format!(
+                "<Contents><Key>{prefix}{name}</Key><Size>0</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+            ),
+        }));
+        format!(
+            "<ListBucketResult>{}</ListBucketResult>",
+            String::from_iter(entries)
+        )
     }
 
     fn count(&self, request: &str) -> usize {

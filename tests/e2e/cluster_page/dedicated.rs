@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use super::{Operator, commands};
 use crate::clients::v311;
 use crate::cluster::publish;
-use crate::dev::{text, until};
+use crate::dev::{TESSERA, text, until};
 use crate::installation::Postgres;
 
 pub(super) const PAGE: &str = include_str!("../../../docs/dedicated-nodes.md");
@@ -20,6 +20,34 @@ impl Operator {
         nodes
             .map(|node| node["address"].as_str().unwrap().to_owned())
             .collect()
+    }
+
+    /// Restores `acme`, and returns what the command says on standard error.
+    async fn restore_from(&self, place: &str) -> String {
+        let mut restore = tokio::process::Command::new(TESSERA);
+        restore.args(["restore", "tenant", "acme", "--yes", "--from", place]);
+        restore.envs(self.installation.client_environment());
+        let ended = restore.output().await.unwrap();
+        assert!(ended.status.success(), "{}", text(&ended.stderr));
+        text(&ended.stderr)
+    }
+
+    async fn restore_before_and_after_a_deletion(&self, dedicated: &BTreeSet<String>) {
+        let place = self.installation.sandbox.path("backup");
+        let place = place.to_str().unwrap();
+        self.json(&format!("backup tenant acme --to {place}")).await;
+        let told = self.restore_from(place).await;
+        assert!(!told.contains("dedicated"), "{told}");
+        assert_eq!(self.addresses_with("acme").await, *dedicated);
+
+        self.installation.tessera("tenant delete acme --yes").await;
+        let told = self.restore_from(place).await;
+        let tenant = self.json("tenant get acme").await;
+        let advice = format!("--dedicated-to {}", tenant["id"].as_str().unwrap());
+        assert!(
+            told.contains(&self.tenant_id) && told.contains(&advice),
+            "{told}"
+        );
     }
 }
 
@@ -67,6 +95,12 @@ async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected
 
     operator.stop(4, Signal::KILL).await;
     operator.publish_through_each_node().await;
+    // A backup does not need the replica that is down.
+    let place = operator.installation.sandbox.path("backup");
+    let taken = operator
+        .json(&format!("backup node --to {}", place.display()))
+        .await;
+    assert_eq!(taken[0]["data"]["sessions"], 1, "{taken}");
     let refused = operator.run(4, "--join", &[]).await.unwrap_err();
     assert!(
         refused.contains("--dedicated-to cannot change"),
@@ -102,4 +136,7 @@ async fn a_tenant_moves_although_a_mistyped_id_has_its_slot() {
         operator.addresses_with("acme").await == dedicated
     })
     .await;
+    operator
+        .restore_before_and_after_a_deletion(&dedicated)
+        .await;
 }

@@ -165,9 +165,26 @@ async fn a_backup_of_the_only_node_names_the_damaged_tenant_and_has_the_others()
     let mut operator = Operator::with_a_keeper(&postgres).await;
     operator.json("tenant create intact").await;
     operator.publish_through_each_node().await;
+    let series = operator.installation.sandbox.path("nightly");
+    let all = format!(
+        "backup all --keep 1 --to {} --database-url {}",
+        series.display(),
+        postgres.url()
+    );
+    let complete = operator.json(&all).await;
     operator.stop(1, Signal::TERM).await;
     damage_a_message(&operator.data_dir(1).join("shards"));
     operator.start(1, "--init-cluster").await;
+
+    let mut scheduled = tokio::process::Command::new(TESSERA);
+    scheduled
+        .args(all.split(' '))
+        .envs(operator.installation.client_environment());
+    assert_eq!(scheduled.output().await.unwrap().status.code(), Some(1));
+    // The incomplete backup is kept, but does not push the complete one out.
+    assert_eq!(fs::read_dir(&series).unwrap().count(), 2);
+    let check = format!("backup check --newest --from {}", series.display());
+    assert_eq!(operator.json(&check).await, complete);
 
     let place = operator.installation.sandbox.path("backup");
     let mut backup = tokio::process::Command::new(TESSERA);

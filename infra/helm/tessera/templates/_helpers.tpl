@@ -30,6 +30,11 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* The same for the container of a server. */}}
+{{- define "tessera.server" -}}
+{{ include "tessera.container" . }}
 {{- /* No liveness probe: a process ends by itself if it cannot go on, and a start may take any time. */}}
 readinessProbe:
   httpGet: { path: /readyz, port: http }

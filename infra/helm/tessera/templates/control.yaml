@@ -35,7 +35,7 @@ spec:
                   matchLabels: {{- $labels | nindent 20 }}
       containers:
         - name: control
-          {{- include "tessera.container" (list . .Values.control) | nindent 10 }}
+          {{- include "tessera.server" (list . .Values.control) | nindent 10 }}
           # It serves on until the Service has taken it out.
           lifecycle:
             preStop: { sleep: { seconds: 5 } }

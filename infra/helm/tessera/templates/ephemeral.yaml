@@ -47,7 +47,7 @@ spec:
                   matchLabels: {{- $labels | nindent 20 }}
       containers:
         - name: node
-          {{- include "tessera.container" (list . $ephemeral) | nindent 10 }}
+          {{- include "tessera.server" (list . $ephemeral) | nindent 10 }}
           args:
             - node
             - --config=/etc/tessera/config/node.toml

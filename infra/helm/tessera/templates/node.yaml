@@ -39,7 +39,7 @@ spec:
       {{- end }}
       containers:
         - name: node
-          {{- include "tessera.container" (list . .Values.node) | nindent 10 }}
+          {{- include "tessera.server" (list . .Values.node) | nindent 10 }}
           args:
             - node
             - --config=/etc/tessera/config/node.toml

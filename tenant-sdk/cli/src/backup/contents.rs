@@ -2,10 +2,17 @@
 //!
 //! ```text
 //! backup.sha256 ─> backup.json ─> ten_…/tenant.json ─> ten_…/credentials-000000.json, …
-//!                                                   └> ten_…/data-000000, …
+//!                              │                    └> ten_…/data-000000, …
+//!                              └> database-000000, …
 //! ```
 //! So a backup is finished when `backup.sha256` exists. `begun.json` and `ten_…/progress.json` are only for continuing one.
 //! In form 2, the files of a small tenant may be a line of a [pack](super::folder).
+//!
+//! In an encrypted backup, the names of these files end with `.age`, except for `begun.json` and `backup.sha256`. The latter has the
+//! checksum of the encrypted index, which tells damage from a wrong key. All other checksums are those of the plain text.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use anyhow::{Context as _, bail, ensure};
 use serde::de::DeserializeOwned;
@@ -14,6 +21,7 @@ use tessera_domain::backup::{ConfigCheck, CredentialPage, SavedTenant};
 use tessera_tenancy::backup::{Checksum, Checksummer, ExportedFile};
 use tessera_tenancy::{BackupId, TenantId, TenantSlug};
 
+use super::encryption::{Encryption, encrypted_name};
 use super::folder::{Folder, Pack, PackLine};
 use super::progress::Progress;
 use super::storage::Storage;
@@ -38,6 +46,12 @@ pub(super) struct Index {
     /// The tenants that were damaged or unavailable on all their nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) left_out: Vec<TenantId>,
+    /// The tenants that had dedicated nodes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) dedicated: BTreeSet<TenantId>,
+    /// The parts of the dump of PostgreSQL, in order. Only `backup all` makes one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) database: Vec<StoredFile>,
 }
 
 /// A tenant in the index.
@@ -106,6 +120,8 @@ impl Index {
             version: crate::VERSION.to_owned(),
             tenants,
             left_out: Vec::new(),
+            dedicated: BTreeSet::new(),
+            database: Vec::new(),
         }
     }
 
@@ -123,27 +139,16 @@ impl Index {
 }
 
 impl Backup {
-    pub(super) async fn open(storage: Storage) -> anyhow::Result<Self> {
+    pub(super) async fn open(
+        mut storage: Storage,
+        identity: Option<PathBuf>,
+    ) -> anyhow::Result<Self> {
         #[derive(Deserialize)]
         struct Form {
             form: u32,
         }
+        let index = read_index(&mut storage, identity).await?;
         let place = &storage.place;
-        let Some(line) = storage.read(CHECKSUM_FILE).await? else {
-            ensure!(
-                storage.read(BEGUN_FILE).await?.is_some(),
-                "{place} has no backup of Tessera"
-            );
-            bail!(
-                "the backup in {place} is not finished: {CHECKSUM_FILE} is missing. Run the same `tessera backup` again"
-            );
-        };
-        let index = storage.read(INDEX_FILE).await?;
-        let index = index.with_context(|| storage.damaged(INDEX_FILE, "is missing"))?;
-        ensure!(
-            line == checksum_line(&index),
-            storage.damaged(INDEX_FILE, "has another checksum")
-        );
         let foreign = || format!("{place} has no backup of Tessera");
         let Form { form } = serde_json::from_slice(&index).with_context(foreign)?;
         ensure!(
@@ -184,6 +189,38 @@ impl Backup {
             Ok(checked)
         };
         progress.show_during(checking).await
+    }
+
+    /// Checks the tenants and the dump. A backup with a dump stands for the whole installation, so it must lack nothing.
+    pub(super) async fn check_whole(&self) -> anyhow::Result<Vec<Summary>> {
+        let checked = self.check(&self.index.tenants).await?;
+        if !self.index.database.is_empty() {
+            self.check_dump().await?;
+            if let Some(lack) = self.index.lack() {
+                bail!(
+                    "the backup in {} is undamaged, but {lack}",
+                    self.storage.place
+                );
+            }
+        }
+        Ok(checked)
+    }
+
+    /// Reads and checks the parts of the dump. Returns the folder that has them.
+    pub(super) async fn check_dump(&self) -> anyhow::Result<Folder<'_>> {
+        ensure!(
+            !self.index.database.is_empty(),
+            "the backup in {} has no dump of PostgreSQL: only `tessera backup all` makes one",
+            self.storage.place
+        );
+        let (folder, mut bytes) = (Folder::plain(&self.storage), 0);
+        for part in &self.index.database {
+            bytes += part.read(&folder).await?.len();
+        }
+        note(&format!(
+            "the dump of PostgreSQL is undamaged, and has {bytes} bytes"
+        ));
+        Ok(folder)
     }
 
     pub(super) const fn reader(&self) -> Reader<'_> {
@@ -296,6 +333,42 @@ impl StoredFile {
     }
 }
 
+/// The plain text of the index. If the backup is encrypted, the storage gets the identity.
+async fn read_index(storage: &mut Storage, identity: Option<PathBuf>) -> anyhow::Result<Vec<u8>> {
+    let place = storage.place.clone();
+    let Some(line) = storage.read_stored(CHECKSUM_FILE).await? else {
+        ensure!(
+            storage.read_stored(BEGUN_FILE).await?.is_some(),
+            "{place} has no backup of Tessera. If `tessera backup all` writes there, add --newest"
+        );
+        bail!(
+            "the backup in {place} is not finished: {CHECKSUM_FILE} is missing. Run the same `tessera backup` again"
+        );
+    };
+    if line
+        .trim_ascii_end()
+        .ends_with(encrypted_name(INDEX_FILE).as_bytes())
+    {
+        let missing = || {
+            format!(
+                "the backup in {place} is encrypted: name the file of its private key with --identity"
+            )
+        };
+        storage.encryption = Encryption::with_identity(identity.with_context(missing)?)?;
+    } else if identity.is_some() {
+        note(&format!("warning: the backup in {place} is not encrypted"));
+    }
+    let name = storage.encryption.stored_name(INDEX_FILE);
+    let index = storage.read_stored(&name).await?;
+    let index = index.with_context(|| storage.damaged(&name, "is missing"))?;
+    ensure!(
+        line == checksum_line(&name, &index),
+        storage.damaged(&name, "has another checksum")
+    );
+    let plain = storage.encryption.decrypt(index).await;
+    plain.with_context(|| format!("the backup in {place} cannot be decrypted with this --identity"))
+}
+
 /// Reads and checks the parts of a file.
 pub(super) async fn checksum_of_parts(
     folder: &Folder<'_>,
@@ -309,6 +382,6 @@ pub(super) async fn checksum_of_parts(
 }
 
 /// The content of `backup.sha256`, as `sha256sum` writes it.
-pub(super) fn checksum_line(index: &[u8]) -> Vec<u8> {
-    format!("{}  {INDEX_FILE}\n", Checksum::of(index)).into_bytes()
+pub(super) fn checksum_line(name: &str, index: &[u8]) -> Vec<u8> {
+    format!("{}  {name}\n", Checksum::of(index)).into_bytes()
 }

@@ -13,6 +13,7 @@ use tessera_tenancy::{NodeId, TenantId, TenantSlug};
 
 use super::calls::{Calls, holder, lost_file};
 use super::contents::{Backup, Entry, Reader, Summary, TenantFiles};
+use super::dedicated::warn_of_lost_nodes;
 use super::folder::Folder;
 use super::progress::Progress;
 use crate::output::note;
@@ -59,6 +60,7 @@ pub(super) async fn restore(
         "this installation has none of these tenants; nothing was changed"
     );
     calls.call::<()>(end).await?;
+    warn_of_lost_nodes(calls, &backup.index.dedicated, &restored).await;
     Ok(restored)
 }
 

@@ -3,6 +3,7 @@
 use std::fs::{self, DirBuilder};
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
@@ -12,6 +13,7 @@ use object_store::path::Path;
 use object_store::prefix::PrefixStore;
 use object_store::{Certificate, ClientOptions, ObjectStore, ObjectStoreExt as _, RetryConfig};
 
+use super::encryption::Encryption;
 use crate::trust::{host_of, warn_of_plain_text};
 
 /// The largest file that is read: the index of a million tenants.
@@ -67,24 +69,38 @@ pub(super) struct S3Args {
     s3_timeout: u64,
 }
 
+/// How a new backup is written.
+#[derive(Debug, clap::Args)]
+pub(super) struct WriteArgs {
+    /// Encrypts the backup to this public key, with the program `age`. Repeat it for further keys.
+    #[arg(long, value_name = "KEY")]
+    recipient: Vec<String>,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
 /// Reads and writes the files of one backup, in a folder or in S3-compatible storage.
 #[derive(Debug)]
 pub(super) struct Storage {
-    store: Box<dyn ObjectStore>,
+    store: Arc<dyn ObjectStore>,
     /// As the operator has named it.
     pub(super) place: String,
+    pub(super) encryption: Encryption,
+}
+
+impl WriteArgs {
+    pub(super) async fn create(&self, place: &str) -> anyhow::Result<Storage> {
+        Ok(Storage {
+            encryption: Encryption::for_recipients(&self.recipient).await?,
+            ..Storage::create(place, &self.s3)?
+        })
+    }
 }
 
 impl Storage {
     /// For a new backup. A folder that does not exist is made, for this user only.
-    pub(super) fn create(place: &str, s3: &S3Args) -> anyhow::Result<Self> {
-        if !place.contains("://") {
-            let mut folder = DirBuilder::new();
-            #[cfg(unix)]
-            std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700);
-            let made = folder.recursive(true).create(place);
-            made.with_context(|| format!("creating the folder {place}"))?;
-        }
+    fn create(place: &str, s3: &S3Args) -> anyhow::Result<Self> {
+        make_folder(place)?;
         Self::open(place, s3)
     }
 
@@ -104,7 +120,79 @@ impl Storage {
 
     fn new(store: Box<dyn ObjectStore>, place: &str) -> Self {
         let place = place.trim_end_matches('/').to_owned();
-        Self { store, place }
+        Self {
+            store: store.into(),
+            place,
+            encryption: Encryption::Off,
+        }
+    }
+
+    /// One of its folders.
+    pub(super) fn below(&self, name: &str) -> Self {
+        Self {
+            store: Arc::new(PrefixStore::new(Arc::clone(&self.store), name)),
+            place: format!("{}/{name}", self.place),
+            encryption: self.encryption.clone(),
+        }
+    }
+
+    /// The same for a new backup. Its folder is for this user only, whoever may read the one above.
+    pub(super) fn create_below(&self, name: &str) -> anyhow::Result<Self> {
+        let below = self.below(name);
+        make_folder(&below.place)?;
+        Ok(below)
+    }
+
+    /// The names of its folders, without symbolic links.
+    pub(super) async fn folders(&self) -> anyhow::Result<Vec<String>> {
+        if !is_folder(&self.place) {
+            let listed = self
+                .store
+                .list_with_delimiter(None)
+                .await
+                .map_err(one_line)?;
+            let names = listed.common_prefixes.iter().filter_map(Path::filename);
+            return Ok(names.map(str::to_owned).collect());
+        }
+        let mut names = Vec::new();
+        for entry in fs::read_dir(&self.place)? {
+            let entry = entry?;
+            if entry.file_type()?.is_dir() {
+                names.extend(entry.file_name().into_string());
+            }
+        }
+        Ok(names)
+    }
+
+    /// Removes all that it has, beginning with the files `first`.
+    pub(super) async fn remove_all(&self, first: &[&str]) -> anyhow::Result<()> {
+        for name in first {
+            self.remove(&Path::from(*name)).await?;
+        }
+        if is_folder(&self.place) {
+            // The library lists neither empty folders nor the files that it has not finished.
+            return Ok(fs::remove_dir_all(&self.place)?);
+        }
+        let mut folders = vec![Path::default()];
+        while let Some(folder) = folders.pop() {
+            let listed = self
+                .store
+                .list_with_delimiter(Some(&folder))
+                .await
+                .map_err(one_line)?;
+            for file in listed.objects {
+                self.remove(&file.location).await?;
+            }
+            folders.extend(listed.common_prefixes);
+        }
+        Ok(())
+    }
+
+    async fn remove(&self, file: &Path) -> anyhow::Result<()> {
+        match self.store.delete(file).await {
+            Err(object_store::Error::NotFound { .. }) => Ok(()),
+            removed => removed.map_err(one_line),
+        }
     }
 
     /// The error for one of its files.
@@ -112,8 +200,31 @@ impl Storage {
         format!("the backup in {} is damaged: {name} {how}", self.place)
     }
 
-    /// `None`: there is no such file.
+    /// The plain text of a file. `None`: there is no such file, or this command can only encrypt, and must write it again.
     pub(super) async fn read(&self, name: &str) -> anyhow::Result<Option<Vec<u8>>> {
+        if matches!(self.encryption, Encryption::Recipients(_)) {
+            return Ok(None);
+        }
+        let name = self.encryption.stored_name(name);
+        let Some(stored) = self.read_stored(&name).await? else {
+            return Ok(None);
+        };
+        // The identity has opened the index, so it is the right one.
+        let plain = self.encryption.decrypt(stored).await;
+        plain
+            .map(Some)
+            .with_context(|| self.damaged(&name, "cannot be decrypted"))
+    }
+
+    /// Encrypts a file if the backup is encrypted, and writes it.
+    pub(super) async fn write(&self, name: &str, bytes: Vec<u8>) -> anyhow::Result<()> {
+        let stored = self.encryption.encrypt(bytes).await?;
+        self.write_stored(&self.encryption.stored_name(name), stored)
+            .await
+    }
+
+    /// A file as it is stored. `None`: there is no such file.
+    pub(super) async fn read_stored(&self, name: &str) -> anyhow::Result<Option<Vec<u8>>> {
         let reading = || format!("reading {}/{name}", self.place);
         let found = match self.store.get(&Path::from(name)).await {
             Err(object_store::Error::NotFound { .. }) => return Ok(None),
@@ -129,7 +240,8 @@ impl Storage {
         Ok(Some(read.with_context(reading)?.into()))
     }
 
-    pub(super) async fn write(&self, name: &str, bytes: Vec<u8>) -> anyhow::Result<()> {
+    /// Writes these very bytes, also into an encrypted backup.
+    pub(super) async fn write_stored(&self, name: &str, bytes: Vec<u8>) -> anyhow::Result<()> {
         let written = self.store.put(&Path::from(name), bytes.into()).await;
         let written = written.map(drop).map_err(one_line);
         written.with_context(|| format!("writing {}/{name}", self.place))
@@ -158,6 +270,8 @@ impl S3Args {
             .with_bucket_name(bucket)
             .with_region(plain_name("--s3-region", &self.s3_region)?)
             .with_virtual_hosted_style_request(self.s3_virtual_hosted)
+            // Not every provider has the request that deletes many files.
+            .with_disable_bulk_delete(true)
             .with_retry(retry);
         if !self.s3_no_checksum {
             builder = builder.with_checksum_algorithm(Checksum::SHA256);
@@ -223,6 +337,22 @@ impl S3Args {
         }
         Ok(options)
     }
+}
+
+fn is_folder(place: &str) -> bool {
+    !place.contains("://")
+}
+
+/// S3 needs none.
+fn make_folder(place: &str) -> anyhow::Result<()> {
+    if !is_folder(place) {
+        return Ok(());
+    }
+    let mut folder = DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700);
+    let made = folder.recursive(true).create(place);
+    made.with_context(|| format!("creating the folder {place}"))
 }
 
 /// A variable that is empty counts as not set.

@@ -12,12 +12,14 @@ use tessera_tenancy::{BackupId, NodeId, TenantId};
 
 use super::calls::{Calls, TenantFailure};
 use super::contents::{BEGUN_FILE, CHECKSUM_FILE, INDEX_FILE, Index, Summary, checksum_line};
+use super::database::Database;
+use super::dedicated::dedicated_tenants;
 use super::folder::{Folder, Pack, TENANTS_PER_PACK};
 use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;
 
-use tenant::{Taken, Taking, finished_in, read_own};
+use tenant::{Taken, Taking, finished_in};
 
 /// Tenants of one backup.
 const TENANTS_MAX: usize = 1_000_000;
@@ -37,16 +39,28 @@ struct Begun {
     backup: BackupId,
     /// The source, in words.
     of: String,
+    /// The public keys to which it is encrypted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    recipients: Vec<String>,
+}
+
+/// A finished backup.
+#[derive(Debug)]
+pub(super) struct Outcome {
+    index: Index,
+    summaries: Vec<Summary>,
 }
 
 /// The finished tenants. They are taken in the order of their ids, so those of a pack follow each other.
 type Finished = BTreeMap<TenantId, Taken>;
 
+/// The database is dumped after the tenants, so that it knows every tenant and device that their data names.
 pub(super) async fn take(
     calls: &Calls,
     storage: &Storage,
     source: &Source,
-) -> anyhow::Result<Vec<Summary>> {
+    database: Option<&Database>,
+) -> anyhow::Result<Outcome> {
     let (mut tenants, node, of) = find_tenants(calls, source).await?;
     tenants.sort_unstable();
     let taking = Taking {
@@ -55,6 +69,7 @@ pub(super) async fn take(
         backup: begin(storage, of).await?,
         node,
         progress: Progress::new("backed up", tenants.len()),
+        can_continue: database.is_none() && storage.encryption.recipients().is_empty(),
     };
     let taken = async {
         let packed = match source {
@@ -69,22 +84,46 @@ pub(super) async fn take(
     if let (Source::Tenant(name), []) = (source, &entries[..]) {
         bail!("tenant {name} was deleted meanwhile");
     }
-    let index = Index {
+    let mut index = Index {
         left_out,
+        // They only serve a warning, which is not worth a failed backup.
+        dedicated: dedicated_tenants(calls).await.unwrap_or_default(),
         ..Index::new(taking.backup, entries)
     };
+    index
+        .dedicated
+        .retain(|id| tenants.binary_search(id).is_ok());
+    if let Some(database) = database {
+        index.database = database.dump(&mut Folder::plain(storage)).await?;
+    }
     finish(storage, &index).await?;
-    if let Some(lack) = index.lack() {
-        bail!("the backup in {} is finished, but {lack}", storage.place);
+    Ok(Outcome { index, summaries })
+}
+
+impl Outcome {
+    pub(super) const fn is_complete(&self) -> bool {
+        self.index.left_out.is_empty()
     }
-    note(&format!(
-        "the backup {} in {} is finished",
-        taking.backup, storage.place
-    ));
-    if matches!(source, Source::Node(None)) {
-        report(calls, &summaries).await;
+
+    /// Tells the operator and the control plane of a complete backup. Any other is an error.
+    pub(super) async fn announce(
+        self,
+        calls: &Calls,
+        storage: &Storage,
+        source: &Source,
+    ) -> anyhow::Result<Vec<Summary>> {
+        if let Some(lack) = self.index.lack() {
+            bail!("the backup in {} is finished, but {lack}", storage.place);
+        }
+        note(&format!(
+            "the backup {} in {} is finished",
+            self.index.backup, storage.place
+        ));
+        if matches!(source, Source::Node(None)) {
+            report(calls, &self.summaries).await;
+        }
+        Ok(self.summaries)
     }
-    Ok(summaries)
 }
 
 async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow::Result<Finished> {
@@ -101,8 +140,7 @@ async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow
             finished.extend(taken.into_iter().map(|one| (one.entry.id, one)));
         }
         let written = pack.write(taking.storage).await;
-        packs +=
-            usize::from(written.context("the backup has stopped; the same command continues it")?);
+        packs += usize::from(written.with_context(|| taking.stopped_at("a pack"))?);
     }
     Ok(finished)
 }
@@ -218,10 +256,17 @@ async fn expect_live(calls: &Calls, node: NodeId) -> anyhow::Result<()> {
 /// The id of a new backup, or of the one that is continued.
 async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     let place = &storage.place;
-    if storage.read(CHECKSUM_FILE).await?.is_some() {
+    if storage.read_stored(CHECKSUM_FILE).await?.is_some() {
         bail!("{place} has a finished backup, which is never overwritten: name another place");
     }
-    if let Some(begun) = read_own::<Begun>(&Folder::plain(storage), BEGUN_FILE).await? {
+    let recipients = storage.encryption.recipients().to_vec();
+    let begun = storage.read_stored(BEGUN_FILE).await?.unwrap_or_default();
+    if let Ok(begun) = serde_json::from_slice::<Begun>(&begun) {
+        // Its files would stay there, in plain text or for other keys.
+        ensure!(
+            begun.recipients == recipients,
+            "{place} has an unfinished backup with other recipients: name another place"
+        );
         ensure!(
             begun.of == of,
             "{place} has an unfinished backup of {}: name another place",
@@ -236,15 +281,22 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|error| anyhow::anyhow!("no random bytes: {error}"))?;
     let backup = BackupId::from_bytes(random);
-    storage
-        .write(BEGUN_FILE, serde_json::to_vec(&Begun { backup, of })?)
-        .await?;
+    let begun = serde_json::to_vec(&Begun {
+        backup,
+        of,
+        recipients,
+    })?;
+    storage.write_stored(BEGUN_FILE, begun).await?;
     Ok(backup)
 }
 
 async fn finish(storage: &Storage, index: &Index) -> anyhow::Result<()> {
-    let index = serde_json::to_vec(index)?;
-    let line = checksum_line(&index);
-    storage.write(INDEX_FILE, index).await?;
-    storage.write(CHECKSUM_FILE, line).await
+    let name = storage.encryption.stored_name(INDEX_FILE);
+    let index = storage
+        .encryption
+        .encrypt(serde_json::to_vec(index)?)
+        .await?;
+    let line = checksum_line(&name, &index);
+    storage.write_stored(&name, index).await?;
+    storage.write_stored(CHECKSUM_FILE, line).await
 }

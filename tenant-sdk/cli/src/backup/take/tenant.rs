@@ -35,6 +35,8 @@ pub(super) struct Taking<'a> {
     /// Only from this node.
     pub(super) node: Option<NodeId>,
     pub(super) progress: Progress,
+    /// Whether the same command would go on where this one stops.
+    pub(super) can_continue: bool,
 }
 
 /// A tenant whose files are complete.
@@ -75,9 +77,17 @@ impl Taking<'_> {
             tenant,
             folder: Folder::plain(self.storage),
         };
-        let stopped =
-            || format!("the backup has stopped at tenant {tenant}; the same command continues it");
+        let stopped = || self.stopped_at(&format!("tenant {tenant}"));
         backup.run().await.with_context(stopped)
+    }
+
+    pub(super) fn stopped_at(&self, what: &str) -> String {
+        let advice = if self.can_continue {
+            "; the same command continues it"
+        } else {
+            ""
+        };
+        format!("the backup has stopped at {what}{advice}")
     }
 }
 
@@ -218,8 +228,10 @@ impl TenantBackup<'_> {
             if offset >= download.file.bytes {
                 return Ok(so_far.checksum() == download.file.checksum);
             }
-            let json = serde_json::to_vec(download)?;
-            self.folder.write(&self.download_file(), json).await?;
+            if self.taking.can_continue {
+                let json = serde_json::to_vec(download)?;
+                self.folder.write(&self.download_file(), json).await?;
+            }
             let Some(part) = self.download_part(download, offset).await? else {
                 return Ok(false);
             };
@@ -332,7 +344,7 @@ pub(super) async fn finished_in(
 }
 
 /// A note that an earlier run has left. One that cannot be read counts as missing: its work is done again.
-pub(super) async fn read_own<T: DeserializeOwned>(
+async fn read_own<T: DeserializeOwned>(
     folder: &Folder<'_>,
     name: &str,
 ) -> anyhow::Result<Option<T>> {

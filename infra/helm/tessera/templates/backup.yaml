@@ -1,0 +1,73 @@
+{{- /* `helm upgrade --reuse-values` has only the values of the former chart, so the defaults are repeated. */}}
+{{- $defaults := dict "schedule" "30 2 * * *" "timeZone" "Etc/UTC" "keep" 7 "resources" dict "nodeSelector" dict "tolerations" list }}
+{{- $backup := mergeOverwrite $defaults (.Values.backup | default dict) }}
+{{- if $backup.enabled }}
+{{- $labels := include "tessera.labels" (list . "backup") }}
+{{- if eq (empty $backup.volumeClaim) (empty $backup.s3Url) }}
+  {{- fail "set either backup.volumeClaim or backup.s3Url" }}
+{{- end }}
+{{- if lt (int $backup.keep) 1 }}
+  {{- fail "backup.keep must be at least 1" }}
+{{- end }}
+{{- $apiKey := $backup.apiKeySecret | default .Values.secrets.platformKey | required "backups need secrets.platformKey or backup.apiKeySecret" }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ .Release.Name }}-backup
+  labels: {{- $labels | nindent 4 }}
+spec:
+  schedule: {{ quote $backup.schedule }}
+  timeZone: {{ quote $backup.timeZone }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 1
+      # A backup that hangs would hold up all later ones.
+      activeDeadlineSeconds: 72000
+      template:
+        metadata:
+          labels: {{- $labels | nindent 12 }}
+        spec:
+          {{- include "tessera.pod" (list . $backup) | nindent 10 }}
+          restartPolicy: Never
+          containers:
+            - name: backup
+              {{- include "tessera.container" (list . $backup) | nindent 14 }}
+              args:
+                - backup
+                - all
+                - --api-url=http://{{ .Release.Name }}-control.{{ .Release.Namespace }}.svc:7880
+                - --api-key-file=/etc/tessera/api-key/platform.key
+                - {{ print "--to=" ($backup.s3Url | default "/var/lib/tessera-backup") | quote }}
+                - --keep={{ int $backup.keep }}
+                {{- range $backup.recipients }}
+                - {{ print "--recipient=" . | quote }}
+                {{- end }}
+                {{- range $backup.options }}
+                - {{ quote . }}
+                {{- end }}
+              env:
+                - name: DATABASE_URL
+                  valueFrom:
+                    secretKeyRef: { name: {{ $backup.databaseSecret | default .Values.secrets.database | quote }}, key: url }
+              {{- if $backup.s3Url }}
+              envFrom:
+                - secretRef: { name: {{ required "set backup.s3Secret" $backup.s3Secret | quote }} }
+              {{- end }}
+              volumeMounts:
+                - { name: api-key, mountPath: /etc/tessera/api-key }
+                {{- if $backup.volumeClaim }}
+                - { name: backups, mountPath: /var/lib/tessera-backup }
+                {{- end }}
+                {{- with .Values.control.extraVolumeMounts }}
+                {{- toYaml . | nindent 16 }}
+                {{- end }}
+          volumes:
+            - { name: api-key, secret: { secretName: {{ quote $apiKey }} } }
+            {{- with $backup.volumeClaim }}
+            - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
+            {{- end }}
+            {{- with .Values.control.extraVolumes }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+{{- end }}

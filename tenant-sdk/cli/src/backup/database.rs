@@ -1,0 +1,255 @@
+//! Dumps PostgreSQL into a backup, and restores it from there. The dump is cut into parts, and is never in a temporary file.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
+use percent_encoding::percent_decode_str;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::process::{ChildStdin, ChildStdout};
+use url::Url;
+
+use super::contents::StoredFile;
+use super::folder::Folder;
+use super::program::Program;
+
+/// Bytes of one part of a dump.
+const PART_BYTES: u64 = 4 << 20;
+/// Parts of one dump: as many as six digits can number.
+const PARTS_MAX: usize = 1_000_000;
+/// The public certificate authorities on Debian.
+const PUBLIC_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
+
+/// The environment variables of PostgreSQL's programs. Unlike arguments, other users cannot read them.
+type Variables = BTreeMap<&'static str, String>;
+
+/// The option that names the database.
+#[derive(Debug, clap::Args)]
+pub(super) struct DatabaseArgs {
+    /// The address of PostgreSQL, as the control plane has it, but not that of a pooler. Use the variable if it has a password.
+    #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
+    database_url: String,
+}
+
+/// A database that answers, and for which this machine has the programs.
+pub(super) struct Database {
+    variables: Variables,
+    /// The folder of the programs, with a final slash. Empty: they are in `PATH`.
+    programs: String,
+}
+
+impl DatabaseArgs {
+    pub(super) async fn connect(&self) -> anyhow::Result<Database> {
+        let mut database = Database {
+            variables: variables_of(&self.database_url)?,
+            programs: String::new(),
+        };
+        let server = database
+            .server_version()
+            .await
+            .context("connecting to PostgreSQL")?;
+        // An older pg_dump refuses the server, and a newer pg_restore sets parameters that the server lacks.
+        let folders = [
+            format!("/usr/lib/postgresql/{server}/bin/"),
+            format!("/usr/pgsql-{server}/bin/"),
+        ];
+        let has_programs = |folder: &String| Path::new(folder).join("pg_dump").exists();
+        database.programs = folders.into_iter().find(has_programs).unwrap_or_default();
+        let mut pg_dump = database.program("pg_dump");
+        pg_dump.command.arg("--version");
+        check_client(major_version(&pg_dump.output_for(&[]).await?)?, server)?;
+        Ok(database)
+    }
+}
+
+impl Database {
+    /// Writes a dump in the custom format, and returns its parts.
+    pub(super) async fn dump(&self, folder: &mut Folder<'_>) -> anyhow::Result<Vec<StoredFile>> {
+        let mut pg_dump = self.client("pg_dump");
+        pg_dump.command.arg("--format=custom");
+        let store = async |_: ChildStdin, mut output: ChildStdout| {
+            let mut parts = Vec::new();
+            loop {
+                let mut part = Vec::new();
+                if (&mut output)
+                    .take(PART_BYTES)
+                    .read_to_end(&mut part)
+                    .await?
+                    == 0
+                {
+                    return Ok(parts);
+                }
+                ensure!(
+                    parts.len() < PARTS_MAX,
+                    "a dump has at most {PARTS_MAX} parts"
+                );
+                let name = format!("database-{:06}", parts.len());
+                parts.push(StoredFile::write(folder, name, part).await?);
+            }
+        };
+        pg_dump.run(store).await.context("dumping PostgreSQL")
+    }
+
+    /// Fills an empty database, whole or not at all.
+    pub(super) async fn restore(
+        &self,
+        folder: &Folder<'_>,
+        parts: &[StoredFile],
+    ) -> anyhow::Result<()> {
+        let mut pg_restore = self.client("pg_restore");
+        pg_restore
+            .command
+            .args(["--no-owner", "--single-transaction"]);
+        let send = async |mut input: ChildStdin, _: ChildStdout| {
+            for part in parts {
+                if input.write_all(&part.read(folder).await?).await.is_err() {
+                    // It has ended, and its status says why.
+                    break;
+                }
+            }
+            Ok(())
+        };
+        let restored = pg_restore.run(send).await;
+        restored
+            .context("restoring PostgreSQL, which needs an empty database and the role tessera_app")
+    }
+
+    async fn server_version(&self) -> anyhow::Result<u32> {
+        let mut psql = self.client("psql");
+        psql.command.args([
+            "--no-psqlrc",
+            "--tuples-only",
+            "--command=show server_version",
+        ]);
+        major_version(&psql.output_for(&[]).await?)
+    }
+
+    fn client(&self, name: &str) -> Program {
+        let mut program = self.program(name);
+        // Without --dbname, pg_restore would print SQL. The variables supply all that it leaves out.
+        let connection = "--dbname=application_name=tessera-backup connect_timeout=60";
+        program.command.args(["--no-password", connection]);
+        program
+    }
+
+    fn program(&self, name: &str) -> Program {
+        let mut program = Program::new(&format!("{}{name}", self.programs), "postgresql-client");
+        program.command.envs(&self.variables);
+        program
+    }
+}
+
+fn major_version(printed: &[u8]) -> anyhow::Result<u32> {
+    let text = String::from_utf8_lossy(printed);
+    let mut numbers = text.split(|letter: char| !letter.is_ascii_digit());
+    let first = numbers.find_map(|number| number.parse().ok());
+    first.with_context(|| format!("{text:?} is no version of PostgreSQL"))
+}
+
+fn check_client(client: u32, server: u32) -> anyhow::Result<()> {
+    ensure!(
+        client >= server,
+        "pg_dump {client} is too old for PostgreSQL {server}: install postgresql-client-{server}"
+    );
+    Ok(())
+}
+
+/// Reads an address as the control plane does. PostgreSQL's programs would refuse some of its spellings.
+fn variables_of(address: &str) -> anyhow::Result<Variables> {
+    let url = Url::parse(address).context("the address of PostgreSQL is no URL")?;
+    let port = url.port().map(|port| port.to_string()).unwrap_or_default();
+    let mut variables = Variables::new();
+    for (variable, value) in [
+        (
+            "PGHOST",
+            url.host_str().unwrap_or_default().trim_matches(['[', ']']),
+        ),
+        ("PGPORT", port.as_str()),
+        ("PGUSER", url.username()),
+        ("PGPASSWORD", url.password().unwrap_or_default()),
+        ("PGDATABASE", url.path().trim_start_matches('/')),
+    ] {
+        if !value.is_empty() {
+            variables.insert(
+                variable,
+                percent_decode_str(value).decode_utf8()?.into_owned(),
+            );
+        }
+    }
+    let parameters = url.query_pairs();
+    variables.extend(
+        parameters.filter_map(|(name, value)| Some((variable_for(&name)?, value.into_owned()))),
+    );
+    // The control plane trusts public authorities by itself, and PostgreSQL's programs do not.
+    let verifies = variables
+        .get("PGSSLMODE")
+        .is_some_and(|mode| mode == "verify-full");
+    if verifies
+        && std::env::var_os("PGSSLROOTCERT").is_none()
+        && Path::new(PUBLIC_AUTHORITIES).exists()
+    {
+        variables
+            .entry("PGSSLROOTCERT")
+            .or_insert_with(|| PUBLIC_AUTHORITIES.to_owned());
+    }
+    Ok(variables)
+}
+
+fn variable_for(parameter: &str) -> Option<&'static str> {
+    Some(match parameter {
+        "host" => "PGHOST",
+        "hostaddr" => "PGHOSTADDR",
+        "port" => "PGPORT",
+        "user" => "PGUSER",
+        "password" => "PGPASSWORD",
+        "dbname" => "PGDATABASE",
+        "options" => "PGOPTIONS",
+        "sslmode" | "ssl-mode" => "PGSSLMODE",
+        "sslrootcert" | "ssl-root-cert" | "ssl-ca" => "PGSSLROOTCERT",
+        "sslcert" | "ssl-cert" => "PGSSLCERT",
+        "sslkey" | "ssl-key" => "PGSSLKEY",
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_becomes_variables_and_its_password_no_argument() {
+        for (address, expected) in [
+            (
+                "postgres://me:s%40cret@[::1]:6/db?ssl-mode=verify-full&ssl-ca=/ca&statement-cache-capacity=0",
+                "PGDATABASE=db PGHOST=::1 PGPASSWORD=s@cret PGPORT=6 PGSSLMODE=verify-full PGSSLROOTCERT=/ca PGUSER=me",
+            ),
+            (
+                "postgres:///db?host=/run/postgresql&user=me&password=secret",
+                "PGDATABASE=db PGHOST=/run/postgresql PGPASSWORD=secret PGUSER=me",
+            ),
+        ] {
+            let variables = variables_of(address).unwrap();
+            let pairs = variables
+                .iter()
+                .map(|(name, value)| format!("{name}={value}"));
+            assert_eq!(Vec::from_iter(pairs).join(" "), expected);
+            let programs = String::new();
+            let program = Database {
+                variables,
+                programs,
+            }
+            .client("pg_dump");
+            let mut arguments = program.command.as_std().get_args();
+            assert!(arguments.all(|word| !word.to_str().unwrap().contains("cret")));
+        }
+    }
+
+    #[test]
+    fn an_old_pg_dump_is_refused_with_the_package_to_install() {
+        let client =
+            major_version(b"pg_dump (PostgreSQL) 15.14 (Debian 15.14-0+deb12u1)\n").unwrap();
+        let error = check_client(client, major_version(b" 18beta1\n").unwrap()).unwrap_err();
+        assert!(error.to_string().ends_with("install postgresql-client-18"));
+        assert!(check_client(client, 15).is_ok() && check_client(client, 14).is_ok());
+    }
+}

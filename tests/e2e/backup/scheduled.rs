@@ -1,0 +1,173 @@
+//! `tessera backup all`, with encryption.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use rumqttc::QoS;
+
+use super::operator::{Operator, retained};
+use super::s3::S3;
+use crate::clients::{Login, v311};
+use crate::dev::{Dev, Sandbox, text};
+use crate::installation::{DATABASE, Postgres};
+
+pub(super) const BACKUP: &str =
+    "backup all --to /var/backups/tessera/nightly --keep 7 --recipient age1…";
+pub(super) const CHECK: &str =
+    "backup check --from /var/backups/tessera/nightly --newest --identity backup.key";
+pub(super) const RESTORE_DATABASE: &str =
+    "restore database --from /var/backups/tessera/nightly --newest --identity backup.key";
+pub(super) const RESTORE_NODE: &str =
+    "restore node --from /var/backups/tessera/nightly --newest --identity backup.key --yes";
+
+/// Random bytes cannot be compressed, so the dump has two parts.
+const BALLAST: &str =
+    "create table ballast as select sha512(n::text::bytea) from generate_series(1, 66000) n";
+
+#[tokio::test]
+async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation_back() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let (postgres, s3) = (Postgres::start().await, S3::start().await);
+    let mut dev = start(&sandbox, &postgres).await;
+    let mut operator = super::operator(&sandbox, backups.path());
+    operator.s3 = Some(&s3);
+    let device = Login::of(&dev.ready, 0);
+    let key = shell(
+        backups.path(),
+        "age-keygen -o other.key; age-keygen -o backup.key; age-keygen -y backup.key",
+    );
+    let with_database = |line: &str| format!("{line} --database-url {}", postgres.url());
+    let backup = with_database(
+        &BACKUP
+            .replace("--keep 7", "--keep 1")
+            .replace("age1…", key.trim()),
+    );
+    operator
+        .is_refused(&with_database(BACKUP), "trying --recipient")
+        .await;
+    keeps_the_last_good_backup_in_s3(&operator, &s3, &backup).await;
+
+    operator.run(&backup).await;
+    let first = only_backup(&operator);
+    // This role may connect, so pg_dump fails only after the tenants are written.
+    postgres.script("create role stranger login");
+    operator
+        .is_refused(
+            &backup.replace("//tess@", "//stranger@"),
+            "permission denied",
+        )
+        .await;
+    assert_eq!(only_backup(&operator), first);
+
+    // So one tenant has files of its own, and the other one is in a pack.
+    let large = "x".repeat(70_000);
+    let mut writer = v311::Client::connect(&device, "writer", true).await;
+    writer
+        .publish("large/a", QoS::AtLeastOnce, true, &large)
+        .await;
+    postgres.script(BALLAST);
+    let taken = operator.run(&backup).await;
+    let second = only_backup(&operator);
+    assert_ne!(second, first);
+    dev.stop().await;
+    is_read_by_stock_programs(&second);
+    tells_wrong_keys_from_damage(&operator, &second).await;
+    assert_eq!(operator.run(CHECK).await, taken);
+
+    let restore = with_database(RESTORE_DATABASE);
+    operator.is_refused(&restore, "already exists").await;
+    fs::remove_dir_all(sandbox.data().join("node")).unwrap();
+    postgres.sql(
+        "postgres",
+        &format!("drop database {DATABASE} with (force); create database {DATABASE}"),
+    );
+    operator.run(&restore).await;
+    assert_eq!(
+        postgres
+            .sql(DATABASE, "select count(*) from ballast")
+            .trim(),
+        "66000"
+    );
+    let mut dev = start(&sandbox, &postgres).await;
+    operator.run(RESTORE_NODE).await;
+    assert!(retained(&device, "large").await == [large].into());
+    dev.stop().await;
+}
+
+async fn start(sandbox: &Sandbox, postgres: &Postgres) -> Dev {
+    let mut command = sandbox.command();
+    command.env("DATABASE_URL", postgres.url());
+    sandbox.start_with(command).await
+}
+
+fn shell(folder: &Path, script: &str) -> String {
+    let ended = Command::new("sh")
+        .args(["-ec", script])
+        .current_dir(folder)
+        .output()
+        .unwrap();
+    assert!(ended.status.success(), "{script}: {}", text(&ended.stderr));
+    text(&ended.stdout)
+}
+
+fn only_backup(operator: &Operator<'_>) -> PathBuf {
+    let mut all = Vec::from_iter(fs::read_dir(operator.backups.join("nightly")).unwrap());
+    assert_eq!(all.len(), 1, "{all:?}");
+    all.remove(0).unwrap().path()
+}
+
+async fn keeps_the_last_good_backup_in_s3(operator: &Operator<'_>, s3: &S3, backup: &str) {
+    let place = "s3://backups/nightly --s3-endpoint https://s3.example.com";
+    let [backup, check] =
+        [backup, CHECK].map(|line| line.replace("/var/backups/tessera/nightly", place));
+    s3.put("/backups/nightly/2001-01-01T00-00-00.000Z/abandoned/data-000000.age");
+    operator.is_refused(&check, "has no complete backup").await;
+    operator.run(&backup).await;
+    let first = s3.paths();
+    s3.refuse("PUT database-000000.age", 0);
+    operator
+        .is_refused(&backup, "the former ones are kept")
+        .await;
+    assert_eq!(s3.paths(), first);
+    operator.run(&backup).await;
+    assert!(s3.paths().is_disjoint(&first), "{:?}", s3.paths());
+    operator.run(&check).await;
+}
+
+fn is_read_by_stock_programs(backup: &Path) {
+    let plain = shell(backup, "find . -type f ! -name '*.age' | sort | xargs");
+    assert_eq!(plain, "./backup.sha256 ./begun.json ./complete\n");
+    let script = "sha256sum --check backup.sha256
+        for file in *.age */*.age; do age --decrypt --identity ../../backup.key $file >../../plain; done
+        for part in database-*; do age --decrypt --identity ../../backup.key $part; done >../../dump
+        pg_restore --table tenants --file - ../../dump";
+    assert!(shell(backup, script).contains("\tdemo\t"));
+}
+
+async fn tells_wrong_keys_from_damage(operator: &Operator<'_>, backup: &Path) {
+    for (right, wrong, why) in [
+        (" --identity backup.key", "", "is encrypted: name the file"),
+        (
+            "backup.key",
+            "other.key",
+            "cannot be decrypted with this --identity",
+        ),
+        ("backup.key", "no.key", "no.key is not a file"),
+        (" --newest", "", "add --newest"),
+    ] {
+        operator.is_refused(&CHECK.replace(right, wrong), why).await;
+    }
+    for name in [
+        "backup.json.age",
+        "pack-000000.jsonl.age",
+        "database-000001.age",
+    ] {
+        let whole = fs::read(backup.join(name)).unwrap();
+        fs::write(backup.join(name), &whole[..whole.len() - 1]).unwrap();
+        operator
+            .is_refused(CHECK, &format!("is damaged: {name}"))
+            .await;
+        fs::write(backup.join(name), whole).unwrap();
+    }
+}
