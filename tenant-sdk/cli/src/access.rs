@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use tessera_api_types::Secret;
-use tessera_sdk::rest::Client;
+use tessera_sdk::rest::{Client, RetryPolicy};
 
 use crate::exit::WrongArgument;
 use crate::output::Format;
@@ -166,7 +166,7 @@ impl AccessArgs {
         caller: Caller,
         context: Option<&Context>,
     ) -> anyhow::Result<Client> {
-        let client = Client::builder(url);
+        let client = Client::builder(url).retry(RetryPolicy::QUICK);
         let (client, secret) = match caller {
             Caller::Anonymous => (client, "the request"),
             Caller::ApiKey(key) => (client.api_key(key), "the API key"),
