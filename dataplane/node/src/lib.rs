@@ -51,6 +51,7 @@ mod options;
 mod recover;
 mod repair;
 mod run;
+mod salvage;
 mod tenant_settings;
 mod unused_data;
 mod usage;
@@ -65,8 +66,9 @@ pub use control_plane::ControlPlaneError;
 pub use egress::EgressOptions;
 pub use error::NodeError;
 pub use options::NodeOptions;
-pub use recover::{NotAlone, recover_alone, salvage_journal};
+pub use recover::{NotAlone, recover_alone};
 pub use run::run;
+pub use salvage::{examine_rows, has_other_members, salvage_journal};
 pub use tenant_settings::SettingsSource;
 pub use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder};
 pub use tessera_listeners::{
@@ -74,4 +76,4 @@ pub use tessera_listeners::{
     ListenerOptions, OpenError,
 };
 pub use tessera_settings::WebhookOptions;
-pub use tessera_shard::{Lost, Missing, Recovered, Role, SalvagedJournal};
+pub use tessera_shard::{DamagedFile, Lost, Missing, Recovered, Role, SalvagedJournal, StoreKind};

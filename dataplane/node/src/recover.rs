@@ -1,9 +1,9 @@
-//! Lets one node go on when most nodes of its cluster are lost for ever, or a part of its journal is.
+//! Lets one node go on when most nodes of its cluster are lost for ever.
 
 use std::path::Path;
 
 use tessera_cluster::{MemberFolder, MembersError};
-use tessera_shard::{Lost, OpenError, RecoverError, Recovered, SalvagedJournal};
+use tessera_shard::{Lost, RecoverError, Recovered};
 use tessera_tenancy::NodeId;
 
 use crate::run::shards_folder;
@@ -36,9 +36,4 @@ pub async fn recover_alone(
         Lost::Nodes(lost) => node != recovered.node && lost.contains(&node),
     });
     Ok((recovered, removed.map_err(NotAlone::Unfinished)?))
-}
-
-/// Gives up the damaged part of a stopped node's journal. `None`: the journal is whole.
-pub fn salvage_journal(data_dir: &Path) -> Result<Option<SalvagedJournal>, OpenError> {
-    tessera_shard::salvage_journal(&shards_folder(data_dir))
 }

@@ -3,6 +3,7 @@
 mod before_joining;
 mod config_file;
 mod lost_config;
+mod lost_tenants;
 mod open;
 mod ports;
 mod tasks;
@@ -158,6 +159,9 @@ impl Node {
         on_ready: fn(),
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<Ending, NodeError> {
+        lost_tenants::erase_lost(&shards_folder(&options.data_dir), &self.stores)
+            .await
+            .map_err(|error| NodeError::Open(format!("the salvage is not finished: {error}")))?;
         let tasks = Tasks::default();
         let egress = options.egress.client()?;
         let collectors =

@@ -158,7 +158,7 @@ enum Command {
     Node(Box<tessera_server::NodeArgs>),
     /// Clusters of several data nodes.
     Cluster(ClusterArgs),
-    /// Lets a stopped node with a damaged journal start again, and says what is lost.
+    /// Keeps what can be used of a stopped node's damaged files, and says what is lost.
     ///
     /// Use it only if no other node has a copy. A member of a cluster with a majority repairs itself, and loses nothing.
     #[cfg(feature = "server")]

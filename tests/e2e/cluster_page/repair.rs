@@ -20,8 +20,12 @@ fn copy(from: &Path, to: &Path) {
     assert!(copied.unwrap().success());
 }
 
-/// Flips a bit of the first message in each state file that has it.
 fn damage_a_message(shards: &Path) {
+    flip_bits(shards, "kept/0", 1);
+}
+
+/// Flips these bits in the topic of a message, in each state file that has it.
+fn flip_bits(shards: &Path, topic: &str, bits: u8) {
     let mut flipped = 0;
     for file in fs::read_dir(shards).unwrap().map(Result::unwrap) {
         if file
@@ -31,8 +35,8 @@ fn damage_a_message(shards: &Path) {
         {
             let mut bytes = fs::read(file.path()).unwrap();
             for at in 0..bytes.len() {
-                if bytes[at] == b'k' && bytes[at..].starts_with(b"kept/0") {
-                    bytes[at] ^= 1;
+                if bytes[at] == b'k' && bytes[at..].starts_with(topic.as_bytes()) {
+                    bytes[at] ^= bits;
                     flipped += 1;
                 }
             }
@@ -157,6 +161,48 @@ async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
     );
     operator.start(1, "--init-cluster").await;
     operator.assert_all_arrive_through(1).await;
+}
+
+#[tokio::test]
+async fn a_salvage_corrects_a_bit_and_resets_a_tenant_with_worse_damage_only_when_told_to() {
+    let postgres = Postgres::start().await;
+    let mut operator = Operator::with_a_keeper(&postgres).await;
+    let shards = operator.data_dir(1).join("shards");
+    let salvage = format!(
+        "salvage --data-dir {} --yes",
+        operator.data_dir(1).display()
+    );
+    operator.publish_through_each_node().await;
+    operator.stop(1, Signal::TERM).await;
+    damage_a_message(&shards);
+    let report = text(&operator.installation.tessera(&salvage).await);
+    assert!(report.contains("can be corrected: 1."), "{report}");
+    operator.start(1, "--init-cluster").await;
+    operator.assert_all_arrive_through(1).await;
+
+    super::publish(&operator.running[&1].1, "kept/lost").await;
+    operator.stop(1, Signal::TERM).await;
+    flip_bits(&shards, "kept/", 3);
+    let refused = Command::new(TESSERA)
+        .args(salvage.split(' '))
+        .output()
+        .unwrap();
+    assert_eq!(refused.status.code(), Some(1));
+    assert!(text(&refused.stdout).contains("event log of tenant ten_"));
+    assert!(text(&refused.stderr).contains("--reset-tenants"));
+    operator
+        .installation
+        .tessera(&format!("{salvage} --reset-tenants"))
+        .await;
+    operator.start(1, "--init-cluster").await;
+    assert!(!shards.join("lost-tenants").exists());
+    // The new session gets neither the former messages nor those of the former subscription.
+    let mut keeper = operator.keeper().await;
+    keeper.subscribe("new", QoS::AtLeastOnce).await;
+    for topic in ["kept/unwanted", "new"] {
+        super::publish(&operator.running[&1].1, topic).await;
+    }
+    assert_eq!(text(&keeper.next().await.payload), "new");
 }
 
 #[tokio::test]

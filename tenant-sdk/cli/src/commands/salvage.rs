@@ -1,32 +1,106 @@
 //! `tessera salvage`.
 
 use std::io::Write as _;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 
-use tessera_node::{SalvagedJournal, salvage_journal};
+use anyhow::{Context as _, ensure};
+use tessera_node::{
+    DamagedFile, SalvagedJournal, StoreKind, examine_rows, has_other_members, salvage_journal,
+};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SalvageArgs {
     /// The data folder of the node.
     #[arg(long, value_name = "FOLDER")]
     data_dir: PathBuf,
-    /// Confirms that what follows the damage is given up.
+    /// Confirms that the writes behind damage in the journal are given up.
     #[arg(long, required = true)]
     yes: bool,
+    /// Also gives up the sessions or the retained messages of each tenant with a row that cannot be corrected.
+    #[arg(long)]
+    reset_tenants: bool,
 }
 
 impl SalvageArgs {
     pub(crate) fn run(self) -> anyhow::Result<()> {
-        let text = match salvage_journal(&self.data_dir)? {
-            Some(salvaged) => report(&salvaged),
-            None => "The journal is whole, and nothing was given up. Other files were not checked."
-                .to_owned(),
-        };
-        Ok(writeln!(std::io::stdout().lock(), "{text}")?)
+        let mut out = std::io::stdout().lock();
+        match salvage_journal(&self.data_dir)? {
+            Some(salvaged) => writeln!(out, "{}", journal_report(&salvaged))?,
+            None => writeln!(out, "The journal is intact.")?,
+        }
+        let salvage = without_panic_messages(|| examine_rows(&self.data_dir))
+            .context("the rows cannot be salvaged, so restore the last backup")?;
+        for line in salvage.files.iter().flat_map(file_report) {
+            writeln!(out, "{line}")?;
+        }
+        if salvage.files.iter().any(|file| !file.lost.is_empty()) {
+            self.check_tenants_may_be_reset()?;
+        }
+        without_panic_messages(|| salvage.rewrite())?;
+        for file in &salvage.files {
+            writeln!(
+                out,
+                "The damaged file is kept as {}.",
+                file.copy_path().display()
+            )?;
+        }
+        Ok(writeln!(out, "All rows are intact now. Start the node.")?)
+    }
+
+    fn check_tenants_may_be_reset(&self) -> anyhow::Result<()> {
+        ensure!(
+            !has_other_members(&self.data_dir),
+            "no row was changed, because other members may have intact copies. If they are gone, run `tessera cluster recover` first"
+        );
+        ensure!(
+            self.reset_tenants,
+            "no row was changed. Add --reset-tenants to give that data up. You can then restore those tenants from a backup"
+        );
+        Ok(())
     }
 }
 
-fn report(salvaged: &SalvagedJournal) -> String {
+/// redb panics each time that it meets a damaged page. The salvage expects that, and reports the page once.
+fn without_panic_messages<T, E: Into<anyhow::Error>>(
+    read: impl FnOnce() -> Result<T, E>,
+) -> anyhow::Result<T> {
+    let hook = std::panic::take_hook();
+    std::panic::set_hook(Box::new(|_| {}));
+    let read = catch_unwind(AssertUnwindSafe(read));
+    std::panic::set_hook(hook);
+    read.ok()
+        .context("a damaged page cannot be skipped")?
+        .map_err(Into::into)
+}
+
+fn file_report(file: &DamagedFile) -> Vec<String> {
+    let what = match file.kind {
+        StoreKind::Dist | StoreKind::Inbox => {
+            "sessions, subscriptions, queued messages and event log"
+        }
+        StoreKind::Retain => "retained messages",
+    };
+    let mut lines = vec![
+        format!("{} is damaged.", file.path.display()),
+        format!("  Rows that can be corrected: {}.", file.corrected_rows),
+    ];
+    lines.extend(
+        file.lost
+            .iter()
+            .map(|span| match (span.start(), span.end()) {
+                (first, last) if first == last => {
+                    format!("  Not salvageable: the {what} of tenant {}.", first.whole())
+                }
+                (first, last) => {
+                    format!("  Not salvageable: the {what} of all tenants from {first} to {last}.")
+                }
+            }),
+    );
+    lines
+}
+
+fn journal_report(salvaged: &SalvagedJournal) -> String {
     let lost = match salvaged.is_cut {
         true => "an unknown number, because the end of the file is missing".to_owned(),
         false => salvaged.lost_records.to_string(),

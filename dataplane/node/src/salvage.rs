@@ -1,0 +1,25 @@
+//! Lets a node without other copies go on with what is left of its damaged files.
+
+use std::path::Path;
+
+use tessera_cluster::MemberFolder;
+use tessera_shard::{OpenError, SalvagedJournal, StateSalvage};
+
+use crate::run::shards_folder;
+
+/// Gives up the damaged part of a stopped node's journal. `None`: the journal is whole.
+pub fn salvage_journal(data_dir: &Path) -> Result<Option<SalvagedJournal>, OpenError> {
+    tessera_shard::salvage_journal(&shards_folder(data_dir))
+}
+
+/// Reads all rows of a stopped node.
+pub fn examine_rows(data_dir: &Path) -> Result<StateSalvage, OpenError> {
+    StateSalvage::examine(&shards_folder(data_dir))
+}
+
+/// Whether the cluster of a stopped node has further members. They would remove a tenant's data together with it.
+pub fn has_other_members(data_dir: &Path) -> bool {
+    MemberFolder::new(data_dir)
+        .addresses()
+        .is_ok_and(|members| members.len() > 1)
+}
