@@ -128,6 +128,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'tessera_invoice_delay_seconds{instance="a"}', values: "172801+60x30" }
+      - { series: 'tessera_invoice_delay_seconds{instance="b"}', values: "86400+60x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="TesseraInvoicesLate", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'tessera_backup_age_seconds{instance="a"}', values: "129601+60x30" }
       - { series: 'tessera_backup_age_seconds{instance="b"}', values: "86400+60x30" }
     promql_expr_test:

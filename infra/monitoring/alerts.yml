@@ -79,6 +79,14 @@ groups:
           summary: Usage from {{ $labels.instance }} does not reach the database.
           runbook: docs/alerts.md#tesserameteringstalled
 
+      - alert: TesseraInvoicesLate
+        expr: tessera_invoice_delay_seconds > 48 * 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A month has ended more than two days ago, and its invoices are not closed.
+          runbook: docs/alerts.md#tesserainvoiceslate
+
       - alert: TesseraBackupOld
         expr: tessera_backup_age_seconds > 36 * 3600
         for: 5m

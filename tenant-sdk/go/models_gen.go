@@ -250,7 +250,7 @@ type ClientSubscription struct {
 // Cluster is the members of a cluster and its key ranges.
 type Cluster struct {
 	// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you
-	// stop a node.
+	// stop a node. Dispensable members do not count.
 	IsSettled bool `json:"is_settled"`
 	// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
 	// of the members. This version knows the levels up to 5.
@@ -259,6 +259,9 @@ type Cluster struct {
 	Members []ClusterMember `json:"members"`
 	// The ranges of which a member that answers has a replica.
 	Ranges []ClusterRange `json:"ranges"`
+	// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing if a
+	// node of release 0.3.0 or earlier has answered.
+	RangesAtRisk *int64 `json:"ranges_at_risk,omitzero"`
 }
 
 // ClusterLevelPut is the level that a cluster is to have.
@@ -285,6 +288,8 @@ type ClusterMember struct {
 	EntriesBehind int64 `json:"entries_behind"`
 	// Whether it needs more than a second to apply what is committed. The cluster is not settled then.
 	IsBehind bool `json:"is_behind,omitzero"`
+	// Whether it is down, and no range has a replica on it. Replacing the cluster's key removes such a member.
+	IsDispensable bool `json:"is_dispensable,omitzero"`
 	// Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops.
 	IsEphemeral bool `json:"is_ephemeral,omitzero"`
 	// Whether it has answered.
@@ -806,7 +811,7 @@ type Invoice struct {
 	Currency string `json:"currency,omitzero"`
 	// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
 	Forecast *int64 `json:"forecast,omitzero"`
-	// Five for each tenant. Lists of payers and of months leave them out.
+	// Five for each tenant and each period with one plan. Lists of payers and of months leave them out.
 	Lines []InvoiceLine `json:"lines,omitzero"`
 	// A calendar month in UTC, such as `2027-01`.
 	Month string `json:"month"`
@@ -814,8 +819,7 @@ type Invoice struct {
 	NextCursor string `json:"next_cursor,omitzero"`
 	// The organization that pays; null for a tenant without one.
 	Organization string `json:"organization,omitzero"`
-	// The slug of the tenant, or else of the organization; null if the organization was deleted before the invoice was
-	// closed.
+	// The slug of the tenant, or else of the organization; null only if the organization was deleted under version 0.3.0.
 	Slug string `json:"slug,omitzero"`
 	// Whether it can still change.
 	Status InvoiceStatus `json:"status"`
@@ -829,7 +833,7 @@ type Invoice struct {
 	Waived int64 `json:"waived"`
 }
 
-// InvoiceLine says what one tenant is charged for one item.
+// InvoiceLine says what one tenant is charged for one item, in a period with one plan.
 type InvoiceLine struct {
 	// (`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is included.
 	Charge int64 `json:"charge"`
@@ -839,6 +843,10 @@ type InvoiceLine struct {
 	Item string `json:"item"`
 	// How many units the price is for.
 	Per int64 `json:"per"`
+	// When the next period began, or the end of the month.
+	PeriodEnd time.Time `json:"period_end,omitzero"`
+	// When the period began. Invoices that version 0.3.0 has closed have no periods.
+	PeriodStart time.Time `json:"period_start,omitzero"`
 	// The plan whose prices apply.
 	Plan string `json:"plan"`
 	// The version of that plan.
@@ -849,7 +857,8 @@ type InvoiceLine struct {
 	Tenant string `json:"tenant"`
 	// Its slug in that month.
 	TenantSlug string `json:"tenant_slug"`
-	// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`.
+	// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a base
+	// price is in `seconds`.
 	Unit string `json:"unit"`
 	// What was used.
 	Used int64 `json:"used"`

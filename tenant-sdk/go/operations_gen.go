@@ -855,7 +855,8 @@ func (c *Client) ListPlatformInvoices(ctx context.Context, opts ...Option) List[
 type ListPlatformInvoicesParams struct {
 	// Such as `2027-01`; the running one unless given.
 	Month string
-	// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer.
+	// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. Both lists have the same
+	// sum.
 	By string
 	// The most items of one page: 1 to 500. Default: 500.
 	Limit int
@@ -1507,7 +1508,8 @@ func (c *Client) PutRangeLeader(ctx context.Context, rangeID string, body RangeL
 
 // ReplaceClusterKey discards the key with which nodes prove that they belong to the cluster, and all join tokens.
 //
-// The members agree on a new key first, so devices notice nothing. All members must answer.
+// The members agree on a new key first, so devices notice nothing. All members must answer, except dispensable ones,
+// which are removed.
 //
 // It calls DELETE /v1/platform/cluster/key.
 func (c *Client) ReplaceClusterKey(ctx context.Context, opts ...Option) error {

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 /// What an organization or a tenant is charged for one month.
@@ -20,7 +21,7 @@ pub struct Invoice {
     /// Null in the invoice of a whole organization.
     #[schema(value_type = Option<String>)]
     pub tenant: Option<TenantId>,
-    /// The slug of the tenant, or else of the organization; null if the organization was deleted before the invoice was closed.
+    /// The slug of the tenant, or else of the organization; null only if the organization was deleted under version 0.3.0.
     pub slug: Option<String>,
     /// The sum of the base prices, in millionths.
     pub base_charges: u64,
@@ -32,7 +33,7 @@ pub struct Invoice {
     pub total: u64,
     /// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
     pub forecast: Option<u64>,
-    /// Five for each tenant. Lists of payers and of months leave them out.
+    /// Five for each tenant and each period with one plan. Lists of payers and of months leave them out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lines: Option<Vec<InvoiceLine>>,
     /// The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants.
@@ -52,7 +53,7 @@ pub enum InvoiceStatus {
     Closed,
 }
 
-/// What one tenant is charged for one item.
+/// What one tenant is charged for one item, in a period with one plan.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct InvoiceLine {
@@ -67,9 +68,23 @@ pub struct InvoiceLine {
     pub plan: PlanSlug,
     /// The version of that plan.
     pub plan_version: u64,
+    /// When the period began. Invoices that version 0.3.0 has closed have no periods.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    pub period_start: Option<OffsetDateTime>,
+    /// When the next period began, or the end of the month.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    pub period_end: Option<OffsetDateTime>,
     /// `base`, `messages`, `traffic`, `connection_time` or `storage`.
     pub item: String,
-    /// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`.
+    /// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a base price is in `seconds`.
     pub unit: String,
     /// What was used.
     pub used: u64,
@@ -96,6 +111,8 @@ impl InvoiceLine {
             tenant_slug,
             plan,
             plan_version,
+            period_start: None,
+            period_end: None,
             item: String::new(),
             unit: String::new(),
             used: 0,

@@ -91,6 +91,8 @@ pub(crate) struct PlatformFigures {
     pub(crate) usage: BTreeMap<String, f64>,
     /// In seconds. `None`: there was no backup of all nodes.
     pub(crate) backup_age: Option<f64>,
+    /// In seconds.
+    pub(crate) invoice_delay: f64,
 }
 
 impl PlatformFigures {
@@ -112,6 +114,8 @@ impl PlatformFigures {
             let help = "the age of the oldest data in the newest finished backup of all nodes";
             gauge("tessera_backup_age_seconds", help, age)?;
         }
+        let help = "the time since the end of the oldest month whose invoices are not closed";
+        gauge("tessera_invoice_delay_seconds", help, self.invoice_delay)?;
         for (code, name, help) in TOTALS {
             gauge(
                 name,

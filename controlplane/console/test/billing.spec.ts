@@ -121,3 +121,20 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await page.goto(customer.path("billing"));
   await expect(page.getByText("Your role does not allow this")).toBeVisible();
 });
+
+test("a change of plan keeps the lines of the former plan", async ({ page, customer, platform, connect }) => {
+  await avoidTurnOfMonth();
+  const device = await connect(await customer.addCredential("pump"), "pump");
+  const charged = async () => (await platform.getTenantInvoice(customer.tenant, "current")).data.usage_charges;
+  for (const price of [1_000_000, 3_000_000]) {
+    const [plan, before] = [uniqueName("metered"), await charged()];
+    await platform.createPlanVersion(plan, { prices: { currency: CURRENCY, base: 5_000_000, messages: { price } } });
+    await platform.patchTenant(customer.tenant, { plan }, { wait: "applied" });
+    device.publish("level", "1");
+    await expect.poll(charged).toBe(before + price);
+  }
+  await page.goto(customer.path("billing"));
+  const periods = page.getByRole("table", { name: /^Charges of .* from .* to / });
+  await expect(periods).toContainText(["€1.00 per message€1.00", "€3.00 per message€3.00"]);
+  await expectAccessible(page);
+});

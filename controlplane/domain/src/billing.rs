@@ -1,9 +1,14 @@
 //! Money: prices, the charges of a month, and spend limits.
 //!
 //! All arithmetic is in whole numbers. A line is rounded once, and every sum is a sum of lines.
+//!
+//! A bill is a function of a recorded `history`. `lineage` prices it, and `included` divides its free units.
 
 mod billed_usage;
 mod charges;
+mod history;
+mod included;
+mod lineage;
 mod money;
 mod month;
 mod prices;
@@ -11,6 +16,8 @@ mod spend_limit;
 
 pub use billed_usage::BilledUsage;
 pub use charges::Charges;
+pub use history::{PlanPeriod, TenantHistory};
+pub use lineage::{BilledPeriod, PeriodLine, TenantBill, forecast_lineage, price_lineage};
 pub use money::{Money, check_currency};
 pub use month::{InvalidMonth, Month};
 pub use prices::{INCLUDED_MAX, Item, Line, PER_MAX, Price, Prices};

@@ -145,7 +145,7 @@ impl Tx {
     }
 
     /// Gives a tenant that was [cleared](Self::clear_credentials) all that a backup has of it but its credentials. Its
-    /// status and its organization stay, and so does its protection against deletion.
+    /// status, its plan and its organization stay, and so does its protection against deletion.
     pub async fn set_saved_tenant(
         &mut self,
         old: &TenantRow,
@@ -154,12 +154,28 @@ impl Tx {
         self.add_api_keys(old.id, &saved.api_keys).await?;
         let update = TenantUpdate {
             status: old.status,
-            plan: saved.plan.clone(),
+            plan: old.plan.clone(),
             labels: saved.labels.clone(),
             settings: saved.settings.clone(),
             deletion_protection: old.deletion_protection || saved.deletion_protection,
         };
         let tenant = self.update_tenant(old, &update).await?;
+        self.set_overrides(&tenant, &saved.overrides).await?;
+        for row in self.all_objects(old.id).await? {
+            self.delete_object(old.id, row.id).await?;
+        }
+        for (id, object) in &saved.objects {
+            self.create_object(old.id, *id, object).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives a tenant that this transaction has created on a backup's plan also its version, if that grants the same here.
+    pub async fn set_saved_plan_version(
+        &mut self,
+        tenant: TenantId,
+        saved: &SavedTenant,
+    ) -> Result<(), StoreError> {
         let versions = self
             .plan_versions(&saved.plan, saved.plan_version, 1)
             .await?;
@@ -167,14 +183,7 @@ impl Tx {
             .iter()
             .find(|plan| plan.limits == saved.plan_limits)
         {
-            self.set_plan_version(old.id, same.version).await?;
-        }
-        self.set_overrides(&tenant, &saved.overrides).await?;
-        for row in self.all_objects(old.id).await? {
-            self.delete_object(old.id, row.id).await?;
-        }
-        for (id, object) in &saved.objects {
-            self.create_object(old.id, *id, object).await?;
+            self.set_plan_version(tenant, same.version).await?;
         }
         Ok(())
     }

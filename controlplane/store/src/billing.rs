@@ -3,12 +3,17 @@
 //! - `prices`: the currency, and the prices of plans' versions.
 //! - `previews`: invoices as they follow from the usage so far. `invoices`: reads closed ones and previews alike.
 //!   `closing`: the job that writes the closed ones.
+//! - `histories`: the plans and the usage that previews are priced from. Triggers record them.
+//!   `organization_caps`: each tenant's part of its organization's cap. `former_tenants`: what a restore goes on with.
 //! - `spend_limits`: setting and removing limits. `spend_checks` and `stops`: the job that enforces them.
 //!   `spend_events`: the events of that job that wait for the nodes.
 //! - `subject`: whose invoice or limit it is.
 
 mod closing;
+mod former_tenants;
+mod histories;
 mod invoices;
+mod organization_caps;
 mod previews;
 mod prices;
 mod spend_checks;
@@ -17,6 +22,7 @@ mod spend_limits;
 mod stops;
 mod subject;
 
+pub use former_tenants::FormerTenant;
 pub use previews::{BilledMonth, InvoiceRow, Pricing, TenantInvoiceRow};
 pub use spend_checks::{SpendChecks, SpendNotice};
 pub use spend_events::ClaimedSpendEvent;

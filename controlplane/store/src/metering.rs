@@ -64,14 +64,16 @@ impl Store {
             let peaks_of =
                 |tenant: &Reported| peaks.get(&tenant.tenant).map_or(&[][..], Vec::as_slice);
             if period.step == Step::Day {
+                let continued = tx.peaks_before_restores(period, &ids).await?;
                 for tenant in &mut reported {
-                    let before = peaks_of(tenant).iter();
+                    let before = peaks_of(tenant).iter().chain(continued.get(&tenant.tenant));
                     tenant.stored_byte_days = increase(tenant.meters, before).stored_bytes_peak;
                 }
             }
             let tenants = reported.iter().map(|tenant| (tenant, peaks_of(tenant)));
             tx.add_usage_totals(period, &totals(tenants)).await?;
         }
+        tx.set_usage_age(time, now).await?;
         tx.add_usage(&periods, &reported, revision).await?;
         tx.queue_spend_checks(&ids).await?;
         tx.commit().await
@@ -169,6 +171,54 @@ impl Tx {
                 });
         }
         Ok(peaks)
+    }
+
+    /// By tenant, the stored bytes on this day of the deleted tenants that it continues under their slug. A restore brings the
+    /// same bytes back, and the day is charged once.
+    async fn peaks_before_restores(
+        &mut self,
+        day: Period,
+        tenants: &[Vec<u8>],
+    ) -> Result<BTreeMap<String, Peaks>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select own.tenant_id, (select max((select max(stored_bytes_peak) from usage
+                        where tenant_id = former.tenant_id and step = '1d' and start = (select $2::timestamptz)))
+                    from plan_periods former
+                    where former.lineage_id = own.lineage_id and former.ended_at >= $2 and former.slug = own.slug) as "stored_bytes?"
+            from plan_periods own where own.tenant_id = any($1) and own.lineage_id <> own.tenant_id and own.began_at >= $2"#,
+            tenants,
+            day.start
+        );
+        let mut peaks = BTreeMap::new();
+        for row in rows.fetch_all(&mut *self.sql).await? {
+            let stored_bytes = unsigned(row.stored_bytes.unwrap_or(0))?;
+            peaks.insert(
+                encode_hex(&row.tenant_id),
+                Peaks {
+                    organization: None,
+                    connections: 0,
+                    stored_bytes,
+                },
+            );
+        }
+        Ok(peaks)
+    }
+
+    /// Tells the trigger that finds the plan in force how long ago the report's window has ended.
+    async fn set_usage_age(
+        &mut self,
+        window: OffsetDateTime,
+        now: OffsetDateTime,
+    ) -> Result<(), StoreError> {
+        let age = (now - window).whole_seconds() - signed(MeterReport::WINDOW_SECONDS)?;
+        if age > 0 {
+            let set = sqlx::query_scalar!(
+                "select set_config('tessera.usage_age', $1, true)",
+                age.to_string()
+            );
+            set.fetch_one(&mut *self.sql).await?;
+        }
+        Ok(())
     }
 
     async fn add_usage(

@@ -4,7 +4,7 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{ErrorCode, Invoice, InvoiceLine, InvoiceStatus, Page};
 use tessera_domain::Scope;
-use tessera_domain::billing::{Charges, Line, Month};
+use tessera_domain::billing::{Charges, Month, PeriodLine};
 use tessera_store::Tx;
 use tessera_store::billing::{
     BilledMonth, BillingSubject, InvoiceRange, InvoiceRow, Pricing, TenantInvoiceRow,
@@ -62,7 +62,7 @@ struct OrganizationInvoiceParams {
 struct PlatformInvoiceParams {
     /// Such as `2027-01`; the running one unless given.
     month: Option<String>,
-    /// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer.
+    /// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. Both lists have the same sum.
     #[param(inline)]
     by: Option<By>,
     /// Items at most: 1 to 500, 50 unless given.
@@ -201,7 +201,7 @@ async fn list_platform_invoices(
     let paging = Paging::new(&read.app, list, ListParams { limit, cursor })?;
     let range = rest_of(InvoiceRange::ALL, &paging);
     let page = if by.is_some() {
-        let rows = tx.tenant_invoices(billed, &range, paging.rows()).await?;
+        let rows = tx.owed_by_tenants(billed, &range, paging.rows()).await?;
         paging.page(
             rows,
             |row| row.subject().to_string(),
@@ -300,11 +300,15 @@ impl Invoices {
 }
 
 fn lines(row: &TenantInvoiceRow) -> Vec<InvoiceLine> {
-    let shown = |line: &Line| {
+    let shown = |PeriodLine { line, period }: &PeriodLine| {
         let (slug, plan) = (row.slug.clone(), row.plan.clone());
         let mut shown = InvoiceLine::new(row.tenant, slug, plan, row.plan_version);
+        if let Some(period) = period {
+            (shown.plan, shown.plan_version) = (period.plan.clone(), period.plan_version);
+            (shown.period_start, shown.period_end) = (Some(period.start), Some(period.end));
+        }
         line.item.name().clone_into(&mut shown.item);
-        line.item.unit().clone_into(&mut shown.unit);
+        line.unit().clone_into(&mut shown.unit);
         (shown.used, shown.included) = (line.used, line.included);
         (shown.price, shown.per) = (line.price.millionths(), line.per);
         shown.charge = line.charge.millionths();

@@ -55,6 +55,7 @@ async fn get_platform_metrics(
         nodes: read.app.hub.nodes(),
         usage: tx.usage_of_all().await?,
         backup_age: tx.backup_age().await?,
+        invoice_delay: tx.invoice_delay().await?,
     };
     tx.commit().await?;
     answer(figures.page(Instant::now()))

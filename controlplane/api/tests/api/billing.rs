@@ -1,12 +1,16 @@
 //! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
 
+mod deletions;
 mod invoices;
+mod plan_changes;
 mod prices;
+mod restores;
 mod spend_limits;
+mod upgrade;
+mod wrong_dates;
 
 use serde_json::{Value, json};
 use tessera_tenancy::Meters;
-use time::OffsetDateTime;
 
 use crate::postgres::wait_until;
 use crate::rig::{Rig, Tenant};
@@ -14,6 +18,8 @@ use crate::usage::report;
 
 /// The base price of the plan `free` in these tests.
 const BASE: u64 = 1_000;
+const ACME: &str = "/v1/tenants/acme";
+const CORP: &str = "/v1/organizations/corp";
 
 /// A control plane whose plan `free` costs [`BASE`], and one millionth for each message.
 async fn priced_rig() -> Rig {
@@ -51,8 +57,8 @@ async fn use_messages(rig: &Rig, tenant: &Tenant, messages_in: u64) {
 }
 
 async fn use_meters(rig: &Rig, tenant: &Tenant, meters: Meters) {
-    let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
-    report(rig, now, &[(tenant.id.parse().unwrap(), meters)]).await;
+    // Usage from the future counts on its arrival, so this report is never late.
+    report(rig, u64::MAX, &[(tenant.id.parse().unwrap(), meters)]).await;
 }
 
 /// Waits until the job has checked all limits, and has stopped and resumed all tenants.
@@ -81,6 +87,43 @@ async fn get(rig: &Rig, path: &str) -> Value {
 /// An invoice's charges for usage, what is waived of them, and its total.
 fn sums(invoice: &Value) -> [u64; 3] {
     ["usage_charges", "waived", "total"].map(|name| invoice[name].as_u64().unwrap())
+}
+
+async fn set_limit(rig: &Rig, owner: &str, amount: u64, action: &str) -> Value {
+    let body = json!({"amount": amount, "action": action});
+    let set = rig.put(&format!("{owner}/spend-limit"), &body);
+    set.expect(200).await.json()
+}
+
+async fn invoice(rig: &Rig, owner: &str, month: &str) -> [u64; 3] {
+    sums(&get(rig, &format!("{owner}/invoices/{month}")).await)
+}
+
+async fn suspended_for(rig: &Rig, slug: &str) -> Value {
+    let tenant = get(rig, &format!("/v1/tenants/{slug}")).await;
+    assert_eq!(
+        tenant["status"] == "active",
+        tenant["suspended_for"].is_null()
+    );
+    tenant["suspended_for"].clone()
+}
+
+/// Adds a version to a plan, with a base price, included messages, and the price of a further one.
+async fn add_version(rig: &Rig, plan: &str, [base, included, price]: [u64; 3]) {
+    let prices = json!({"currency": "EUR", "base": base, "messages": {"included": included, "price": price}});
+    let path = format!("/v1/platform/plans/{plan}/versions");
+    rig.post(&path, &json!({"prices": prices}))
+        .expect(200)
+        .await;
+}
+
+async fn change_plan(rig: &Rig, plan: &str) {
+    rig.patch(ACME, &json!({"plan": plan})).expect(200).await;
+}
+
+async fn close_april(rig: &Rig) {
+    close_invoices_on(rig, "2100-05-01").await;
+    close_invoices_on(rig, "2100-05-02").await;
 }
 
 async fn move_tenant(rig: &Rig, tenant: &str, organization: &str) {

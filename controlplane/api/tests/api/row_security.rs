@@ -412,11 +412,12 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into usage_totals (step, start, organization_id) select '1d', now(), organization_id from organizations",
         "insert into former_tenants select tenant_id, organization_id, slug, plan, 1 from tenants",
         "insert into reserved_slugs select 'reserved-' || slug, tenant_id, organization_id from tenants",
+        "insert into former_organizations select organization_id, slug from organizations",
         "insert into last_backup (data_at) values (now())",
         "insert into currency (code) values ('EUR')",
         "insert into plan_prices values ('free', 1)",
         "insert into invoice_runs (month, due_at, finished_at) values ('2020-01-01Z', now(), now())",
-        "insert into tenant_invoices select now(), organization_id, tenant_id, organization_id, slug, plan, 1, '[]', 0, 0, 0
+        "insert into tenant_invoices select now(), organization_id, tenant_id, organization_id, slug, plan, 1, '[]', 0, 0, 0, 0
             from tenants",
         "insert into invoices (month, organization_id, base_charges, usage_charges, waived)
             select now(), organization_id, 0, 0, 0 from organizations",

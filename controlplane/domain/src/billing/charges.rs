@@ -47,6 +47,12 @@ impl Charges {
         }
     }
 
+    /// The same under a cap of which others have `spent` a part already.
+    #[must_use]
+    pub fn capped_after(self, spent: Money, cap: Option<Money>) -> Self {
+        self.capped(cap.map(|cap| cap.minus(spent)))
+    }
+
     /// What is charged for usage. Spend limits count this.
     pub const fn spent(self) -> Money {
         self.usage.minus(self.waived)

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{BilledUsage, Money, saturated};
+use super::{Money, saturated};
 use crate::text::Violation;
 
 /// The largest included amount, in the unit of its price.
@@ -54,7 +54,7 @@ pub enum Item {
     Storage,
 }
 
-/// A line of an invoice. Its quantities are in [`Item::unit`], so they are whole numbers. This is also the stored form.
+/// A line of an invoice. Its quantities are in [`Line::unit`], so they are whole numbers. This is also the stored form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
     /// What it is for.
@@ -72,21 +72,38 @@ pub struct Line {
 }
 
 impl Prices {
-    /// The lines of a month with this usage.
-    pub fn lines(&self, usage: &BilledUsage) -> Vec<Line> {
-        let base = Price {
-            price: self.base,
-            ..Price::default()
+    /// What is free in a whole month, in the unit of the item's line.
+    pub(super) fn included(&self, item: Item) -> u64 {
+        item.in_units(self.of(item).included)
+    }
+
+    /// The line of an item. Both quantities are in its unit.
+    pub(super) fn line(&self, item: Item, used: u64, included: u64) -> Line {
+        let Price { price, per, .. } = self.of(item);
+        Line::new(item, used, included, price, item.in_units(per))
+    }
+
+    /// The base price for `seconds` of the `all_seconds` that are billed in a month.
+    pub(super) fn base_line(&self, seconds: u64, all_seconds: u64) -> Line {
+        let (used, per) = match seconds {
+            0 => (0, 1),
+            _ if seconds == all_seconds => (1, 1),
+            _ => (seconds, all_seconds),
         };
-        vec![
-            base.line(Item::Base, 1),
-            self.messages.line(Item::Messages, usage.messages),
-            self.traffic_gib.line(Item::Traffic, usage.bytes),
-            self.connection_minutes
-                .line(Item::ConnectionTime, usage.connection_seconds),
-            self.storage_gib_days
-                .line(Item::Storage, usage.stored_byte_days),
-        ]
+        Line::new(Item::Base, used, 0, self.base, per)
+    }
+
+    fn of(&self, item: Item) -> Price {
+        match item {
+            Item::Base => Price {
+                price: self.base,
+                ..Price::default()
+            },
+            Item::Messages => self.messages,
+            Item::Traffic => self.traffic_gib,
+            Item::ConnectionTime => self.connection_minutes,
+            Item::Storage => self.storage_gib_days,
+        }
     }
 }
 
@@ -111,18 +128,30 @@ impl Price {
             per,
         })
     }
+}
 
-    fn line(self, item: Item, used: u64) -> Line {
-        let in_units = |number: u64| saturated(u128::from(number) * u128::from(item.scale()));
-        let (included, per) = (in_units(self.included), in_units(self.per).max(1));
+impl Line {
+    /// What it counts.
+    pub const fn unit(&self) -> &'static str {
+        match self.item {
+            Item::Base if self.per == 1 => "months",
+            Item::Base | Item::ConnectionTime => "seconds",
+            Item::Messages => "messages",
+            Item::Traffic => "bytes",
+            Item::Storage => "byte_days",
+        }
+    }
+
+    fn new(item: Item, used: u64, included: u64, price: Money, per: u64) -> Self {
+        let per = per.max(1);
         // A product of two numbers of 64 bits leaves room for the half that is added.
-        let exact = u128::from(used.saturating_sub(included)) * u128::from(self.price.millionths());
+        let exact = u128::from(used.saturating_sub(included)) * u128::from(price.millionths());
         let rounded = (exact + u128::from(per / 2)) / u128::from(per);
-        Line {
+        Self {
             item,
             used,
             included,
-            price: self.price,
+            price,
             per,
             charge: Money::from_millionths(rounded),
         }
@@ -140,6 +169,14 @@ impl Default for Price {
 }
 
 impl Item {
+    /// All but the base price, in the order of an invoice.
+    pub(super) const METERED: [Self; 4] = [
+        Self::Messages,
+        Self::Traffic,
+        Self::ConnectionTime,
+        Self::Storage,
+    ];
+
     /// Its name in the API.
     pub const fn name(self) -> &'static str {
         match self {
@@ -151,15 +188,9 @@ impl Item {
         }
     }
 
-    /// What its line counts.
-    pub const fn unit(self) -> &'static str {
-        match self {
-            Self::Base => "months",
-            Self::Messages => "messages",
-            Self::Traffic => "bytes",
-            Self::ConnectionTime => "seconds",
-            Self::Storage => "byte_days",
-        }
+    /// A number of units of its price, in the unit of its line.
+    fn in_units(self, number: u64) -> u64 {
+        saturated(u128::from(number) * u128::from(self.scale()))
     }
 
     /// How many units of its line make one unit of its price.

@@ -39,23 +39,45 @@ fn messages(count: u64) -> BilledUsage {
     }
 }
 
+/// The lines of a month with one plan.
+fn lines_of(prices: Prices, usage: BilledUsage) -> Vec<Line> {
+    let began_at = OffsetDateTime::UNIX_EPOCH;
+    let tenant = TenantHistory {
+        slug: "acme".parse().unwrap(),
+        created_at: None,
+        cap: None,
+        periods: vec![PlanPeriod {
+            plan: "metered".parse().unwrap(),
+            plan_version: 1,
+            prices,
+            began_at,
+            usage,
+        }],
+    };
+    let bills = price_lineage(Month::of(began_at), &[tenant]);
+    bills[0].lines.iter().map(|of| of.line).collect()
+}
+
 fn message_charge(messages_price: Price, count: u64) -> u64 {
     let prices = Prices {
         messages: messages_price,
         ..Prices::default()
     };
-    let lines = prices.lines(&messages(count));
+    let lines = lines_of(prices, messages(count));
     Charges::of(&lines).total().millionths()
 }
 
 #[test]
 fn each_line_charges_what_is_not_included() {
-    let lines = example_prices().lines(&BilledUsage {
-        messages: 3_500_000,
-        bytes: 2 * GIB + GIB / 2,
-        connection_seconds: 60 * 44_640,
-        stored_byte_days: 29 * GIB,
-    });
+    let lines = lines_of(
+        example_prices(),
+        BilledUsage {
+            messages: 3_500_000,
+            bytes: 2 * GIB + GIB / 2,
+            connection_seconds: 60 * 44_640,
+            stored_byte_days: 29 * GIB,
+        },
+    );
     let charged: Vec<u64> = lines.iter().map(|line| line.charge.millionths()).collect();
     assert_eq!(charged, [5_000_000, 2_000_000, 135_000, 3_571, 0]);
     let charges = Charges::of(&lines);
@@ -111,7 +133,7 @@ fn the_stored_forms_are_golden() {
         {"item": "connection_time", "used": 0, "included": 0, "price": 80_000, "per": 60_000_000, "charge": 0},
         {"item": "storage", "used": 0, "included": 30 * GIB, "price": 10_000, "per": GIB, "charge": 0},
     ]);
-    assert_eq!(json!(prices.lines(&messages(7))), lines);
+    assert_eq!(json!(lines_of(prices, messages(7))), lines);
 }
 
 #[test]
@@ -151,8 +173,12 @@ fn a_forecast_goes_on_at_the_rate_since_the_tenant_began() {
     assert_eq!(forecast(long_ago, eleventh), (300, 30));
     let twenty_first = datetime!(2027-04-21 0:00 UTC);
     assert_eq!(forecast(eleventh, twenty_first), (200, 20));
-    // The first day counts as a whole one.
-    assert_eq!(forecast(twenty_first, twenty_first), (1_100, 110));
+    // Only for storage does the first day count as a whole one.
+    assert_eq!(
+        forecast(twenty_first, twenty_first + Duration::HOUR),
+        (24_000, 110)
+    );
+    assert_eq!(forecast(twenty_first, twenty_first), (1_440_100, 110));
     assert_eq!(forecast(long_ago, april.end()), (100, 11));
 }
 

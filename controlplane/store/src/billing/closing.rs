@@ -23,6 +23,7 @@ struct Run {
 impl Tx {
     /// Takes one step. Returns whether more may be left to do. It needs [`View::Platform`](crate::View::Platform).
     pub async fn close_invoices(&mut self) -> Result<bool, StoreError> {
+        self.withdraw_untimely_runs().await?;
         if self.schedule_run().await? {
             return Ok(true);
         }
@@ -43,11 +44,33 @@ impl Tx {
             payers.pop_if(|last| next.map(BillingSubject::payer) == Some(last.subject));
         self.complete_organizations(billed, &mut payers).await?;
 
+        self.divide_organization_caps(billed, &mut tenants, (run.carried, run.carried))
+            .await?;
         self.insert_tenant_invoices(billed.month, &tenants).await?;
         self.insert_invoices(billed.month, &payers).await?;
         let carried = unfinished.map(|payer| payer.charges).unwrap_or_default();
         self.advance_run(billed.month, next, carried).await?;
         Ok(true)
+    }
+
+    /// The seconds since the end of the oldest month that has usage and is not closed; 0 if no such month has ended.
+    pub async fn invoice_delay(&mut self) -> Result<f64, StoreError> {
+        let delay = sqlx::query_scalar!(
+            r#"select greatest(extract(epoch from tessera_billing_time() - tessera_month_end(min(start)))::float8, 0) as "delay!"
+            from usage where step = '1mo' and start > (select coalesce(tessera_last_invoiced_month(), '-infinity'))"#
+        );
+        Ok(delay.fetch_one(&mut *self.sql).await?)
+    }
+
+    /// A run that was scheduled in what is now the future comes from a wrong date, and would hold up all later months. Unless it
+    /// has begun, it is scheduled anew with those after it.
+    async fn withdraw_untimely_runs(&mut self) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            r#"delete from invoice_runs where finished_at is null and month >= (select min(month) from invoice_runs
+                where finished_at is null and next_payer_id = '' and due_at > tessera_billing_time() + interval '24 hours')"#
+        ))
+        .await?;
+        Ok(())
     }
 
     /// Schedules the next month that has usage and is over. Returns whether there was one.
@@ -69,7 +92,8 @@ impl Tx {
             from invoice_runs where finished_at is null order by month limit 1"#
         );
         let oldest = oldest.fetch_optional(&mut *self.sql).await?;
-        let Some(row) = oldest.filter(|row| row.due_at <= now) else {
+        let Some(row) = oldest.filter(|row| row.due_at <= now || !row.next_payer_id.is_empty())
+        else {
             return Ok(None);
         };
         Ok(Some(Run {
@@ -121,13 +145,14 @@ impl Tx {
             row["plan"] = json!(tenant.plan);
             row["plan_version"] = json!(tenant.plan_version);
             row["lines"] = json!(tenant.lines);
+            row["organization_waived"] = json!(tenant.organization_waived);
             row
         });
         self.run(sqlx::query!(
             r#"insert into tenant_invoices (month, payer_id, tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived)
+                base_charges, usage_charges, waived, organization_waived)
             select $1, coalesce(organization_id, tenant_id), tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived
+                base_charges, usage_charges, waived, organization_waived
             from jsonb_populate_recordset(null::tenant_invoices, $2)"#,
             month.start(),
             rows.collect::<Value>()

@@ -1,11 +1,11 @@
 //! Reads invoices: the stored ones of a closed month, or else previews.
 
-use tessera_domain::billing::Month;
+use tessera_domain::billing::{Money, Month};
 use tessera_tenancy::{OrganizationId, TenantId};
 
-use super::charges;
 use super::previews::{BilledMonth, InvoiceRow, Pricing, TenantInvoiceRow};
 use super::subject::{BillingSubject, InvoiceRange};
+use super::{charges, money};
 use crate::convert::{from_json, id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::store::Tx;
@@ -57,7 +57,8 @@ impl Tx {
         }
         self.prefer_index_order().await?;
         let rows = sqlx::query!(
-            r#"select tenant_id, organization_id, slug, plan, plan_version, lines, base_charges, usage_charges, waived
+            r#"select tenant_id, organization_id, slug, plan, plan_version, lines, base_charges, usage_charges, waived,
+                organization_waived
             from tenant_invoices
             where month = $1 and (payer_id, tenant_id) >= ($2, $3) and payer_id <= $4 and tenant_id <= $5
             order by payer_id, tenant_id limit $6"#,
@@ -83,6 +84,8 @@ impl Tx {
                     lines: from_json(row.lines, "lines of an invoice")?,
                     charges,
                     forecast: charges,
+                    counted: Money::ZERO,
+                    organization_waived: money(row.organization_waived)?,
                 })
             })
             .collect()

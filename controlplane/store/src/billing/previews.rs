@@ -1,12 +1,11 @@
 //! Invoices as they follow from the usage so far. Closed invoices and spend limits are computed here too.
 
-use tessera_domain::billing::{BilledUsage, Charges, Line, Money, Month, Prices};
+use tessera_domain::billing::{Charges, Money, Month, PeriodLine};
 use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
 use time::OffsetDateTime;
 
 use super::subject::{BillingSubject, InvoiceRange};
 use super::{TENANTS_PER_STEP, money};
-use crate::convert::{id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -26,7 +25,7 @@ pub struct BilledMonth {
 pub enum Pricing {
     /// They were stored when the month was closed.
     Closed,
-    /// From the usage, at the prices of each tenant's plan, and capped by spend limits.
+    /// From the usage, at the prices of the plans that were in force, and capped by spend limits.
     OwnPlans,
     /// From the usage, at the prices of this version of a plan, and without caps.
     Plan(PlanSlug, u64),
@@ -41,16 +40,20 @@ pub struct TenantInvoiceRow {
     pub organization: Option<OrganizationId>,
     /// Its slug.
     pub slug: TenantSlug,
-    /// The plan whose prices apply.
+    /// Its plan at its last report. It holds for lines without a period.
     pub plan: PlanSlug,
     /// The version of that plan.
     pub plan_version: u64,
-    /// One for each item.
-    pub lines: Vec<Line>,
+    /// One for each item and period.
+    pub lines: Vec<PeriodLine>,
     /// Their sums, under the tenant's own cap.
     pub charges: Charges,
     /// The same at the end of the month.
     pub forecast: Charges,
+    /// What its own spend limit counts. Only a preview has it.
+    pub(super) counted: Money,
+    /// Its part of what its organization's cap waives.
+    pub(super) organization_waived: Money,
 }
 
 /// The sums of an invoice.
@@ -58,7 +61,7 @@ pub struct TenantInvoiceRow {
 pub struct InvoiceRow {
     /// Whose it is.
     pub subject: BillingSubject,
-    /// The subject's slug; `None` for a deleted organization.
+    /// The subject's slug; `None` for an organization that was deleted under version 0.3.0.
     pub slug: Option<String>,
     /// Under the caps of the subject and of its tenants.
     pub charges: Charges,
@@ -66,20 +69,10 @@ pub struct InvoiceRow {
     pub forecast: Charges,
 }
 
-/// The usage of one tenant under one payer.
-struct UsedRow {
-    tenant_id: Vec<u8>,
-    organization_id: Option<Vec<u8>>,
-    slug: String,
-    plan: String,
-    plan_version: i64,
-    messages: i64,
-    bytes: i64,
-    connection_seconds: i64,
-    stored_byte_days: i64,
-    /// `None` if the tenant was deleted or has another owner now.
-    created_at: Option<OffsetDateTime>,
-    cap: Option<i64>,
+/// What an invoice needs of its payer. A payer that is a tenant has neither.
+pub(super) struct BilledOrganization {
+    slug: Option<String>,
+    pub(super) cap: Option<Money>,
 }
 
 impl BilledMonth {
@@ -100,44 +93,6 @@ impl BilledMonth {
     fn cap(&self, stored: Option<i64>) -> Result<Option<Money>, StoreError> {
         let applies = self.pricing == Pricing::OwnPlans;
         stored.filter(|_| applies).map(money).transpose()
-    }
-
-    fn plan_of(&self, row: &UsedRow) -> Result<(PlanSlug, u64), StoreError> {
-        match &self.pricing {
-            Pricing::Plan(plan, version) => Ok((plan.clone(), *version)),
-            Pricing::Closed | Pricing::OwnPlans => {
-                Ok((parsed(&row.plan, "plan")?, unsigned(row.plan_version)?))
-            }
-        }
-    }
-
-    fn priced(
-        &self,
-        row: &UsedRow,
-        (plan, plan_version): (PlanSlug, u64),
-        prices: &Prices,
-    ) -> Result<TenantInvoiceRow, StoreError> {
-        let usage = BilledUsage {
-            messages: unsigned(row.messages)?,
-            bytes: unsigned(row.bytes)?,
-            connection_seconds: unsigned(row.connection_seconds)?,
-            stored_byte_days: unsigned(row.stored_byte_days)?,
-        };
-        let expected = row.created_at.map_or(usage, |created_at| {
-            usage.forecast(self.month, created_at, self.now)
-        });
-        let (lines, cap) = (prices.lines(&usage), self.cap(row.cap)?);
-        let organization = row.organization_id.as_deref().map(id_bytes).transpose()?;
-        Ok(TenantInvoiceRow {
-            tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
-            organization: organization.map(OrganizationId::from_bytes),
-            slug: parsed(&row.slug, "slug")?,
-            plan,
-            plan_version,
-            charges: Charges::of(&lines).capped(cap),
-            forecast: Charges::of(&prices.lines(&expected)).capped(cap),
-            lines,
-        })
     }
 }
 
@@ -192,16 +147,8 @@ impl Tx {
         let is_one_tenant = range.first_tenant == range.last_tenant;
         let limit = if is_one_tenant { 1 } else { limit };
         self.prefer_index_order().await?;
-        let rows = sqlx::query_as!(
-            UsedRow,
-            r#"select tenant_id, organization_id, slug, plan, plan_version, connection_seconds, stored_byte_days,
-                messages_in + messages_out as "messages!", bytes_in + bytes_out as "bytes!",
-                (select created_at from tenants t where t.tenant_id = u.tenant_id
-                    and t.organization_id is not distinct from u.organization_id) as "created_at?",
-                (select case when month = $1 then first_cap else later_cap end from spend_caps c
-                    where subject_id = u.tenant_id and c.payer_id = u.payer_id and month <= $1
-                    order by month desc limit 1) as "cap?"
-            from usage u
+        let rows = sqlx::query!(
+            r#"select tenant_id, organization_id from usage
             where step = '1mo' and start = $1
                 and (payer_id, tenant_id) >= ($2, $3) and payer_id <= $4 and tenant_id <= $5
             order by payer_id, tenant_id limit $6"#,
@@ -214,18 +161,13 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        let plans: Vec<_> = rows
+        let tenants: Vec<_> = rows
             .iter()
-            .map(|row| billed.plan_of(row))
-            .collect::<Result<_, _>>()?;
-        let prices = self.prices_of(&plans.iter().cloned().collect()).await?;
-        rows.iter()
-            .zip(plans)
-            .map(|(row, plan)| {
-                let prices = prices.get(&plan).copied().unwrap_or_default();
-                billed.priced(row, plan, &prices)
+            .map(|row| {
+                BillingSubject::from_columns(Some(&row.tenant_id), row.organization_id.as_deref())
             })
-            .collect()
+            .collect::<Result<_, _>>()?;
+        self.price_tenants(billed, &tenants).await
     }
 
     /// At most `limit` payers that have usage in the month. The range must begin at a payer's first tenant.
@@ -255,9 +197,31 @@ impl Tx {
         billed: &BilledMonth,
         payers: &mut [InvoiceRow],
     ) -> Result<(), StoreError> {
-        let ids: Vec<Vec<u8>> = payers.iter().map(|row| row.subject.id().to_vec()).collect();
+        let subjects: Vec<_> = payers.iter().map(|row| row.subject).collect();
+        let organizations = self.billed_organizations(billed, &subjects).await?;
+        for (payer, organization) in payers.iter_mut().zip(organizations) {
+            if payer.subject.tenant().is_none() {
+                payer.slug = organization.slug;
+                payer.charges = payer.charges.capped(organization.cap);
+                payer.forecast = payer.forecast.capped(organization.cap);
+            }
+        }
+        Ok(())
+    }
+
+    /// One for each of these payers.
+    pub(super) async fn billed_organizations(
+        &mut self,
+        billed: &BilledMonth,
+        payers: &[BillingSubject],
+    ) -> Result<Vec<BilledOrganization>, StoreError> {
+        let ids: Vec<Vec<u8>> = payers
+            .iter()
+            .map(|payer| payer.organization_id().unwrap_or_default())
+            .collect();
         let rows = sqlx::query!(
-            r#"select (select slug from organizations where organization_id = payer.id) as "slug?",
+            r#"select coalesce((select slug from organizations where organization_id = payer.id),
+                    (select slug from former_organizations where organization_id = payer.id)) as "slug?",
                 (select case when month = $2 then first_cap else later_cap end from spend_caps
                     where subject_id = payer.id and payer_id = payer.id and month <= $2
                     order by month desc limit 1) as "cap?"
@@ -267,15 +231,14 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        for (payer, row) in payers.iter_mut().zip(rows) {
-            if payer.subject.tenant().is_none() {
-                let cap = billed.cap(row.cap)?;
-                payer.slug = row.slug;
-                payer.charges = payer.charges.capped(cap);
-                payer.forecast = payer.forecast.capped(cap);
-            }
-        }
-        Ok(())
+        rows.into_iter()
+            .map(|row| {
+                Ok(BilledOrganization {
+                    slug: row.slug,
+                    cap: billed.cap(row.cap)?,
+                })
+            })
+            .collect()
     }
 
     /// Holds until the transaction ends. The statistics know no rows of a new month, so PostgreSQL could choose to read and

@@ -96,15 +96,16 @@ impl Tx {
         Ok(())
     }
 
-    /// Moves some limits to the new month, and queues those that stop their tenants. Returns whether it has moved any.
+    /// Moves some limits to the running month, and queues their checks: after a wrong date, that month has usage already.
+    /// Returns whether it has moved any.
     async fn begin_month(&mut self, month: Month) -> Result<bool, StoreError> {
         let moved = sqlx::query_scalar!(
             r#"with moved as (
                     update spend_limits set month = $1, spent = 0, notified_percent = 0
                     where subject_id = any(array(
-                        select subject_id from spend_limits where month < $1 limit $2 for update skip locked))
+                        select subject_id from spend_limits where month < $1 or month > $1 limit $2 for update skip locked))
                     returning subject_id, is_stopping),
-                queued as (insert into spend_checks (subject_id) select subject_id from moved where is_stopping)
+                queued as (insert into spend_checks (subject_id) select subject_id from moved order by is_stopping desc)
             select exists (select from moved) as "moved!""#,
             month.start(),
             i64::from(STEP_ROWS_MAX)
@@ -149,9 +150,7 @@ impl Tx {
             ))
             .await?;
         }
-        let tenants = self
-            .tenant_previews(billed, &range, TENANTS_PER_STEP)
-            .await?;
+        let tenants = self.counted_tenants(row.subject, billed, &range).await?;
         let spent = spent.plus(spent_by(row.subject, &tenants));
         if let Some(rest) = rest_after(&range, &tenants) {
             self.run(sqlx::query!(

@@ -33,7 +33,7 @@ pub struct SpendLimitRow {
 pub(super) fn spent_by(subject: BillingSubject, tenants: &[TenantInvoiceRow]) -> Money {
     let spent = tenants.iter().map(|tenant| match subject {
         BillingSubject::Organization(_) => tenant.charges.spent(),
-        BillingSubject::Tenant(..) => tenant.charges.usage,
+        BillingSubject::Tenant(..) => tenant.counted,
     });
     spent.fold(Money::ZERO, Money::plus)
 }
@@ -55,6 +55,16 @@ impl Tx {
         subject: BillingSubject,
         limit: SpendLimit,
     ) -> Result<SpendLimitRow, StoreError> {
+        self.set_spend_limit_after(subject, limit, None).await
+    }
+
+    /// The same for a subject that takes over `former_cap` from a deleted one.
+    pub(super) async fn set_spend_limit_after(
+        &mut self,
+        subject: BillingSubject,
+        limit: SpendLimit,
+        former_cap: Option<Money>,
+    ) -> Result<SpendLimitRow, StoreError> {
         let (id, billed) = (
             subject.id(),
             BilledMonth::running(self.billing_time().await?),
@@ -71,7 +81,7 @@ impl Tx {
         let spent = self.spent_so_far(subject, &billed).await?;
         let state = old.map(|old| old.state).unwrap_or_default();
         let state = state.under_new_limit(limit, spent);
-        let first_cap = limit.first_cap(spent, old.and_then(|old| old.cap));
+        let first_cap = limit.first_cap(spent, old.map_or(former_cap, |old| old.cap));
         self.run(sqlx::query!(
             r#"with capped as (
                 insert into spend_caps (tenant_id, organization_id, month, first_cap, later_cap)
@@ -159,6 +169,21 @@ impl Tx {
         }))
     }
 
+    /// The next tenants that a subject's limit counts. A tenant counts also before its first usage, since it may continue another.
+    pub(super) async fn counted_tenants(
+        &mut self,
+        subject: BillingSubject,
+        billed: &BilledMonth,
+        range: &InvoiceRange,
+    ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
+        match subject {
+            BillingSubject::Tenant(..) => self.price_tenants(billed, &[subject]).await,
+            BillingSubject::Organization(_) => {
+                self.tenant_previews(billed, range, TENANTS_PER_STEP).await
+            }
+        }
+    }
+
     async fn spent_so_far(
         &mut self,
         subject: BillingSubject,
@@ -166,9 +191,7 @@ impl Tx {
     ) -> Result<Money, StoreError> {
         let (mut spent, mut rest) = (Money::ZERO, Some(InvoiceRange::of(subject)));
         while let Some(range) = rest {
-            let tenants = self
-                .tenant_previews(billed, &range, TENANTS_PER_STEP)
-                .await?;
+            let tenants = self.counted_tenants(subject, billed, &range).await?;
             spent = spent.plus(spent_by(subject, &tenants));
             rest = rest_after(&range, &tenants);
         }
@@ -188,7 +211,7 @@ impl Tx {
     }
 }
 
-fn action_of(text: &str) -> Result<SpendAction, StoreError> {
+pub(super) fn action_of(text: &str) -> Result<SpendAction, StoreError> {
     match text {
         "notify" => Ok(SpendAction::Notify),
         "stop" => Ok(SpendAction::Stop),

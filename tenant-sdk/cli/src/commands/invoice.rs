@@ -1,5 +1,7 @@
 //! `tessera invoice`: what tenants and organizations are charged.
 
+use std::collections::HashSet;
+
 use anyhow::{Context as _, bail, ensure};
 use tessera_api_types::{Invoice, InvoiceLine};
 use tessera_sdk::rest::Client;
@@ -147,10 +149,16 @@ fn lines(invoice: &Invoice) -> Table {
         "tenant", "plan", "item", "used", "included", "price", "charge",
     ])
     .with_numbers_from(3);
-    for line in invoice.lines.iter().flatten().filter(|line| line.used > 0) {
+    let lines = invoice.lines.as_deref().unwrap_or_default();
+    let divided: HashSet<_> = lines
+        .windows(2)
+        .filter(|pair| pair[0].tenant == pair[1].tenant && pair[1].item == "base")
+        .map(|pair| pair[0].tenant)
+        .collect();
+    for line in lines.iter().filter(|line| line.used > 0) {
         table.row([
             line.tenant_slug.to_string(),
-            format!("{} v{}", line.plan, line.plan_version),
+            plan_text(line, divided.contains(&line.tenant)),
             line.item.clone(),
             amount_text(line, line.used),
             amount_text(line, line.included),
@@ -175,6 +183,20 @@ fn lines(invoice: &Invoice) -> Table {
     }
     sum("total", money_text(invoice.total));
     table
+}
+
+/// If a tenant's month is divided among plans, each has the beginning of its period, in UTC.
+fn plan_text(line: &InvoiceLine, is_divided: bool) -> String {
+    let plan = format!("{} v{}", line.plan, line.plan_version);
+    match line.period_start.filter(|_| is_divided) {
+        Some(start) => format!(
+            "{plan} from {} {:02}:{:02}",
+            start.date(),
+            start.hour(),
+            start.minute()
+        ),
+        None => plan,
+    }
 }
 
 fn amount_text(line: &InvoiceLine, amount: u64) -> String {

@@ -485,6 +485,8 @@ class ClusterMember(TypedDict):
     """Committed log entries that it has not applied, in the range where these are most."""
     is_behind: NotRequired[bool]
     """Whether it needs more than a second to apply what is committed. The cluster is not settled then."""
+    is_dispensable: NotRequired[bool]
+    """Whether it is down, and no range has a replica on it. Replacing the cluster's key removes such a member."""
     is_ephemeral: NotRequired[bool]
     """Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops."""
     is_reachable: bool
@@ -535,7 +537,7 @@ class Cluster(TypedDict):
 
     is_settled: bool
     """Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it
-    before you stop a node.
+    before you stop a node. Dispensable members do not count.
     """
     level: int
     """Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
@@ -545,6 +547,10 @@ class Cluster(TypedDict):
     """All nodes that belong to the cluster, or did."""
     ranges: list[ClusterRange]
     """The ranges of which a member that answers has a replica."""
+    ranges_at_risk: NotRequired[int | None]
+    """Ranges with several voters that have none to spare: one more failure stops them, or they have stopped.
+    Missing if a node of release 0.3.0 or earlier has answered.
+    """
 
 
 class ClusterLevelPut(TypedDict):
@@ -1224,7 +1230,7 @@ class InvitationCreate(TypedDict):
 
 
 class InvoiceLine(TypedDict):
-    """What one tenant is charged for one item."""
+    """What one tenant is charged for one item, in a period with one plan."""
 
     charge: int
     """(`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is
@@ -1236,6 +1242,10 @@ class InvoiceLine(TypedDict):
     """`base`, `messages`, `traffic`, `connection_time` or `storage`."""
     per: int
     """How many units the price is for."""
+    period_end: NotRequired[str | None]
+    """When the next period began, or the end of the month."""
+    period_start: NotRequired[str | None]
+    """When the period began. Invoices that version 0.3.0 has closed have no periods."""
     plan: str
     """The plan whose prices apply."""
     plan_version: int
@@ -1247,7 +1257,9 @@ class InvoiceLine(TypedDict):
     tenant_slug: str
     """Its slug in that month."""
     unit: str
-    """What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`."""
+    """What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part
+    of a base price is in `seconds`.
+    """
     used: int
     """What was used."""
 
@@ -1266,7 +1278,7 @@ class Invoice(TypedDict):
     forecast: NotRequired[int | None]
     """The total at the end of the month if usage goes on at its average rate; null once the month has ended."""
     lines: NotRequired[list[InvoiceLine] | None]
-    """Five for each tenant. Lists of payers and of months leave them out."""
+    """Five for each tenant and each period with one plan. Lists of payers and of months leave them out."""
     month: str
     """A calendar month in UTC, such as `2027-01`."""
     next_cursor: NotRequired[str | None]
@@ -1274,8 +1286,8 @@ class Invoice(TypedDict):
     organization: NotRequired[str | None]
     """The organization that pays; null for a tenant without one."""
     slug: NotRequired[str | None]
-    """The slug of the tenant, or else of the organization; null if the organization was deleted before the
-    invoice was closed.
+    """The slug of the tenant, or else of the organization; null only if the organization was deleted under
+    version 0.3.0.
     """
     status: InvoiceStatus
     """Whether it can still change."""

@@ -329,7 +329,7 @@ export interface ClientSubscription {
 export interface Cluster {
   /**
    * Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before
-   * you stop a node.
+   * you stop a node. Dispensable members do not count.
    */
   is_settled: boolean;
   /**
@@ -341,6 +341,11 @@ export interface Cluster {
   members: ClusterMember[];
   /** The ranges of which a member that answers has a replica. */
   ranges: ClusterRange[];
+  /**
+   * Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing
+   * if a node of release 0.3.0 or earlier has answered.
+   */
+  ranges_at_risk?: number | null | undefined;
 }
 
 /** The level that a cluster is to have. */
@@ -367,6 +372,8 @@ export interface ClusterMember {
   entries_behind: number;
   /** Whether it needs more than a second to apply what is committed. The cluster is not settled then. */
   is_behind?: boolean | undefined;
+  /** Whether it is down, and no range has a replica on it. Replacing the cluster's key removes such a member. */
+  is_dispensable?: boolean | undefined;
   /** Whether it serves the devices of all tenants, stores nothing, and leaves the cluster when it stops. */
   is_ephemeral?: boolean | undefined;
   /** Whether it has answered. */
@@ -970,7 +977,7 @@ export interface Invoice {
   currency?: string | null | undefined;
   /** The total at the end of the month if usage goes on at its average rate; null once the month has ended. */
   forecast?: number | null | undefined;
-  /** Five for each tenant. Lists of payers and of months leave them out. */
+  /** Five for each tenant and each period with one plan. Lists of payers and of months leave them out. */
   lines?: InvoiceLine[] | null | undefined;
   /** A calendar month in UTC, such as `2027-01`. */
   month: string;
@@ -979,8 +986,8 @@ export interface Invoice {
   /** The organization that pays; null for a tenant without one. */
   organization?: string | null | undefined;
   /**
-   * The slug of the tenant, or else of the organization; null if the organization was deleted before the invoice
-   * was closed.
+   * The slug of the tenant, or else of the organization; null only if the organization was deleted under version
+   * 0.3.0.
    */
   slug?: string | null | undefined;
   /** Whether it can still change. */
@@ -995,7 +1002,7 @@ export interface Invoice {
   waived: number;
 }
 
-/** What one tenant is charged for one item. */
+/** What one tenant is charged for one item, in a period with one plan. */
 export interface InvoiceLine {
   /**
    * (`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is
@@ -1008,6 +1015,10 @@ export interface InvoiceLine {
   item: string;
   /** How many units the price is for. */
   per: number;
+  /** When the next period began, or the end of the month. */
+  period_end?: string | null | undefined;
+  /** When the period began. Invoices that version 0.3.0 has closed have no periods. */
+  period_start?: string | null | undefined;
   /** The plan whose prices apply. */
   plan: string;
   /** The version of that plan. */
@@ -1018,7 +1029,10 @@ export interface InvoiceLine {
   tenant: string;
   /** Its slug in that month. */
   tenant_slug: string;
-  /** What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. */
+  /**
+   * What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a
+   * base price is in `seconds`.
+   */
   unit: string;
   /** What was used. */
   used: number;

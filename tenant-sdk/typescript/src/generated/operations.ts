@@ -1123,7 +1123,8 @@ export class Operations {
   /**
    * Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
    *
-   * The members agree on a new key first, so devices notice nothing. All members must answer.
+   * The members agree on a new key first, so devices notice nothing. All members must answer, except dispensable
+   * ones, which are removed.
    *
    * `DELETE /v1/platform/cluster/key`
    */
@@ -4892,7 +4893,10 @@ export interface DeletePlatformInvitationParams extends CallOptions {
 export interface ListPlatformInvoicesParams extends CallOptions {
   /** Such as `2027-01`; the running one unless given. */
   month?: string | undefined;
-  /** `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. */
+  /**
+   * `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. Both lists have the
+   * same sum.
+   */
   by?: "tenant" | undefined;
   /** Items at most: 1 to 500, 50 unless given. */
   limit?: number | undefined;

@@ -4,6 +4,7 @@ use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_of};
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
+use tessera_store::billing::FormerTenant;
 use tessera_store::{
     OrganizationRef, RestoreRow, RestoreStage, TenantDefaults, TenantNew, TenantRef, TenantRow,
     TenantUpdate, Tx, View,
@@ -241,10 +242,7 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
 /// The id of the tenant that the backup is for. `None`: there is none, and this restore creates none.
 async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, ApiError> {
     let SavedTenant { slug, plan, .. } = &wanted.tenant;
-    let mut id = wanted.tenant.id;
-    while tx.was_deleted(id).await? {
-        id = successor_of(id);
-    }
+    let (id, former) = follow_deletions(tx, wanted.tenant.id).await?;
     let exists = tx.tenant(&TenantRef::Id(id)).await?.is_some();
     if wanted.scope != RestoreScope::Tenant {
         let begun = tx.unfinished_restore(id).await?;
@@ -261,7 +259,7 @@ async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, Ap
         );
         return Err(ApiError::new(ErrorCode::SlugTaken, detail));
     }
-    if tx.plan(plan).await?.is_none() {
+    if !exists && former.is_none() && tx.plan(plan).await?.is_none() {
         let detail = format!(
             "the tenant has the plan {plan}, which does not exist here: create it with `tessera plan set`"
         );
@@ -270,6 +268,20 @@ async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, Ap
     Ok(Some(id))
 }
 
+/// The id that a saved tenant has after its deletions and restores, and what it was at the last deletion.
+async fn follow_deletions(
+    tx: &mut Tx,
+    mut id: TenantId,
+) -> Result<(TenantId, Option<FormerTenant>), ApiError> {
+    let mut former = None;
+    while tx.was_deleted(id).await? {
+        former = tx.former_tenant(id).await?;
+        id = successor_of(id);
+    }
+    Ok((id, former))
+}
+
+/// The backup decides payer and plan only of a tenant that this database has never billed.
 async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
     if id.is_partition() {
         // It would share its keys with a spread tenant.
@@ -278,20 +290,30 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
             format!("{id} is the id of a partition, not of a tenant"),
         ));
     }
-    let organization = match saved.organization {
+    let (_, former) = follow_deletions(tx, saved.id).await?;
+    let (organization, plan) = match &former {
+        Some(former) => (former.organization, &former.plan),
+        None => (saved.organization, &saved.plan),
+    };
+    let organization = match organization {
         Some(id) => tx.organization(&OrganizationRef::Id(id)).await?,
         None => None,
     };
     let new = TenantNew {
         id,
         slug: saved.slug.clone(),
-        plan: saved.plan.clone(),
+        plan: plan.clone(),
         organization: organization.map(|row| row.id),
         labels: saved.labels.clone(),
         deletion_protection: saved.deletion_protection,
         defaults: TenantDefaults::Recovered,
     };
-    Ok(tx.create_tenant(&new).await?)
+    let tenant = tx.create_tenant(&new).await?;
+    match &former {
+        Some(former) => tx.resume_billing(&tenant, former).await?,
+        None => tx.set_saved_plan_version(id, saved).await?,
+    }
+    Ok(tenant)
 }
 
 fn next_attempt(

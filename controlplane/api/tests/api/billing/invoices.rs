@@ -98,6 +98,15 @@ async fn a_preview_prices_each_meter_and_forecasts_the_month() {
 }
 
 #[tokio::test]
+async fn the_first_hour_of_a_month_forecasts_all_its_hours() {
+    let rig = priced_rig().await;
+    set_date(&rig, "2100-04-01 01:00").await;
+    use_messages(&rig, &rig.tenant("acme").await, 10).await;
+    let preview = get(&rig, "/v1/tenants/acme/invoices/current").await;
+    assert_eq!(preview["forecast"], BASE + 10 * 24 * 30);
+}
+
+#[tokio::test]
 async fn each_payer_is_billed_once_also_for_deleted_and_moved_tenants_after_an_outage() {
     let rig = priced_rig().await;
     let (corp, gone) = (
@@ -115,7 +124,7 @@ async fn each_payer_is_billed_once_also_for_deleted_and_moved_tenants_after_an_o
     rig.delete("/v1/organizations/gone").expect(204).await;
     use_messages(&rig, &deleted, 300).await;
     use_messages(&rig, &alone, 4).await;
-    let by_payer = json!([["alone", 1_004], ["corp", 2_320], ["null", 1_001]]);
+    let by_payer = json!([["alone", 1_004], ["corp", 2_320], ["gone", 1_001]]);
     let by_tenant = json!([
         ["alone", 1_004],
         ["deleted", 1_300],

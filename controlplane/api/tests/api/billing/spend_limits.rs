@@ -6,8 +6,8 @@ use tessera_tenancy::TenantStatus;
 use tessera_tenancy::event_request::EventResponse;
 
 use super::{
-    BASE, close_invoices_on, get, move_tenant, priced_rig, run, set_date, sums, until_enforced,
-    use_messages,
+    ACME, BASE, CORP, close_invoices_on, get, invoice, move_tenant, priced_rig, run, set_date,
+    set_limit, sums, suspended_for, until_enforced, use_messages,
 };
 use crate::events::event_node;
 use crate::postgres::wait_until;
@@ -15,26 +15,26 @@ use crate::push::Node;
 use crate::registry::record;
 use crate::rig::Rig;
 
-const ACME: &str = "/v1/tenants/acme";
-const CORP: &str = "/v1/organizations/corp";
-
-async fn set_limit(rig: &Rig, owner: &str, amount: u64, action: &str) -> Value {
-    let body = json!({"amount": amount, "action": action});
-    let set = rig.put(&format!("{owner}/spend-limit"), &body);
-    set.expect(200).await.json()
-}
-
-async fn invoice(rig: &Rig, owner: &str, month: &str) -> [u64; 3] {
-    sums(&get(rig, &format!("{owner}/invoices/{month}")).await)
-}
-
-async fn suspended_for(rig: &Rig, slug: &str) -> Value {
-    let tenant = get(rig, &format!("/v1/tenants/{slug}")).await;
-    assert_eq!(
-        tenant["status"] == "active",
-        tenant["suspended_for"].is_null()
-    );
-    tenant["suspended_for"].clone()
+/// The sum of April's invoices by tenant.
+async fn owed_by_tenants(rig: &Rig) -> u64 {
+    let (mut owed, mut cursor) = (0, String::new());
+    loop {
+        let page = get(
+            rig,
+            &format!("/v1/platform/invoices?month=2100-04&by=tenant&limit=400{cursor}"),
+        )
+        .await;
+        owed += page["data"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|of| sums(of)[2])
+            .sum::<u64>();
+        let Some(next) = page["next_cursor"].as_str() else {
+            return owed;
+        };
+        cursor = format!("&cursor={next}");
+    }
 }
 
 /// The percent of each notice in the audit log, the oldest first.
@@ -164,7 +164,7 @@ async fn changing_a_limit_makes_no_usage_free() {
 
     use_messages(&rig, &acme, 7).await;
     rig.delete(ACME).expect(204).await;
-    assert_eq!(invoice(&rig, CORP, "current").await, [547, 0, BASE + 547]);
+    assert_eq!(invoice(&rig, CORP, "current").await, [547, 7, BASE + 540]);
 }
 
 #[tokio::test]
@@ -209,6 +209,7 @@ async fn a_large_organization_is_checked_stopped_and_billed_in_steps() {
 
     let expected = [deleted + 8, 3, (deleted + 1) * BASE + deleted + 5];
     assert_eq!(invoice(&rig, CORP, "current").await, expected);
+    assert_eq!(owed_by_tenants(&rig).await, expected[2]);
     close_invoices_on(&rig, "2100-05-01").await;
     close_invoices_on(&rig, "2100-05-02").await;
     until_enforced(&rig).await;
@@ -224,6 +225,7 @@ async fn a_large_organization_is_checked_stopped_and_billed_in_steps() {
         cursor = format!("&cursor={next}");
     }
     assert_eq!(lines, 5 * (deleted + 1));
+    assert_eq!(owed_by_tenants(&rig).await, expected[2]);
 }
 
 #[tokio::test]

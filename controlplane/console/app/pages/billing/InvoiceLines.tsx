@@ -2,6 +2,7 @@ import { ChevronRight, Receipt } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Invoice, InvoiceLine } from "tessera-sdk";
 import { useSearchParam } from "../../api/search";
+import { formatDateTime } from "../../format/time";
 import { Money } from "../../parts/money/Money";
 import { type Currency, formatExactMoney, formatMoney } from "../../parts/money/millionths";
 import { Button } from "../../ui/Button";
@@ -12,7 +13,15 @@ import { Mono } from "../../ui/Mono";
 import { Card } from "../../ui/Page";
 import { type Column, Table } from "../../ui/Table";
 import type { Billed } from "./billed";
-import { formatPrice, formatQuantity, itemTitle, pricedQuantity } from "./lines";
+import {
+  byPeriod,
+  formatPrice,
+  formatQuantity,
+  formatUsed,
+  itemTitle,
+  type PeriodLines,
+  pricedQuantity,
+} from "./lines";
 import { RUNNING_MONTH, useInvoice } from "./useInvoice";
 
 /** The parameter of the address that has the page of an invoice in a panel. */
@@ -51,17 +60,16 @@ export function PagedInvoice({ billed, month }: { billed: Billed; month: string 
   );
 }
 
-/** The lines of each tenant, and the sums of the whole invoice. `children` stands beside the sums. */
+/** The lines of each tenant and period, and the sums of the whole invoice. `children` stands beside the sums. */
 export function InvoiceLines({ invoice, children }: { invoice: Invoice; children?: ReactNode }): ReactNode {
-  const lines = invoice.lines ?? [];
-  const firstLines = lines.filter(({ tenant }, index) => tenant !== lines[index - 1]?.tenant);
+  const periods = byPeriod(invoice.lines ?? []);
   return (
     <div className="flex flex-col gap-4">
-      {firstLines.map((first) => (
-        <TenantLines
-          key={first.tenant}
-          first={first}
-          lines={lines.filter(({ tenant }) => tenant === first.tenant)}
+      {periods.map((lines, index) => (
+        <Period
+          key={index}
+          lines={lines}
+          showsTime={[periods[index - 1], periods[index + 1]].some((other) => other?.[0].tenant === lines[0].tenant)}
           currency={invoice.currency}
         />
       ))}
@@ -73,16 +81,17 @@ export function InvoiceLines({ invoice, children }: { invoice: Invoice; children
   );
 }
 
-function TenantLines({
-  first,
+function Period({
   lines,
+  showsTime,
   currency,
 }: {
-  first: InvoiceLine;
-  lines: readonly InvoiceLine[];
+  lines: PeriodLines;
+  showsTime: boolean;
   currency: Currency;
 }): ReactNode {
-  const { tenant_slug, plan, plan_version } = first;
+  const { tenant_slug, plan, plan_version, period_start: start, period_end: end } = lines[0];
+  const time = showsTime && start && end ? ` from ${formatDateTime(start)} to ${formatDateTime(end)}` : "";
   const hasPrices = lines.some(({ price }) => price > 0);
   return (
     <div className="flex flex-col gap-2">
@@ -91,12 +100,12 @@ function TenantLines({
           <Mono text={tenant_slug} wraps />
         </span>{" "}
         {hasPrices
-          ? `is charged by the plan ${plan}, version ${plan_version}.`
-          : `is free: version ${plan_version} of the plan ${plan} has no prices.`}
+          ? `is charged by the plan ${plan}, version ${plan_version}${time && `,${time}`}.`
+          : `is free${time}: version ${plan_version} of the plan ${plan} has no prices.`}
       </p>
       {hasPrices && (
         <Table
-          label={`Charges of ${tenant_slug}`}
+          label={`Charges of ${tenant_slug}${time}`}
           columns={columnsIn(currency)}
           rows={lines}
           rowKey={({ item }) => item}
@@ -109,7 +118,7 @@ function TenantLines({
 function columnsIn(currency: Currency): Column<InvoiceLine>[] {
   return [
     { title: "Item", wraps: true, cell: ({ item }) => itemTitle(item) },
-    { title: "Used", isNumber: true, wraps: true, cell: ({ used, unit }) => formatQuantity(used, unit) },
+    { title: "Used", isNumber: true, wraps: true, cell: formatUsed },
     {
       title: "Included",
       isNumber: true,

@@ -9,6 +9,24 @@ export function itemTitle(item: string): string {
   return item === "base" ? "Base price" : titleOf(item);
 }
 
+/** The lines of one tenant with one plan. The first one is the base price. */
+export type PeriodLines = [InvoiceLine, ...InvoiceLine[]];
+
+export function byPeriod(lines: readonly InvoiceLine[]): PeriodLines[] {
+  const periods: PeriodLines[] = [];
+  for (const line of lines) {
+    if (line.item === "base") periods.push([line]);
+    else periods.at(-1)?.push(line);
+  }
+  return periods;
+}
+
+/** What a line has used. A base price can be for a part of the month, or stand in an earlier period. */
+export function formatUsed({ item, used, per, unit }: Pick<InvoiceLine, "item" | "used" | "per" | "unit">): string {
+  if (item !== "base" || used === per) return formatQuantity(used, unit);
+  return used === 0 ? "Charged already" : `${formatNumber((100 * used) / per)}% of the month`;
+}
+
 /** An amount in the unit of a line. Seconds become minutes, since prices are given for those. */
 export function formatQuantity(amount: number, unit: string): string {
   switch (unit) {
@@ -35,7 +53,8 @@ export function formatPrice(price: number, quantity: string, currency: Currency)
 }
 
 /** The quantity that the price of a line is for. Bytes stay in GiB, since a larger unit would be rounded. */
-export function pricedQuantity({ per, unit }: InvoiceLine): string {
+export function pricedQuantity({ item, per, unit }: InvoiceLine): string {
+  if (item === "base") return "month";
   if (unit === "bytes") return `${formatNumber(per / GIB)} GiB`;
   return unit === "byte_days" ? formatCount(per / GIB, "GiB-day") : formatQuantity(per, unit);
 }

@@ -55,7 +55,7 @@ function PlanForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void
         >
           <SelectField
             label="Plan"
-            hint="Its limits apply at once, and overrides stay. From the next usage on, its prices apply to the whole month."
+            hint="Its limits apply at once, and overrides stay. Its prices apply from now on. Base price and included units are divided by time, so with a smaller plan, units that were used in advance can be charged."
             pointer="/plan"
             choices={all.map(({ slug }) => ({ value: slug, label: slug }))}
             value={plan}

@@ -1237,7 +1237,8 @@ class AsyncOperations:
     async def replace_cluster_key(self) -> Response[None]:
         """Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
 
-        The members agree on a new key first, so devices notice nothing. All members must answer.
+        The members agree on a new key first, so devices notice nothing. All members must answer, except
+        dispensable ones, which are removed.
 
         `DELETE /v1/platform/cluster/key`
         """
@@ -1509,7 +1510,8 @@ class AsyncOperations:
 
         Args:
             month: Such as `2027-01`; the running one unless given.
-            by: `tenant` lists the invoice of each tenant with its lines, instead of that of each payer.
+            by: `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. Both lists have
+                the same sum.
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
         """

@@ -214,7 +214,8 @@ impl Listing<types::Invoice, ListPlatformInvoices> {
         self.with("month", month)
     }
 
-    /// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer.
+    /// `tenant` lists the invoice of each tenant with its lines, instead of that of each payer. Both lists have the same
+    /// sum.
     pub fn by(self, by: &str) -> Self {
         self.with("by", by)
     }

@@ -23,7 +23,8 @@ impl Api<'_> {
 
     /// Discards the key with which nodes prove that they belong to the cluster, and all join tokens.
     ///
-    /// The members agree on a new key first, so devices notice nothing. All members must answer.
+    /// The members agree on a new key first, so devices notice nothing. All members must answer, except dispensable ones,
+    /// which are removed.
     ///
     /// `DELETE /v1/platform/cluster/key`
     pub fn replace_cluster_key(self) -> Call<(), ReplaceClusterKey> {

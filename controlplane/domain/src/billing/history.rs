@@ -1,0 +1,121 @@
+//! What is recorded of a tenant's month, and how that divides the month among plans.
+
+use tessera_tenancy::{PlanSlug, TenantSlug};
+use time::{Duration, OffsetDateTime};
+
+use super::{BilledUsage, Money, Month, Prices};
+
+/// A first plan that is replaced within this time, and before any usage, was only a step in setting the tenant up.
+const SET_UP_TIME: Duration = Duration::minutes(5);
+
+/// One month of a tenant under one payer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TenantHistory {
+    /// Its slug.
+    pub slug: TenantSlug,
+    /// `None` if it was deleted or has another owner now.
+    pub created_at: Option<OffsetDateTime>,
+    /// The cap of its spend limit.
+    pub cap: Option<Money>,
+    /// The oldest first. A tenant without usage has none.
+    pub periods: Vec<PlanPeriod>,
+}
+
+/// A time with one version of a plan. It is billed until the next one begins, or the month ends.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PlanPeriod {
+    /// The plan in force.
+    pub plan: PlanSlug,
+    /// Its version.
+    pub plan_version: u64,
+    /// The prices of that version.
+    pub prices: Prices,
+    /// In whole seconds. It may lie outside the month, and after a wrong clock even before that of an earlier period.
+    pub began_at: OffsetDateTime,
+    /// What was used in it.
+    pub usage: BilledUsage,
+}
+
+/// A period with its part of the month.
+#[derive(Debug)]
+pub(super) struct Part {
+    /// The position of its tenant in the lineage.
+    pub(super) tenant: usize,
+    pub(super) period: PlanPeriod,
+    pub(super) ended_at: OffsetDateTime,
+}
+
+impl TenantHistory {
+    /// The same at the end of the month, if the tenant goes on at its average rate and keeps its plan.
+    pub(super) fn forecast(&self, month: Month, now: OffsetDateTime) -> Self {
+        let used = self.periods.iter().map(|period| period.usage);
+        let used = used.fold(BilledUsage::default(), BilledUsage::plus);
+        let mut expected = self.clone();
+        if let Some((created_at, last)) = self.created_at.zip(expected.periods.last_mut()) {
+            let to_come = used.forecast(month, created_at, now).minus(used);
+            last.usage = last.usage.plus(to_come);
+        }
+        expected
+    }
+}
+
+impl Part {
+    pub(super) fn seconds(&self) -> u64 {
+        (self.ended_at - self.period.began_at)
+            .whole_seconds()
+            .unsigned_abs()
+    }
+}
+
+/// Parts without gaps, from the lineage's beginning in this month to the month's end. Together they last at least a second.
+pub(super) fn divide(month: Month, lineage: &[TenantHistory]) -> Vec<Part> {
+    let mut parts = Vec::new();
+    let mut began_at = month.start();
+    for (tenant, history) in lineage.iter().enumerate() {
+        for period in &history.periods {
+            began_at = period
+                .began_at
+                .clamp(began_at, month.end() - Duration::SECOND);
+            let period = PlanPeriod {
+                began_at,
+                ..period.clone()
+            };
+            append(
+                &mut parts,
+                Part {
+                    tenant,
+                    period,
+                    ended_at: month.end(),
+                },
+            );
+        }
+    }
+    parts
+}
+
+/// Ends the last part with the next one. A change that means nothing to the bill leaves no part of its own.
+fn append(parts: &mut Vec<Part>, mut next: Part) {
+    let negligible = if parts.len() == 1 {
+        SET_UP_TIME
+    } else {
+        Duration::ZERO
+    };
+    parts.pop_if(|last| {
+        last.tenant == next.tenant
+            && last.period.usage == BilledUsage::default()
+            && next.period.began_at - last.period.began_at <= negligible
+    });
+    let same = parts.pop_if(|last| {
+        last.tenant == next.tenant
+            && last.period.plan == next.period.plan
+            && last.period.prices == next.period.prices
+    });
+    if let Some(same) = same {
+        next.period.began_at = same.period.began_at;
+        next.period.usage = next.period.usage.plus(same.period.usage);
+    }
+    if let Some(last) = parts.last_mut() {
+        last.ended_at = next.period.began_at;
+    }
+    parts.push(next);
+}

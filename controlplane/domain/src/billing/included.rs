@@ -1,0 +1,50 @@
+//! Divides included units among the parts of a month.
+//!
+//! Each part earns its plan's units for its time. While it lasts, nobody knows that it will end, so it may also use those of the
+//! rest of the month. Later parts repay that advance from what they earn. So a change to a plan that includes as much reprices
+//! nothing, and no sequence of changes makes more units free than the month has earned.
+//!
+//! Amounts here are units multiplied by the seconds of all parts, which makes them exact.
+
+use std::collections::BTreeMap;
+
+use super::history::Part;
+use super::{Item, saturated};
+
+/// How many units of an item are free in each part.
+pub(super) fn included_units(parts: &[Part], item: Item) -> Vec<u64> {
+    let monthly = |part: &Part| u128::from(part.period.prices.included(item));
+    let earned = |part: &Part| monthly(part) * u128::from(part.seconds());
+    let seconds: u128 = parts.iter().map(|part| u128::from(part.seconds())).sum();
+    let last_of_plan: BTreeMap<_, _> = parts
+        .iter()
+        .map(|part| &part.period.plan)
+        .zip(0_usize..)
+        .collect();
+
+    let mut earned_later: u128 = parts.iter().map(earned).sum();
+    let (mut seconds_left, mut advanced) = (seconds, 0);
+    let mut unused_by_plan = BTreeMap::new();
+    let mut included = Vec::with_capacity(parts.len());
+    for (position, part) in parts.iter().enumerate() {
+        let plan = &part.period.plan;
+        earned_later -= earned(part);
+        seconds_left -= u128::from(part.seconds());
+        let repaid = earned(part).min(advanced);
+        advanced -= repaid;
+
+        let own = earned(part) - repaid + unused_by_plan.remove(plan).unwrap_or(0);
+        let advance_max = earned_later
+            .min(monthly(part) * seconds_left)
+            .saturating_sub(advanced);
+        let free = (u128::from(part.period.usage.of(item)) * seconds).min(own + advance_max);
+        advanced += free.saturating_sub(own);
+        unused_by_plan.insert(plan, own.saturating_sub(free));
+
+        // Unused units are shown once, in the last part that could use them.
+        let is_last = last_of_plan.get(plan) == Some(&position);
+        let shown = if is_last { free.max(own) } else { free };
+        included.push(saturated(shown / seconds));
+    }
+    included
+}

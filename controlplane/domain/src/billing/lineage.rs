@@ -1,0 +1,136 @@
+//! Prices the month of a lineage: a tenant, and those that have continued it after its deletion.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::PlanSlug;
+use time::OffsetDateTime;
+
+use super::history::{Part, TenantHistory, divide};
+use super::included::included_units;
+use super::{Charges, Item, Line, Money, Month};
+
+/// What one tenant of a lineage is charged.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TenantBill {
+    /// Five for each period, the oldest period first.
+    pub lines: Vec<PeriodLine>,
+    /// Their sums, under the tenant's cap.
+    pub charges: Charges,
+    /// What its spend limit counts: its usage, that of earlier tenants with its slug, and what was waived for other earlier ones.
+    /// Without the last, one could replace each stopped tenant, and use for free whatever comes before each stop.
+    pub counted: Money,
+}
+
+/// A line with its period. This is also the stored form.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PeriodLine {
+    /// Its figures.
+    #[serde(flatten)]
+    pub line: Line,
+    /// `None` in an invoice that version 0.3.0 has closed.
+    pub period: Option<BilledPeriod>,
+}
+
+/// The plan and the time that a line is for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BilledPeriod {
+    /// The plan in force.
+    pub plan: PlanSlug,
+    /// Its version.
+    pub plan_version: u64,
+    /// The first moment.
+    #[serde(with = "time::serde::timestamp")]
+    pub start: OffsetDateTime,
+    /// The start of the next period, or the end of the month.
+    #[serde(with = "time::serde::timestamp")]
+    pub end: OffsetDateTime,
+}
+
+/// The bill of each tenant of a lineage. Both lists have the oldest tenant first.
+pub fn price_lineage(month: Month, lineage: &[TenantHistory]) -> Vec<TenantBill> {
+    let parts = divide(month, lineage);
+    let mut lines_by_item = vec![base_lines(&parts)];
+    lines_by_item.extend(Item::METERED.map(|item| usage_lines(&parts, item)));
+    let mut bills = vec![TenantBill::default(); lineage.len()];
+    for (position, part) in parts.iter().enumerate() {
+        let period = BilledPeriod {
+            plan: part.period.plan.clone(),
+            plan_version: part.period.plan_version,
+            start: part.period.began_at,
+            end: part.ended_at,
+        };
+        let bill = &mut bills[part.tenant];
+        for line in lines_by_item.iter().map(|lines| lines[position]) {
+            bill.charges = bill.charges.plus(Charges::of(&[line]));
+            bill.lines.push(PeriodLine {
+                line,
+                period: Some(period.clone()),
+            });
+        }
+    }
+    apply_caps(lineage, &mut bills);
+    bills
+}
+
+/// The charges of each tenant at the end of the month, if usage goes on at its average rate.
+pub fn forecast_lineage(
+    month: Month,
+    lineage: &[TenantHistory],
+    now: OffsetDateTime,
+) -> Vec<Charges> {
+    let expected: Vec<_> = lineage
+        .iter()
+        .map(|tenant| tenant.forecast(month, now))
+        .collect();
+    price_lineage(month, &expected)
+        .iter()
+        .map(|bill| bill.charges)
+        .collect()
+}
+
+/// A base price that several parts in a row have stands in the first of them. So a new tenant changes no line of the one that it
+/// continues, and nothing is rounded twice.
+fn base_lines(parts: &[Part]) -> Vec<Line> {
+    let seconds_of = |parts: &[Part]| parts.iter().map(Part::seconds).sum::<u64>();
+    let is_same = |a: &Part, b: &Part| {
+        a.period.plan == b.period.plan && a.period.prices.base == b.period.prices.base
+    };
+    let all_seconds = seconds_of(parts);
+    let mut lines = Vec::with_capacity(parts.len());
+    for same in parts.chunk_by(is_same) {
+        let mut seconds = seconds_of(same);
+        for part in same {
+            lines.push(
+                part.period
+                    .prices
+                    .base_line(std::mem::take(&mut seconds), all_seconds),
+            );
+        }
+    }
+    lines
+}
+
+fn usage_lines(parts: &[Part], item: Item) -> Vec<Line> {
+    let parts = parts.iter().zip(included_units(parts, item));
+    parts
+        .map(|(Part { period, .. }, included)| {
+            period.prices.line(item, period.usage.of(item), included)
+        })
+        .collect()
+}
+
+fn apply_caps(lineage: &[TenantHistory], bills: &mut [TenantBill]) {
+    let mut spent_by_slug = BTreeMap::<&str, Money>::new();
+    let mut waived = Money::ZERO;
+    for (tenant, bill) in lineage.iter().zip(bills) {
+        let spent = spent_by_slug.entry(tenant.slug.as_str()).or_default();
+        bill.counted = bill.charges.usage.plus(*spent).plus(waived);
+        bill.charges = bill.charges.capped_after(*spent, tenant.cap);
+        *spent = spent.plus(bill.charges.spent());
+        waived = waived.plus(bill.charges.waived);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,194 @@
+//! Reads the recorded history of tenants with their lineages, and has the domain price it.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use tessera_domain::billing::{
+    BilledUsage, Money, PlanPeriod, Prices, TenantHistory, forecast_lineage, price_lineage,
+};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
+use time::OffsetDateTime;
+
+use super::previews::{BilledMonth, Pricing, TenantInvoiceRow};
+use super::subject::BillingSubject;
+use crate::convert::{from_json, id_bytes};
+use crate::error::StoreError;
+use crate::store::Tx;
+
+/// A tenant of a lineage.
+struct Member {
+    tenant: TenantId,
+    organization: Option<OrganizationId>,
+    recorded: Recorded,
+}
+
+/// A history as `tessera_billing_histories` gives it.
+#[derive(Deserialize)]
+struct Recorded {
+    slug: TenantSlug,
+    /// At its last report.
+    plan: PlanSlug,
+    plan_version: u64,
+    #[serde(with = "time::serde::timestamp::option")]
+    created_at: Option<OffsetDateTime>,
+    /// Of the whole month. `None`: no node has reported the tenant.
+    usage: Option<BilledUsage>,
+    cap: Option<Money>,
+    periods: Vec<RecordedPeriod>,
+}
+
+#[derive(Deserialize)]
+struct RecordedPeriod {
+    id: u64,
+    plan: PlanSlug,
+    plan_version: u64,
+    #[serde(with = "time::serde::timestamp")]
+    began_at: OffsetDateTime,
+    usage: Option<BilledUsage>,
+}
+
+type PriceList = BTreeMap<(PlanSlug, u64), Prices>;
+
+impl Tx {
+    /// The previews of these tenants, in their order. That of a tenant without usage has no lines.
+    pub(super) async fn price_tenants(
+        &mut self,
+        billed: &BilledMonth,
+        tenants: &[BillingSubject],
+    ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
+        let lineages = self.lineages(billed, tenants).await?;
+        let periods = lineages
+            .iter()
+            .flatten()
+            .flat_map(|member| &member.recorded.periods);
+        let versions = periods
+            .map(|period| (period.plan.clone(), period.plan_version))
+            .collect();
+        let prices = self.prices_of(&versions).await?;
+        let key = |subject: BillingSubject| (subject.payer().id(), subject.id());
+        let rows = lineages
+            .into_iter()
+            .flat_map(|lineage| priced(billed, lineage, &prices));
+        let mut rows: BTreeMap<_, _> = rows.map(|row| (key(row.subject()), row)).collect();
+        Ok(tenants
+            .iter()
+            .filter_map(|tenant| rows.remove(&key(*tenant)))
+            .collect())
+    }
+
+    /// The lineages that have these tenants, each with its oldest tenant first.
+    async fn lineages(
+        &mut self,
+        billed: &BilledMonth,
+        tenants: &[BillingSubject],
+    ) -> Result<Vec<Vec<Member>>, StoreError> {
+        let (ids, payers): (Vec<_>, Vec<_>) = tenants
+            .iter()
+            .map(|tenant| (tenant.id().to_vec(), tenant.payer().id().to_vec()))
+            .unzip();
+        let rows = sqlx::query!(
+            r#"select tenant_id as "tenant_id!", organization_id, lineage_id, history as "history!"
+            from tessera_billing_histories($1, $2, $3)"#,
+            billed.month.start(),
+            &ids,
+            &payers
+        );
+        let (mut lineages, mut alone) = (BTreeMap::<_, Vec<Member>>::new(), Vec::new());
+        for row in rows.fetch_all(&mut *self.sql).await? {
+            let organization = row.organization_id.as_deref().map(id_bytes).transpose()?;
+            let recorded: Recorded = from_json(row.history, "history of a tenant")?;
+            let member = Member {
+                tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
+                organization: organization.map(OrganizationId::from_bytes),
+                recorded: recorded.prepared_for(billed),
+            };
+            match row.lineage_id {
+                Some(lineage) => lineages
+                    .entry((organization, lineage))
+                    .or_default()
+                    .push(member),
+                None => alone.push(vec![member]),
+            }
+        }
+        for members in lineages.values_mut() {
+            members.sort_by_key(|member| member.recorded.periods.first().map(|period| period.id));
+        }
+        Ok(lineages.into_values().chain(alone).collect())
+    }
+}
+
+impl Recorded {
+    /// With at least one period, in order, and with the plan by which the month is to be priced.
+    fn prepared_for(mut self, billed: &BilledMonth) -> Self {
+        self.periods.sort_by_key(|period| period.id);
+        if self.periods.is_empty() {
+            // The month is older than the recording of periods.
+            self.periods.push(RecordedPeriod {
+                id: 0,
+                plan: self.plan.clone(),
+                plan_version: self.plan_version,
+                began_at: billed.month.start(),
+                usage: None,
+            });
+        }
+        if let Pricing::Plan(plan, version) = &billed.pricing {
+            self.cap = None;
+            for period in &mut self.periods {
+                (period.plan, period.plan_version) = (plan.clone(), *version);
+            }
+        }
+        self
+    }
+
+    fn history(&self, prices: &PriceList) -> TenantHistory {
+        let with_prices = |period: &RecordedPeriod| PlanPeriod {
+            plan: period.plan.clone(),
+            plan_version: period.plan_version,
+            prices: prices
+                .get(&(period.plan.clone(), period.plan_version))
+                .copied()
+                .unwrap_or_default(),
+            began_at: period.began_at,
+            usage: period.usage.unwrap_or_default(),
+        };
+        let mut periods: Vec<_> = self.periods.iter().map(with_prices).collect();
+        if let Some((total, (first, later))) = self.usage.zip(periods.split_first_mut()) {
+            // It also has what was reported before periods were recorded.
+            first.usage = later
+                .iter()
+                .map(|period| period.usage)
+                .fold(total, BilledUsage::minus);
+        } else {
+            periods.clear();
+        }
+        TenantHistory {
+            slug: self.slug.clone(),
+            created_at: self.created_at,
+            cap: self.cap,
+            periods,
+        }
+    }
+}
+
+fn priced(billed: &BilledMonth, lineage: Vec<Member>, prices: &PriceList) -> Vec<TenantInvoiceRow> {
+    let histories: Vec<_> = lineage
+        .iter()
+        .map(|member| member.recorded.history(prices))
+        .collect();
+    let bills = price_lineage(billed.month, &histories);
+    let forecasts = forecast_lineage(billed.month, &histories, billed.now);
+    let rows = lineage.into_iter().zip(bills).zip(forecasts);
+    rows.map(|((member, bill), forecast)| TenantInvoiceRow {
+        tenant: member.tenant,
+        organization: member.organization,
+        slug: member.recorded.slug,
+        plan: member.recorded.plan,
+        plan_version: member.recorded.plan_version,
+        lines: bill.lines,
+        charges: bill.charges,
+        forecast,
+        counted: bill.counted,
+        organization_waived: Money::ZERO,
+    })
+    .collect()
+}
