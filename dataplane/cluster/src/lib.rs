@@ -23,6 +23,7 @@
 //!   its disk.
 //! - [`operate`]: how an operator asks a member. `guest`: the protocol for this and for joining.
 //! - [`Membership`]: the list of members, on the disk of each, and who can be reached now.
+//! - [`Redundancy`]: whether a damaged member may stop, and be replaced.
 //!
 //! # Invariants
 //! - A connection carries the calls of one lane in one direction: whoever calls has connected. Lanes
@@ -59,6 +60,7 @@ mod members;
 mod operate;
 mod outgoing;
 mod pump;
+mod redundancy;
 mod relay;
 mod served;
 mod services;
@@ -71,10 +73,11 @@ pub use join::{Admission, JoinError, join};
 pub use join_token::{JoinToken, NoJoinToken};
 pub use key::{ClusterKey, KeyError};
 pub use keys::{ClusterKeys, KeyStep};
-pub use life::{Life, Outdated};
+pub use life::{KnownLives, Life, Outdated};
 pub use link::{ArrivedStream, Link, LinkOptions};
 pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};
+pub use redundancy::{Obstacle, Redundancy};
 pub use relay::{Caller, Network, Relay};
 pub use services::Handler;
 pub use tls::TlsError;
