@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_shard::{ProposeError, ReadError, RowError, Scope, Shard};
 use tokio::time::{sleep, timeout};
 
-use crate::cluster::{Node, Process, Stop, World};
+use crate::cluster::{Node, Process, World};
 use crate::history::{Outcome, Request};
 use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::journal::FaultKind;
@@ -97,7 +97,7 @@ async fn one(world: &World, node: &Node, key: Key, next: Next) -> bool {
         Next::Change(change, _) => Request::Change(change),
     };
     let id = world.history.begin(key, request);
-    world.journal.note("ask", &[id.0, node.id.0]);
+    world.journal.note("ask", &[id.0, node.id().0]);
     let doing = until_answered(world, node, &process, &shard, key, next, id);
     let outcome = doing.await;
     let chain = match outcome {
@@ -133,7 +133,7 @@ async fn until_answered(
         () = process.ended() => return Outcome::Unknown,
     };
     answered.unwrap_or_else(|_late| {
-        let detail = format!("{id:?} ({next:?}) through node {}", node.id);
+        let detail = format!("{id:?} ({next:?}) through node {}", node.id());
         world.journal.violated(every_operation_ends::NAME, detail);
         Outcome::Unknown
     })
@@ -205,7 +205,7 @@ async fn read(world: &World, node: &Node, shard: &Shard<Registers>, key: Key) ->
     }
 }
 
-/// A read found damaged data, so a bit was flipped: the node is repaired.
+/// A read may fail only on a disk that has failed or is damaged.
 pub(crate) fn note_damage(world: &World, node: &Node, error: Option<ReadError>) {
     let Some(ReadError::Rows(error)) = error else {
         return;
@@ -214,10 +214,6 @@ pub(crate) fn note_damage(world: &World, node: &Node, error: Option<ReadError>) 
         return;
     }
     let why = format!("a read said: {error}");
-    let held = fenced_for_a_reason::check(node.id.0, node.disk.has_reported_errors(), &why);
+    let held = fenced_for_a_reason::check(node.id().0, node.disk.has_reported_errors(), &why);
     world.journal.check(fenced_for_a_reason::NAME, held);
-    if node.disk.is_flipped() {
-        world.journal.count(FaultKind::FlipNoticed);
-        node.request_stop(Stop::Repair, LOOK_AGAIN_AFTER);
-    }
 }

@@ -1,4 +1,7 @@
-//! The nodes. A node keeps its disk; its processes end and start again.
+//! The nodes. A node keeps its disk; its processes end and start again. After a repair it has another id.
+
+mod gossip;
+mod repair;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,16 +11,21 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_shard::{
-    Engine, EngineOptions, Environment, OpenError, Shard, Store, StoreKind, Workers,
+    DamageMonitor, Engine, EngineOptions, Environment, OpenError, Shard, ShardStatus, Store,
+    StoreKind, Workers,
 };
-use tessera_tenancy::{ClusterId, Incarnation, NodeId};
+use tessera_tenancy::{ClusterId, NodeId};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{sleep, timeout};
 
+use crate::damage::Planned;
 use crate::disk::SimDisk;
 use crate::history::History;
-use crate::invariants::{every_operation_ends, fenced_for_a_reason};
+use crate::invariants::{
+    every_operation_ends, fenced_for_a_reason, no_panic, recovers, repaired_for_a_reason,
+};
 use crate::journal::{FaultKind, Journal};
+use crate::lives::{Lives, LivesCopy};
 use crate::machine::Registers;
 use crate::net::{NetFaults, SimNet};
 use crate::observer::Observer;
@@ -34,6 +42,9 @@ const START_WITHIN: Duration = Duration::from_secs(60);
 const STOP_REQUESTS_MAX: usize = 4;
 /// Pause before a node that could not start tries again.
 const RETRY_AFTER: Duration = Duration::from_millis(400);
+/// A repair adds this to the id of a node, so the last digits still name its machine.
+const ID_STEP: u64 = 0x100;
+const ARCHIVE_FILE: &str = "log.redb";
 
 /// Everything in a run.
 #[derive(Debug)]
@@ -52,11 +63,17 @@ pub(crate) struct World {
 /// One node.
 #[derive(Debug)]
 pub(crate) struct Node {
-    pub(crate) id: NodeId,
+    id: AtomicU64,
     pub(crate) disk: SimDisk,
     skew_ms: u64,
     phase: Mutex<Phase>,
-    lives: AtomicU64,
+    /// Counts the processes. No rollback changes it.
+    starts: AtomicU64,
+    pub(crate) lives: Lives,
+    /// It happens before the next start. A rollback may wait for a later one.
+    pub(crate) planned: Mutex<Option<Planned>>,
+    /// The replicas when the last process ended. `None`: no process has opened this folder.
+    last_replicas: Mutex<Option<Vec<ShardStatus>>>,
     is_founded: AtomicBool,
     process: Mutex<Option<Process>>,
     stop_requests: mpsc::Sender<StopRequest>,
@@ -70,7 +87,7 @@ enum Phase {
     /// It never ran.
     Spare,
     Used,
-    /// Beyond repair.
+    /// Lost for ever.
     Gone,
 }
 
@@ -86,8 +103,6 @@ pub(crate) enum Stop {
     Kill,
     CutPower,
     Shutdown,
-    /// Like a kill, but flipped bits are repaired before the next start.
-    Repair,
     /// The node never starts again, and its disk is lost. Another node replaces it.
     Lose,
 }
@@ -114,6 +129,11 @@ impl Process {
 
     pub(crate) fn shards(&self) -> Vec<Shard<Registers>> {
         self.store.shards().collect()
+    }
+
+    /// The damage that the engine has found.
+    pub(crate) fn damage(&self) -> Option<Arc<str>> {
+        self.engine.damage().found()
     }
 
     /// Returns once the process has ended.
@@ -180,7 +200,7 @@ impl World {
     }
 
     pub(crate) fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
-        self.nodes.iter().find(|node| node.id == id)
+        self.nodes.iter().find(|node| node.id() == id)
     }
 
     /// The nodes that every Raft group should have as members.
@@ -188,18 +208,31 @@ impl World {
         self.wanted.lock().iter().copied().collect()
     }
 
-    /// Whether one more node may lose its data. Another node must be able to replace it, no other node may have lost
-    /// anything, and a node that did must not be a member of a group any more.
+    /// The members of the cluster, with or without replicas.
+    pub(crate) fn members(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.nodes
+            .iter()
+            .filter(|node| *node.phase.lock() == Phase::Used)
+    }
+
+    /// The member whose data is damaged, or will be.
+    pub(crate) fn damaged(&self) -> Option<&Arc<Node>> {
+        self.members()
+            .find(|node| node.disk.damage().is_some() || node.planned.lock().is_some())
+    }
+
+    /// Whether a node may be lost. Another one must be able to replace it, and no other node may have lost anything.
     pub(crate) fn can_lose_one(&self) -> bool {
+        !self.idle().is_empty() && self.damaged().is_none() && self.has_all_copies()
+    }
+
+    /// Whether the ranges have several replicas, and no group still counts on a node that was lost or has set its data aside.
+    pub(crate) fn has_all_copies(&self) -> bool {
         let is_gone = |id: &NodeId| {
             let node = self.node(*id);
             node.is_none_or(|node| *node.phase.lock() == Phase::Gone)
         };
-        let is_or_will_be_flipped = self
-            .nodes
-            .iter()
-            .any(|node| node.disk.is_or_will_be_flipped());
-        if self.idle().is_empty() || is_or_will_be_flipped {
+        if self.plan.nodes == 1 {
             return false;
         }
         self.wanted().into_iter().all(|id| {
@@ -229,19 +262,18 @@ impl World {
     pub(crate) fn idle(&self) -> Vec<NodeId> {
         let wanted = self.wanted.lock();
         let is_idle =
-            |node: &&Arc<Node>| !wanted.contains(&node.id) && *node.phase.lock() != Phase::Gone;
+            |node: &&Arc<Node>| !wanted.contains(&node.id()) && *node.phase.lock() != Phase::Gone;
         let idle = self.nodes.iter().filter(is_idle);
-        idle.map(|node| node.id).collect()
+        idle.map(|node| node.id()).collect()
     }
 
-    /// A node cannot be repaired: another node replaces it.
+    /// A node is lost: another node replaces it.
     fn replace(self: &Arc<Self>, old: &Node) {
         *old.phase.lock() = Phase::Gone;
         self.journal.count(FaultKind::NodeReplaced);
-        self.journal
-            .trace(|| format!("node {} cannot be repaired", old.id));
+        self.journal.trace(|| format!("node {} is lost", old.id()));
         if let Some(new) = self.idle().first() {
-            self.swap(old.id, *new);
+            self.swap(old.id(), *new);
         }
     }
 
@@ -251,6 +283,7 @@ impl World {
         };
         let was = std::mem::replace(&mut *node.phase.lock(), Phase::Used);
         if was == Phase::Spare {
+            gossip::admit(self, node);
             tokio::spawn(Arc::clone(node).supervise(Arc::clone(self)));
         }
     }
@@ -263,13 +296,10 @@ impl World {
         self.net.mend_all();
         for node in &self.nodes {
             node.disk.heal();
-            if node.disk.is_flipped() {
-                node.request_stop(Stop::Repair, Duration::ZERO);
-            }
         }
     }
 
-    fn is_healing(&self) -> bool {
+    pub(crate) fn is_healing(&self) -> bool {
         self.is_healing.load(Ordering::Acquire)
     }
 }
@@ -278,16 +308,23 @@ impl Node {
     fn new(id: NodeId, disk: SimDisk, skew_ms: u64) -> Self {
         let (stop_requests, stop_receiver) = mpsc::channel(STOP_REQUESTS_MAX);
         Self {
-            id,
+            id: AtomicU64::new(id.0),
             disk,
             skew_ms,
             phase: Mutex::new(Phase::Spare),
-            lives: AtomicU64::new(0),
+            starts: AtomicU64::new(0),
+            lives: Lives::default(),
+            planned: Mutex::default(),
+            last_replicas: Mutex::default(),
             is_founded: AtomicBool::new(false),
             process: Mutex::default(),
             stop_requests,
             stop_receiver: Mutex::new(Some(stop_receiver)),
         }
+    }
+
+    pub(crate) fn id(&self) -> NodeId {
+        NodeId(self.id.load(Ordering::Relaxed))
     }
 
     /// The process, if the node is running.
@@ -308,7 +345,10 @@ impl Node {
             return;
         };
         while *self.phase.lock() != Phase::Gone {
-            let Some(process) = self.start(&world).await else {
+            self.suffer_planned(&world);
+            let damage = DamageMonitor::default();
+            let Some(process) = self.start(&world, &damage).await else {
+                self.repair_if_needed(&world, &damage).await;
                 sleep(RETRY_AFTER).await;
                 continue;
             };
@@ -319,14 +359,53 @@ impl Node {
         }
     }
 
+    fn suffer_planned(&self, world: &World) {
+        let Some(planned) = self.planned.lock().take() else {
+            return;
+        };
+        if let Planned::Rollback(_, copy) = &planned
+            && !world.plan.has_any_rollback
+            && world.members().any(|other| self.could_mislead(other, copy))
+        {
+            world
+                .journal
+                .trace(|| format!("node {} is not rolled back yet", self.id()));
+            *self.planned.lock() = Some(planned);
+            return;
+        }
+        planned.happen(&self.disk, &self.lives);
+    }
+
+    /// Whether another member may lack entries that this node has stored, and has heard nothing that tells the copy from the
+    /// present disk. The two could elect a leader, and neither could know what they lack.
+    fn could_mislead(&self, other: &Self, copy: &LivesCopy) -> bool {
+        if other.id() == self.id() || other.lives.has_heard_since(self.id(), copy) {
+            return false;
+        }
+        let theirs = other.process().map(|process| process.engine.shards());
+        let is_there = |own: &ShardStatus| {
+            theirs
+                .iter()
+                .flatten()
+                .any(|one| one.id == own.id && one.term >= own.term && one.applied >= own.last)
+        };
+        !self.last_replicas.lock().iter().flatten().all(is_there)
+    }
+
     /// Starts a process. `None` if it could not.
-    async fn start(&self, world: &Arc<World>) -> Option<Process> {
-        let life = self.lives.fetch_add(1, Ordering::Relaxed) + 1;
-        if world.is_healing() && !self.repair(world) {
+    async fn start(&self, world: &Arc<World>, damage: &DamageMonitor) -> Option<Process> {
+        if self.lives.is_outdated() {
             return None;
         }
-        let options = self.options(world, life);
-        world.journal.note("start", &[self.id.0, life]);
+        // As `tessera_shard::check_log_exists`, which needs real files.
+        if self.last_replicas.lock().is_some() && self.disk.lacks(ARCHIVE_FILE) {
+            damage.report(&"the log is missing or empty");
+            return None;
+        }
+        let life = self.starts.fetch_add(1, Ordering::Relaxed) + 1;
+        let mut options = self.options(world, life);
+        options.damage = damage.clone();
+        world.journal.note("start", &[self.id().0, life]);
         let opening = timeout(START_WITHIN, self.open(world, options));
         let opened = tokio::select! {
             biased;
@@ -335,8 +414,12 @@ impl Node {
         };
         let why = match opened {
             Some(Ok(Ok(process))) => {
-                let engine = Arc::new(process.engine.downgrade());
-                world.net.connect(self.id, life, engine);
+                let guarded = gossip::Guarded {
+                    world: Arc::downgrade(world),
+                    node: self.id(),
+                    engine: process.engine.downgrade(),
+                };
+                world.net.connect(self.id(), life, Arc::new(guarded));
                 *self.process.lock() = Some(process.clone());
                 return Some(process);
             }
@@ -344,7 +427,7 @@ impl Node {
             Some(Err(_late)) => Some("the start did not end".to_owned()),
             None => None,
         };
-        world.net.disconnect(self.id);
+        world.net.disconnect(self.id());
         if let Some(why) = why
             && self.disk.is_on()
         {
@@ -356,12 +439,12 @@ impl Node {
 
     async fn open(&self, world: &World, options: EngineOptions) -> Result<Process, OpenError> {
         let engine = Engine::open(options)?;
-        if self.id == NodeId(1) && !self.is_founded.load(Ordering::Relaxed) {
+        if self.id() == NodeId(1) && !self.is_founded.load(Ordering::Relaxed) {
             let members = (1..=world.plan.nodes).map(NodeId).collect::<Vec<_>>();
             engine.init_store(KIND, world.plan.ranges, &members).await?;
             self.is_founded.store(true, Ordering::Relaxed);
         }
-        let (node, observer) = (self.id.0, Arc::clone(&world.observer));
+        let (node, observer) = (self.id().0, Arc::clone(&world.observer));
         let filler_rows = world.plan.filler_rows;
         let make = move |shard| Registers {
             node,
@@ -371,6 +454,7 @@ impl Node {
             observer: Arc::clone(&observer),
         };
         let store = engine.join_store(KIND, make).await?;
+        engine.keep_scrubbing();
         Ok(Process {
             engine,
             store,
@@ -381,19 +465,16 @@ impl Node {
     fn options(&self, world: &World, life: u64) -> EngineOptions {
         let (choices, journal) = (world.plan.engine, world.journal.clone());
         let skew_ms = self.skew_ms;
-        let clock = move || {
-            let elapsed = u64::try_from(journal.elapsed().as_millis()).unwrap_or(u64::MAX);
-            1_000_000 + skew_ms + elapsed
-        };
+        let clock = move || date_ms(&journal, skew_ms);
         let cluster = ClusterId::from_bytes([7; 16]);
         let mut options = EngineOptions::new(
             Path::new(""),
-            self.id,
+            self.id(),
             cluster,
-            Incarnation(life),
+            self.lives.begin(life),
             Arc::new(clock),
         );
-        options.transport = Some(world.net.line(self.id, life));
+        options.transport = Some(world.net.line(self.id(), life));
         options.timing = choices.timing;
         options.propose_timeout = choices.propose_timeout;
         options.queue_bytes_max = choices.queue_bytes_max;
@@ -406,7 +487,7 @@ impl Node {
         options.stripes = choices.stripes;
         options.state_cache_bytes = choices.cache_bytes;
         options.log_cache_bytes = choices.cache_bytes;
-        let random = Rng::of_part(world.plan.seed, (life << 16) | self.id.0);
+        let random = Rng::of_part(world.plan.seed, (life << 16) | self.id().0);
         options.environment = Environment {
             workers: Workers::Tasks,
             disk: Some(self.disk.begin_life()),
@@ -427,43 +508,48 @@ impl Node {
             let cause = fenced.wait_for(Option::is_some).await;
             cause.map_or_else(|_| None, |cause| cause.clone())
         };
-        let request = tokio::select! {
+        let damage = process.engine.damage().clone();
+        let briefly = |stop| StopRequest {
+            stop,
+            down: RETRY_AFTER,
+        };
+        // A process that is ended from outside forgets the damage that it has found.
+        let (request, is_own_decision) = tokio::select! {
             biased;
-            () = self.disk.until_cut() => StopRequest { stop: Stop::CutPower, down: RETRY_AFTER },
+            () = self.disk.until_cut() => (briefly(Stop::CutPower), false),
             cause = fence => {
                 if self.disk.is_on() {
                     let why = cause.map_or_else(String::new, |cause| cause.to_string());
                     self.failed(world, &format!("fenced while {why}"));
                 }
-                StopRequest { stop: Stop::Kill, down: RETRY_AFTER }
+                (briefly(Stop::Kill), self.disk.is_on())
             }
-            request = stop_requests.recv() => request.unwrap_or(StopRequest {
-                stop: Stop::Kill,
-                down: RETRY_AFTER,
-            }),
+            () = self.lives.until_outdated() => (briefly(Stop::Kill), true),
+            request = stop_requests.recv() => (request.unwrap_or_else(|| briefly(Stop::Kill)), false),
+            () = repair::until_repairable(world, self, &damage) => (briefly(Stop::Shutdown), true),
+            never = gossip::run(world, self, &process.engine) => match never {},
         };
         self.end(world, process, request.stop).await;
+        if is_own_decision {
+            self.repair_if_needed(world, &damage).await;
+        }
         request.down
     }
 
     async fn end(&self, world: &Arc<World>, process: Process, stop: Stop) {
-        world.journal.note("stop", &[self.id.0]);
+        world.journal.note("stop", &[self.id().0]);
         world
             .journal
-            .trace(|| format!("node {} stops: {stop:?}", self.id));
+            .trace(|| format!("node {} stops: {stop:?}", self.id()));
         match stop {
             Stop::Kill => {}
             Stop::CutPower => self.disk.cut_power(),
             Stop::Shutdown => {
                 let shutdown = timeout(START_WITHIN, process.engine.shutdown()).await;
                 if shutdown.is_err() {
-                    let detail = format!("the shutdown of node {} did not end", self.id);
+                    let detail = format!("the shutdown of node {} did not end", self.id());
                     world.journal.violated(every_operation_ends::NAME, detail);
                 }
-            }
-            Stop::Repair => {
-                self.disk.end_life();
-                self.repair(world);
             }
             Stop::Lose => {
                 self.disk.end_life();
@@ -471,7 +557,8 @@ impl Node {
             }
         }
         self.disk.end_life();
-        world.net.disconnect(self.id);
+        world.net.disconnect(self.id());
+        *self.last_replicas.lock() = Some(process.engine.shards());
         *self.process.lock() = None;
         process.ended.set();
     }
@@ -480,22 +567,56 @@ impl Node {
     fn failed(&self, world: &Arc<World>, why: &str) {
         world
             .journal
-            .trace(|| format!("node {} failed: {why}", self.id));
-        let held = fenced_for_a_reason::check(self.id.0, self.disk.has_reported_errors(), why);
+            .trace(|| format!("node {} failed: {why}", self.id()));
+        let held = fenced_for_a_reason::check(self.id().0, self.disk.has_reported_errors(), why);
         world.journal.check(fenced_for_a_reason::NAME, held);
-        if self.disk.is_flipped() {
-            world.journal.count(FaultKind::FlipNoticed);
-            self.disk.end_life();
-            self.repair(world);
+    }
+
+    /// Replaces the member, if its process has ended because of its data and the others can do without that.
+    async fn repair_if_needed(&self, world: &World, damage: &DamageMonitor) {
+        let outdated = self
+            .lives
+            .is_outdated()
+            .then(|| Arc::from("the others know a later run"));
+        let Some(what) = damage.found().or(outdated) else {
+            return;
+        };
+        let (id, journal) = (self.id(), &world.journal);
+        journal.trace(|| format!("node {id} has found damage: {what}"));
+        let held = repaired_for_a_reason::check(id.0, self.disk.damage().is_some(), &what);
+        journal.check(repaired_for_a_reason::NAME, held);
+        no_panic::excuse_redb();
+        match repair::until_replaceable(world, self).await {
+            Ok(()) => self.become_new_member(world),
+            Err(obstacle) if obstacle.is_final() => {
+                journal.violated(
+                    recovers::NAME,
+                    format!("node {id} needs an operator: {obstacle}"),
+                );
+            }
+            Err(obstacle) => journal.trace(|| format!("node {id} is not repaired now: {obstacle}")),
         }
     }
 
-    /// Repairs flipped bits. `false` if that is not possible.
-    fn repair(&self, world: &Arc<World>) -> bool {
-        let is_whole = self.disk.mend_flips();
-        if !is_whole {
-            world.replace(self);
+    fn become_new_member(&self, world: &World) {
+        if let Some(damage) = self.disk.set_aside() {
+            world.journal.count(damage.repaired());
         }
-        is_whole
+        *self.planned.lock() = None;
+        *self.last_replicas.lock() = None;
+        self.lives.restore(LivesCopy::default());
+        let former = NodeId(self.id.fetch_add(ID_STEP, Ordering::Relaxed));
+        world.journal.note("repair", &[former.0, self.id().0]);
+        gossip::admit(world, self);
+        let mut wanted = world.wanted.lock();
+        if wanted.remove(&former) {
+            wanted.insert(self.id());
+        }
     }
+}
+
+/// What the clock of a node shows.
+fn date_ms(journal: &Journal, skew_ms: u64) -> u64 {
+    let elapsed = u64::try_from(journal.elapsed().as_millis()).unwrap_or(u64::MAX);
+    1_000_000 + skew_ms + elapsed
 }

@@ -4,6 +4,7 @@
 //! the unsynced sectors and loses the others. A failed sync does the same to the sectors of its file, and later syncs
 //! do not restore them. The page cache survives the end of a process.
 
+mod damage;
 mod image;
 mod life;
 #[cfg(test)]
@@ -18,22 +19,12 @@ use parking_lot::Mutex;
 use tessera_shard::Disk;
 use tokio::sync::Notify;
 
+pub(crate) use crate::disk::damage::{Damage, DiskCopy};
 use crate::disk::image::Image;
 use crate::disk::life::Life;
 use crate::journal::{FaultKind, Journal};
-use crate::register::MARK;
 use crate::rng::{Rng, hash_bytes};
 
-/// Bytes behind a mark in which bits flip: the number of an operation and some of its padding, the
-/// chain and the first operation of a register, or the digest of a shard and its place.
-const MARKED_LEN: usize = 16;
-/// How many syncs old data must be before its bits flip. In newer data redb takes a changed page for one that was
-/// not written completely, and returns to the commit before.
-const ROT_AGE_SYNCS: u32 = 6;
-/// The same in files of states. They are committed in two phases of a sync each, and redb does not
-/// fall back from such a commit.
-const ROT_AGE_SYNCS_OF_STATE: u32 = 2;
-const STATE_PREFIX: &str = "state-";
 /// The file of a received snapshot. It is synced before it is installed.
 const SPOOL_PREFIX: &str = "spool-";
 /// Space that others use on a disk that is nearly full.
@@ -85,20 +76,10 @@ struct State {
     failing_writes: u32,
     /// Bytes of all files, at most.
     capacity: Option<usize>,
-    /// The process got an error, or may read a flipped bit.
+    /// The process got an error, or may read damaged data.
     has_reported_errors: bool,
-    flips: Vec<Flip>,
-    /// Bits that flip once the process has ended.
-    flips_once_off: usize,
-}
-
-/// The bytes behind a mark before and after one of their bits flipped.
-#[derive(Debug, Clone)]
-struct Flip {
-    file: String,
-    at: usize,
-    right: Vec<u8>,
-    wrong: Vec<u8>,
+    /// What was last done to the stored data.
+    damage: Option<Damage>,
 }
 
 impl SimDisk {
@@ -120,8 +101,7 @@ impl SimDisk {
             failing_writes: 0,
             capacity: None,
             has_reported_errors: false,
-            flips: Vec::new(),
-            flips_once_off: 0,
+            damage: None,
         };
         Self(Arc::new(Shared {
             state: Mutex::new(state),
@@ -135,7 +115,7 @@ impl SimDisk {
         state.lives += 1;
         state.life = Some(state.lives);
         state.cost = Duration::ZERO;
-        state.has_reported_errors = !state.flips.is_empty() || state.capacity.is_some();
+        state.has_reported_errors = state.damage.is_some() || state.capacity.is_some();
         let life = state.lives;
         Arc::new(Life {
             shared: Arc::clone(&self.0),
@@ -148,10 +128,6 @@ impl SimDisk {
         let mut state = self.0.state.lock();
         state.life = None;
         state.cut_in = None;
-        let count = std::mem::take(&mut state.flips_once_off);
-        if count > 0 {
-            state.flip(count);
-        }
     }
 
     /// The power is cut.
@@ -203,38 +179,13 @@ impl SimDisk {
         self.0.state.lock().capacity = None;
     }
 
-    /// Flips bits of what was stored a while ago, each at another of up to `count` places.
-    pub(crate) fn flip(&self, count: usize) {
-        self.0.state.lock().flip(count);
-    }
-
-    /// The same, once the process has ended. The next process reads them from the disk, not from a cache.
-    pub(crate) fn flip_once_off(&self, count: usize) {
-        self.0.state.lock().flips_once_off = count;
-    }
-
-    /// Repairs all flipped bits. `false` if flipped data was copied to another place before it was detected: then the
-    /// node's data cannot be repaired.
-    pub(crate) fn mend_flips(&self) -> bool {
-        let mut state = self.0.state.lock();
-        let flips = std::mem::take(&mut state.flips);
-        for flip in &flips {
-            if let Some(image) = state.files.get_mut(&flip.file) {
-                image.mend(flip.at, &flip.wrong, &flip.right);
-            }
-        }
-        let is_copied = |flip: &Flip| state.files.values().any(|image| image.holds(&flip.wrong));
-        !flips.iter().any(is_copied)
-    }
-
-    /// Ends all faults. Flipped bits stay: they are repaired while no process runs.
+    /// Ends all faults. Damage stays.
     pub(crate) fn heal(&self) {
         let mut state = self.0.state.lock();
         state.cut_in = None;
         state.cut_in_install = None;
         state.failing_syncs = 0;
         state.failing_writes = 0;
-        state.flips_once_off = 0;
         state.slow_factor = 1;
         state.capacity = None;
     }
@@ -244,15 +195,9 @@ impl SimDisk {
         self.0.state.lock().life.is_some()
     }
 
-    /// Whether bits are flipped.
-    pub(crate) fn is_flipped(&self) -> bool {
-        !self.0.state.lock().flips.is_empty()
-    }
-
-    /// Whether bits are flipped, or will be.
-    pub(crate) fn is_or_will_be_flipped(&self) -> bool {
-        let state = self.0.state.lock();
-        !state.flips.is_empty() || state.flips_once_off > 0
+    /// Whether a file is missing or has no bytes.
+    pub(crate) fn lacks(&self, name: &str) -> bool {
+        self.0.state.lock().files.get(name).map_or(0, Image::len) == 0
     }
 
     /// Whether the present process has a reason to be fenced.
@@ -314,46 +259,6 @@ impl State {
                 false
             }
         }
-    }
-
-    /// Flips a bit each at up to `count` places of one file.
-    fn flip(&mut self, count: usize) {
-        let sector = self.profile.sector;
-        let files = self.files.iter().map(|(name, image)| {
-            let places = image.places_to_flip(sector, MARK, MARKED_LEN, syncs_before_flips(name));
-            (name.clone(), places)
-        });
-        let mut files: Vec<_> = files.filter(|(_, places)| !places.is_empty()).collect();
-        if files.is_empty() {
-            return;
-        }
-        // A log has many more places than a file of rows, but should not get more flips.
-        let (name, mut places) = files.swap_remove(self.rng.index(files.len()));
-        for _ in 0..count.min(places.len()) {
-            let at = places.swap_remove(self.rng.index(places.len()));
-            self.flip_at(&name, at);
-        }
-        self.has_reported_errors = true;
-    }
-
-    fn flip_at(&mut self, name: &str, at: usize) {
-        let byte = at + self.rng.index(MARKED_LEN);
-        let bit = u8::try_from(self.rng.below(8)).unwrap_or(0);
-        let Some(image) = self.files.get_mut(name) else {
-            return;
-        };
-        let marked = |image: &Image| image.read(at, MARKED_LEN).map(<[u8]>::to_vec);
-        let right = marked(image).unwrap_or_default();
-        image.flip(byte, bit);
-        let wrong = marked(image).unwrap_or_default();
-        self.journal.count(FaultKind::BitFlipped);
-        self.note("flip", name, &[as_u64(byte), u64::from(bit)]);
-        self.flips.push(Flip {
-            file: name.to_owned(),
-            at,
-            right,
-            wrong,
-        });
     }
 
     fn note(&self, event: &'static str, name: &str, numbers: &[u64]) {
@@ -436,14 +341,6 @@ impl State {
             return Err(power_is_off());
         }
         Ok(())
-    }
-}
-
-fn syncs_before_flips(name: &str) -> u32 {
-    if name.starts_with(STATE_PREFIX) {
-        ROT_AGE_SYNCS_OF_STATE
-    } else {
-        ROT_AGE_SYNCS
     }
 }
 

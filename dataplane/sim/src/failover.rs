@@ -40,7 +40,7 @@ pub fn measure_failover(seed: u64) -> io::Result<Duration> {
         sleep(rng.millis(0, DIES_WITHIN_MS)).await;
         let (leader, other) = leader_and_other(&world).await;
         for node in &world.nodes {
-            world.net.cut(node.id, leader.id);
+            world.net.cut(node.id(), leader.id());
         }
         leader.request_stop(Stop::Kill, DOWN);
         let died = Instant::now();

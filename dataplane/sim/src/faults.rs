@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{Node, Stop, World};
+use crate::damage::Planned;
 use crate::journal::FaultKind;
 use crate::operator;
 use crate::plan::Fault;
@@ -18,6 +19,10 @@ const CUT_IN_INSTALL_WITHIN_OPERATIONS: u64 = 200;
 
 /// In how many places of a file a bit flips. With many, some of them are still in use.
 const FLIPS: [usize; 2] = [1, 30];
+/// How a process ends before its data is damaged.
+const STOPS: [Stop; 3] = [Stop::Kill, Stop::CutPower, Stop::Shutdown];
+/// The longest time from the copy of a disk to a restart. Announcements of writes may come in between, or not.
+const ROLLBACK_WITHIN_MS: u64 = 4_000;
 
 /// Makes faults happen for as long as the plan says.
 pub(crate) async fn inject(world: Arc<World>) {
@@ -78,6 +83,8 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
             later(rng.millis(200, 3_000), move || node.disk.set_slow(1));
         }
         Fault::FlipBit => flip(world, down, rng),
+        Fault::CutFile => cut_file(world, down, rng),
+        Fault::RollBack => roll_back(world, down, rng),
         Fault::TransferLeader => operator::transfer(world, rng),
         Fault::Split => operator::split(world, rng),
         Fault::ChangeMembers => {
@@ -91,21 +98,59 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
     }
 }
 
-/// Flips bits on a member that could be replaced, while it runs or while it is down.
+/// The node whose data may be damaged now. Until it is repaired, that is always the same one.
+fn victim<'w>(world: &'w World, rng: &mut Rng) -> Option<&'w Arc<Node>> {
+    let member = world.node(rng.pick(&world.wanted()));
+    let node = world.damaged().or(member)?;
+    (world.has_all_copies() && node.planned.lock().is_none()).then_some(node)
+}
+
+/// Flips bits while a node runs, which may have the page in its cache, or while it is down.
 fn flip(world: &World, down: Duration, rng: &mut Rng) {
-    let member = rng.pick(&world.wanted());
-    let count = rng.pick(&FLIPS);
-    let Some(node) = world.node(member) else {
+    let Some(node) = victim(world, rng) else {
         return;
     };
-    if !world.can_lose_one() {
-        return;
-    }
+    let count = rng.pick(&FLIPS);
+    let flip = if rng.chance(500) {
+        Planned::FlipAnywhere(count)
+    } else {
+        Planned::Flip(count)
+    };
     if rng.chance(500) {
-        node.disk.flip(count);
-    } else if stop(world, node, rng.pick(&[Stop::Kill, Stop::CutPower]), down) {
-        node.disk.flip_once_off(count);
+        flip.happen(&node.disk, &node.lives);
+    } else if stop(world, node, rng.pick(&STOPS), down) {
+        *node.planned.lock() = Some(flip);
     }
+}
+
+fn cut_file(world: &World, down: Duration, rng: &mut Rng) {
+    if let Some(node) = victim(world, rng)
+        && stop(world, node, rng.pick(&STOPS), down)
+    {
+        *node.planned.lock() = Some(Planned::Cut);
+    }
+}
+
+/// Copies the disk of a running node. It is restarted until it has started from that copy.
+fn roll_back(world: &Arc<World>, down: Duration, rng: &mut Rng) {
+    let Some(node) = victim(world, rng).cloned() else {
+        return;
+    };
+    let members = world.members().map(|member| member.id());
+    *node.planned.lock() = Some(Planned::Rollback(
+        node.disk.copy(),
+        node.lives.copy(members),
+    ));
+    let (world, how) = (Arc::clone(world), rng.pick(&STOPS));
+    let pause = rng.millis(100, ROLLBACK_WITHIN_MS);
+    tokio::spawn(async move {
+        let is_planned = || matches!(*node.planned.lock(), Some(Planned::Rollback(..)));
+        sleep(pause).await;
+        while is_planned() && !world.is_healing() {
+            stop(&world, &node, how, down);
+            sleep(down + pause).await;
+        }
+    });
 }
 
 /// Loses a member and its disk for ever.
@@ -121,7 +166,7 @@ fn lose(world: &World, rng: &mut Rng) {
 /// Returns whether the node was running and accepted the order.
 fn stop(world: &World, node: &Node, stop: Stop, down: Duration) -> bool {
     let kind = match stop {
-        Stop::Kill | Stop::Repair | Stop::Lose => FaultKind::ProcessKilled,
+        Stop::Kill | Stop::Lose => FaultKind::ProcessKilled,
         Stop::CutPower => FaultKind::PowerCut,
         Stop::Shutdown => FaultKind::CleanRestart,
     };
@@ -137,7 +182,7 @@ fn part(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
     let (left, right): (Vec<_>, Vec<_>) = world
         .nodes
         .iter()
-        .map(|node| node.id)
+        .map(|node| node.id())
         .partition(|_| rng.chance(400));
     let pairs = left.iter().flat_map(|a| right.iter().map(|b| (*a, *b)));
     let mut pairs: Vec<_> = pairs.collect();

@@ -17,6 +17,7 @@ pub(crate) mod one_owner_per_key;
 pub(crate) mod ranges_cover_the_space;
 pub(crate) mod reads_see_a_prefix;
 pub(crate) mod recovers;
+pub(crate) mod repaired_for_a_reason;
 pub(crate) mod split_conserves;
 pub(crate) mod state_machine_safety;
 pub(crate) mod time_never_jumps;

@@ -43,8 +43,16 @@ pub enum FaultKind {
     DiskSlow,
     /// A stored bit changed.
     BitFlipped,
-    /// A changed bit was noticed: the node was fenced or refused to start.
-    FlipNoticed,
+    /// A file lost its end, or all of its bytes.
+    FileCut,
+    /// A node started from an earlier copy of its disk.
+    DiskRolledBack,
+    /// A node with a changed bit set its data aside, and joined as a new member.
+    FlipRepaired,
+    /// The same after a file was cut.
+    CutRepaired,
+    /// The same after its disk was rolled back.
+    RollbackRepaired,
     /// A message was lost.
     MessageLost,
     /// A request arrived twice.
@@ -61,13 +69,13 @@ pub enum FaultKind {
     LeaderTransferred,
     /// A member was added, promoted or removed.
     MembersChanged,
-    /// A node was lost or could not be repaired, and another one replaced it.
+    /// A node was lost, and another one replaced it.
     NodeReplaced,
 }
 
 impl FaultKind {
     /// All of them.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 27] = [
         Self::ProcessKilled,
         Self::PowerCut,
         Self::PowerCutMidWrite,
@@ -81,7 +89,11 @@ impl FaultKind {
         Self::RefusedForSpace,
         Self::DiskSlow,
         Self::BitFlipped,
-        Self::FlipNoticed,
+        Self::FileCut,
+        Self::DiskRolledBack,
+        Self::FlipRepaired,
+        Self::CutRepaired,
+        Self::RollbackRepaired,
         Self::MessageLost,
         Self::MessageDoubled,
         Self::MessageDelayed,
@@ -109,7 +121,11 @@ impl FaultKind {
             Self::RefusedForSpace => "refused for space",
             Self::DiskSlow => "disk slow",
             Self::BitFlipped => "bit flipped",
-            Self::FlipNoticed => "flip noticed",
+            Self::FileCut => "file cut",
+            Self::DiskRolledBack => "disk rolled back",
+            Self::FlipRepaired => "repair after a flip",
+            Self::CutRepaired => "repair after a cut",
+            Self::RollbackRepaired => "repair after a rollback",
             Self::MessageLost => "message lost",
             Self::MessageDoubled => "message doubled",
             Self::MessageDelayed => "message delayed",

@@ -20,6 +20,7 @@
 //! - `watch` reads the status of all replicas; `observer` checks it, and everything that they apply.
 //! - [`measure_failover`]: how long a shard accepts nothing after its leader has died.
 //! - `disk`, `net`: the simulated machine. `cluster`: the nodes; their processes end and start again.
+//! - `damage`: what is done to stored data. `lives`: what tells a node that its disk was rolled back.
 //! - `machine`, `register`: what is replicated. `client`, `history`: the requests and their answers.
 //! - `invariants`: what must always be true, one file each.
 //! - `journal`: a hash of all events, to compare two runs of a seed.
@@ -31,23 +32,38 @@
 //!   clients saw.
 //! - [`devices`]: clients that do everything that the MQTT standard allows, and record what they saw.
 //!
+//! # Damage and repair
+//! In the engine's simulation bits flip, files are cut, and disks return to a copy that was taken while the node ran. That hits one
+//! node of three or five at a time, among all other faults. The simulation never undoes damage, and never tells a node of it.
+//!
+//! | | the product's code | modelled |
+//! |---|---|---|
+//! | Noticing damage | Checksums, the checks at a start, the scrub, the checks for divergence | The check for an empty `log.redb`. `watch` reads all rows, so a read usually comes before the scrub |
+//! | Noticing a rollback | `Life` and `KnownLives` | Greetings, announcements and gossip, which take no time and are lost only in a partition. The files of the identity and the members, which are rolled back but never flipped or cut |
+//! | Deciding | `Redundancy` | The status that it reads, and the loops that ask for it |
+//! | Repairing | Raft's changes of members, snapshots and replication | Setting data aside, joining and removing the former member are one step that cannot fail. `operator` stands in for the placement, which gives the votes to the new member |
+//!
+//! `tessera-load cluster-rounds` runs the modelled parts for real. Files are cut only while no process has them open.
+//!
+//! **One kind of rollback is left out, because it can lose acknowledged entries**: another member may lack entries of the node,
+//! and has heard no announcement since the copy. These two can elect a leader, and neither knows what they lack. Such a rollback
+//! waits for a later start. With `--any-rollback` it happens at once, and some seeds fail.
+//!
 //! # Decisions
 //! - *One tokio runtime with one thread and paused time*, and not the crate turmoil. The engine uses files and
 //!   other nodes through traits, so simulated sockets are not needed. And turmoil has a runtime for each host, which
 //!   would take most of the time of a run. A killed process loses its disk, its network and its clients at the same
 //!   moment. Its tasks that still run get errors, and end.
 //! - *Every invariant is checked in release builds*, where the seeds run.
-//! - *Bits flip only in data from older commits*, behind a mark that the machine writes. If a page of the last commit
-//!   of the log has a wrong checksum, redb assumes that the page was not written completely, and returns to the commit
-//!   before. Nobody can see the difference. State files are committed in two phases, so their rows may change
-//!   earlier. Changed bits in inner pages of a tree are found at the next recovery, not at each read.
+//! - *Half of the flips hit any byte that is no padding*, also of keys, headers and the last commit. Few of these bytes are read
+//!   again, so the other half hits the values of older commits, behind a mark that the machine writes.
 //! - *One bit flips, or many at once*: most places behind marks are old copies that are never read again. Bits flip while
 //!   a process runs, which may have the page in its cache, and while the node is down.
-//! - *Flipped bits are repaired after they were detected*, before the node starts again, as from a good copy.
 
 mod client;
 mod cluster;
 pub mod contract;
+mod damage;
 pub mod devices;
 mod disk;
 mod failover;
@@ -56,6 +72,7 @@ mod history;
 mod invariants;
 mod journal;
 pub mod limits;
+mod lives;
 mod machine;
 mod net;
 mod observer;

@@ -53,6 +53,9 @@ enum Command {
         /// Fails as well if a kind of fault, a split or an election never happened.
         #[arg(long)]
         require_all_faults: bool,
+        /// Also rolls a disk back when a member that is behind cannot know it.
+        #[arg(long)]
+        any_rollback: bool,
     },
     /// Runs each of many seeds twice; fails if the two traces of one differ.
     Twice {
@@ -71,6 +74,9 @@ enum Command {
         /// Prints every event.
         #[arg(long)]
         trace: bool,
+        /// Also rolls a disk back when a member that is behind cannot know it.
+        #[arg(long)]
+        any_rollback: bool,
     },
     /// Lets the leader of a shard die, once for each seed, and prints after how long the shard accepts writes again.
     Failover {
@@ -132,8 +138,9 @@ fn main() -> std::io::Result<ExitCode> {
             from,
             threads,
             require_all_faults,
+            any_rollback,
         } => {
-            let tally = run(from, seeds, threads)?;
+            let tally = run(from, seeds, threads, course(any_rollback))?;
             let is_missing = require_all_faults && !tally.missing().is_empty();
             Ok(exit(tally.failed.is_empty() && !is_missing))
         }
@@ -141,7 +148,11 @@ fn main() -> std::io::Result<ExitCode> {
             let outcome = run_seed(seed, Course::Full, true)?;
             Ok((outcome.trace_hash, outcome.lines))
         }),
-        Command::One { seed, trace } => one(seed, trace),
+        Command::One {
+            seed,
+            trace,
+            any_rollback,
+        } => one(seed, course(any_rollback), trace),
         Command::Failover { seeds } => {
             failover(seeds)?;
             Ok(ExitCode::SUCCESS)
@@ -212,9 +223,17 @@ impl FormatTime for WorldTime {
     }
 }
 
-fn run(from: u64, seeds: u64, threads: Option<usize>) -> std::io::Result<Tally> {
+const fn course(has_any_rollback: bool) -> Course {
+    if has_any_rollback {
+        Course::FullWithAnyRollback
+    } else {
+        Course::Full
+    }
+}
+
+fn run(from: u64, seeds: u64, threads: Option<usize>, course: Course) -> std::io::Result<Tally> {
     let (begun, mut tally) = (Instant::now(), Tally::default());
-    let one = |seed| run_seed(seed, Course::Full, false);
+    let one = |seed| run_seed(seed, course, false);
     run_many(from, seeds, threads, one, |outcome| {
         print_failure(&outcome);
         tally.add(&outcome);
@@ -304,9 +323,9 @@ fn twice(
     Ok(exit(differing == 0))
 }
 
-fn one(seed: u64, is_traced: bool) -> std::io::Result<ExitCode> {
+fn one(seed: u64, course: Course, is_traced: bool) -> std::io::Result<ExitCode> {
     let begun = Instant::now();
-    let outcome = run_seed(seed, Course::Full, is_traced)?;
+    let outcome = run_seed(seed, course, is_traced)?;
     for line in &outcome.lines {
         println!("{line}");
     }

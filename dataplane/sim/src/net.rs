@@ -154,6 +154,12 @@ impl SimNet {
         self.0.state.lock().cut.remove(&(from, to));
     }
 
+    /// Whether messages pass in both directions.
+    pub(crate) fn is_linked(&self, one: NodeId, other: NodeId) -> bool {
+        let state = self.0.state.lock();
+        !state.cut.contains(&(one, other)) && !state.cut.contains(&(other, one))
+    }
+
     pub(crate) fn mend_all(&self) {
         self.0.state.lock().cut.clear();
     }

@@ -40,7 +40,7 @@ pub(crate) async fn run(world: Arc<World>) {
             for shard in process.shards() {
                 let status = shard.status();
                 if status.is_leader
-                    && let Some(step) = next_step(&world, node.id, &status.members)
+                    && let Some(step) = next_step(&world, node.id(), &status.members)
                 {
                     take(&world, &process, &shard, step).await;
                 }

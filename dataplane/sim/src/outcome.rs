@@ -44,6 +44,8 @@ pub struct Outcome {
 pub enum Course {
     /// All of it.
     Full,
+    /// The same, and the engine's simulation also rolls a disk back when a member that is behind cannot know it. Some seeds fail.
+    FullWithAnyRollback,
     /// A quarter of the load and of the time for faults: for debug builds.
     Brief,
     /// A quarter of the load, and no fault except the power cut of all nodes at the end.
@@ -56,6 +58,10 @@ pub fn run_seed(seed: u64, course: Course, is_traced: bool) -> io::Result<Outcom
     let plan = Plan::of(seed);
     let plan = match course {
         Course::Full => plan,
+        Course::FullWithAnyRollback => Plan {
+            has_any_rollback: true,
+            ..plan
+        },
         Course::Brief => plan.briefly(),
         Course::BriefWithoutFaults => plan.briefly().without_faults(),
     };

@@ -28,6 +28,8 @@ pub(crate) enum Fault {
     FillDisk,
     SlowDisk,
     FlipBit,
+    CutFile,
+    RollBack,
     CutOneWay,
     CutBothWays,
     TransferLeader,
@@ -37,7 +39,7 @@ pub(crate) enum Fault {
 }
 
 impl Fault {
-    pub(crate) const ALL: [Self; 17] = [
+    pub(crate) const ALL: [Self; 19] = [
         Self::Kill,
         Self::CutPower,
         Self::CutPowerMidWrite,
@@ -49,6 +51,8 @@ impl Fault {
         Self::FillDisk,
         Self::SlowDisk,
         Self::FlipBit,
+        Self::CutFile,
+        Self::RollBack,
         Self::CutOneWay,
         Self::CutBothWays,
         Self::TransferLeader,
@@ -82,6 +86,8 @@ pub(crate) struct Plan {
     pub(crate) filler_rows: u16,
     /// A larger range is split automatically.
     pub(crate) range_bytes_max: Option<u64>,
+    /// A disk is also rolled back when a member that is behind cannot know it.
+    pub(crate) has_any_rollback: bool,
 }
 
 /// Options of the engines.
@@ -138,6 +144,7 @@ impl Plan {
             faults_for,
             filler_rows: rng.pick(&[0, 0, 0, 2_500]),
             range_bytes_max: rng.pick(&[None, None, Some(2_000), Some(10_000)]),
+            has_any_rollback: false,
         }
     }
 

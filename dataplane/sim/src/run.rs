@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_shard::{ReadError, Rows};
-use tessera_tenancy::NodeId;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -132,7 +131,7 @@ async fn recover(world: &World, when: &'static str) {
 }
 
 /// What is still missing.
-async fn missing(world: &World, to_probe: &mut Vec<(NodeId, Key)>) -> Option<String> {
+async fn missing(world: &World, to_probe: &mut Vec<(Arc<Node>, Key)>) -> Option<String> {
     let members = match members(world) {
         Ok(members) => members,
         Err(missing) => return Some(missing),
@@ -140,19 +139,20 @@ async fn missing(world: &World, to_probe: &mut Vec<(NodeId, Key)>) -> Option<Str
     if let Some(missing) = missing_members(world, &members) {
         return Some(missing);
     }
-    while let Some((id, key)) = to_probe.last() {
-        let is_member = members.iter().find(|(node, _)| node.id == *id);
-        if let Some((node, _)) = is_member
-            && !probe(world, node, *key).await
-        {
+    while let Some((node, key)) = to_probe.last() {
+        let id = node.id();
+        if world.wanted().contains(&id) && !probe(world, node, *key).await {
             return Some(format!("no write to {key:?} through node {id}"));
         }
         to_probe.pop();
     }
+    if let Some(missing) = missing_repair(&members) {
+        return Some(missing);
+    }
     let mut places: BTreeMap<u64, BTreeMap<u64, Digest>> = BTreeMap::new();
     for (node, process) in &members {
         for (shard, digest) in stand(process) {
-            places.entry(shard).or_default().insert(node.id.0, digest);
+            places.entry(shard).or_default().insert(node.id().0, digest);
         }
     }
     let apart = places.into_iter().find(|(_, replicas)| {
@@ -160,6 +160,17 @@ async fn missing(world: &World, to_probe: &mut Vec<(NodeId, Key)>) -> Option<Str
         replicas.values().any(|digest| Some(digest) != first)
     });
     apart.map(|(shard, replicas)| format!("replicas of {shard:x} differ: {replicas:x?}"))
+}
+
+/// A member that has found damage, or whose rows cannot all be read, has still to repair itself.
+fn missing_repair(members: &[(Arc<Node>, Process)]) -> Option<String> {
+    members.iter().find_map(|(node, process)| {
+        let mut shards = process.shards().into_iter();
+        let unreadable = shards.find_map(|shard| shard.read(all_rows).err());
+        let found = process.damage().map(|what| what.to_string());
+        let what = found.or_else(|| unreadable.map(|error| error.to_string()))?;
+        Some(format!("node {} is not repaired: {what}", node.id()))
+    })
 }
 
 /// The members that are wanted, with their processes; an error names one that is down.
@@ -189,20 +200,20 @@ fn missing_members(world: &World, members: &[(Arc<Node>, Process)]) -> Option<St
         if here != shards {
             return Some(format!(
                 "node {} has {here:x?}, another {shards:x?}",
-                node.id
+                node.id()
             ));
         }
         for shard in process.shards() {
             let (id, status) = (shard.id(), shard.status());
             if status.leader.is_none() {
-                return Some(format!("node {} knows no leader of {id}", node.id));
+                return Some(format!("node {} knows no leader of {id}", node.id()));
             }
             let in_group = status.members;
             if in_group.voters != world.wanted() || !in_group.learners.is_empty() {
-                return Some(format!("{id} has {in_group:?} as node {} knows", node.id));
+                return Some(format!("{id} has {in_group:?} as node {} knows", node.id()));
             }
         }
-        if let Err(missing) = ranges_cover_the_space::check(node.id.0, watch::owned(process)) {
+        if let Err(missing) = ranges_cover_the_space::check(node.id().0, watch::owned(process)) {
             return Some(missing);
         }
     }
@@ -210,14 +221,14 @@ fn missing_members(world: &World, members: &[(Arc<Node>, Process)]) -> Option<St
 }
 
 /// Every node, with a key of each range at least.
-fn to_probe(world: &World) -> Vec<(NodeId, Key)> {
+fn to_probe(world: &World) -> Vec<(Arc<Node>, Key)> {
     let tenants = 0..u8::try_from(world.plan.ranges * 2).unwrap_or(u8::MAX);
     let probes = tenants.flat_map(|tenant| {
         let key = Key {
             tenant: PROBE_TENANT + tenant,
             register: 0,
         };
-        world.nodes.iter().map(move |node| (node.id, key))
+        world.nodes.iter().map(move |node| (Arc::clone(node), key))
     });
     probes.collect()
 }
@@ -237,7 +248,7 @@ async fn verify(world: &World) {
     let journal = &world.journal;
     for (node, process) in members(world).unwrap_or_default() {
         watch::look_at(world, &node, &process, true).await;
-        let held = ranges_cover_the_space::check(node.id.0, watch::owned(&process));
+        let held = ranges_cover_the_space::check(node.id().0, watch::owned(&process));
         journal.check(ranges_cover_the_space::NAME, held);
     }
     journal.check(
@@ -268,9 +279,10 @@ async fn verify(world: &World) {
 
 /// Compares all replicas, and returns the row of every key that was asked for.
 fn check_replicas(world: &World) -> Option<BTreeMap<Key, Register>> {
-    let processes = members(world).ok()?.into_iter();
+    let members = members(world).map_err(|down| world.journal.violated(recovers::NAME, down));
+    let processes = members.ok()?.into_iter();
     let processes: Vec<_> = processes
-        .map(|(node, process)| (node.id.0, process))
+        .map(|(node, process)| (node.id().0, process))
         .collect();
     let mut rows = BTreeMap::new();
     for key in world.history.by_key().into_keys() {
@@ -340,4 +352,42 @@ fn all_rows(rows: &dyn Rows) -> Result<(u64, usize), tessera_shard::RowError> {
         ControlFlow::Continue(())
     })?;
     Ok((hash, of_tenants))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::Damage;
+
+    /// Only one kind of fault happens, so it is the cause of each repair.
+    fn assert_repaired(fault: Fault, damage: Damage) {
+        let mut happened = BTreeSet::new();
+        for seed in 0..3 {
+            let mut plan = Plan::of(seed).briefly();
+            (plan.nodes, plan.spares, plan.ranges, plan.filler_rows) = (3, 0, 1, 0);
+            plan.faults = vec![fault];
+            (plan.fault_gap, plan.faults_for) =
+                (Duration::from_millis(500), Duration::from_secs(6));
+            let record = run(plan, false).unwrap().record;
+            assert_eq!(record.violation, None, "seed {seed}");
+            happened.extend(record.faults.into_keys());
+        }
+        assert!(happened.contains(&damage.done()), "{happened:?}");
+        assert!(happened.contains(&damage.repaired()), "{happened:?}");
+    }
+
+    #[test]
+    fn a_node_with_flipped_bits_repairs_itself() {
+        assert_repaired(Fault::FlipBit, Damage::Flip);
+    }
+
+    #[test]
+    fn a_node_with_a_cut_file_repairs_itself() {
+        assert_repaired(Fault::CutFile, Damage::Cut);
+    }
+
+    #[test]
+    fn a_node_whose_disk_was_rolled_back_repairs_itself() {
+        assert_repaired(Fault::RollBack, Damage::Rollback);
+    }
 }

@@ -34,14 +34,14 @@ pub(crate) async fn look_at(world: &World, node: &Node, process: &Process, is_th
     let observer = world.observer();
     for shard in process.shards() {
         let (number, status) = (shard.id().as_u64(), shard.status());
-        observer.note_status(node.id.0, number, &status);
+        observer.note_status(node.id().0, number, &status);
         if let Ok(digest) = shard.read(|rows| Digest::read(rows)) {
-            observer.note_digest(node.id.0, number, &digest);
+            observer.note_digest(node.id().0, number, &digest);
         }
         if is_thorough {
             read_log(world, node, &shard, &status).await;
             if let Ok(Some(digest)) = shard.digest().await {
-                observer.note_engine_digest(node.id.0, number, &digest);
+                observer.note_engine_digest(node.id().0, number, &digest);
             }
         }
     }
@@ -62,7 +62,7 @@ async fn read_log(world: &World, node: &Node, shard: &Shard<Registers>, status: 
             };
             let number = shard.id().as_u64();
             let observer = world.observer();
-            observer.note_log(node.id.0, number, committed, &entries);
+            observer.note_log(node.id().0, number, committed, &entries);
         }
         Err(error @ ReadError::Rows(_)) => note_damage(world, node, Some(error)),
         Err(

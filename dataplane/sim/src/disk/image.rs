@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// The contents, and the old contents of each sector that has changed since the last sync.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Image {
     live: Vec<u8>,
     /// By sector; shorter than a sector where the durable file ended.
@@ -120,19 +120,20 @@ impl Image {
         self.live[byte] ^= 1 << bit;
     }
 
-    /// Writes `right` over `wrong`, if that is still there.
-    pub(super) fn mend(&mut self, at: usize, wrong: &[u8], right: &[u8]) {
-        if let Some(stored) = self.live.get_mut(at..at + wrong.len())
-            && stored == wrong
-        {
-            stored.copy_from_slice(right);
-        }
+    /// Where bytes stand that are no padding.
+    pub(super) fn places_in_use(&self) -> Vec<usize> {
+        let is_used = |at: &usize| !matches!(self.live[*at], 0 | u8::MAX);
+        (0..self.live.len()).filter(is_used).collect()
     }
 
-    /// Whether the file contains these bytes.
-    pub(super) fn holds(&self, bytes: &[u8]) -> bool {
-        let is_in = |stored: &[u8]| !places(stored, bytes).is_empty();
-        is_in(&self.live) || self.unsynced.values().any(|durable| is_in(durable))
+    /// The medium loses the end of the file. No power cut brings it back.
+    pub(super) fn cut(&mut self, sector: usize, len: usize) {
+        self.live.truncate(len);
+        self.durable_len = self.durable_len.min(len);
+        self.unsynced.retain(|at, durable| {
+            durable.truncate(len.saturating_sub(at * sector));
+            at * sector < len
+        });
     }
 
     fn remember(&mut self, sector: usize, at: usize) {
@@ -205,16 +206,12 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_bit_is_mended_and_its_copies_are_known() {
+    fn an_end_that_the_medium_has_lost_stays_away() {
         let mut image = image();
-        let right = image.read(4, 4).unwrap().to_vec();
-        image.flip(5, 3);
-        let wrong = image.read(4, 4).unwrap().to_vec();
-        image.mend(4, &wrong, &right);
-        assert_eq!(image.read(0, image.len()).unwrap(), b"aaaabbbbcc");
-        assert!(!image.holds(&wrong));
-        image.write(SECTOR, 10, &wrong);
-        assert!(image.holds(&wrong));
+        image.write(SECTOR, 4, b"XXXXXX");
+        image.cut(SECTOR, 5);
+        image.settle(SECTOR, false, || false);
+        assert_eq!(image.read(0, image.len()).unwrap(), b"aaaab");
     }
 
     #[test]

@@ -2,7 +2,9 @@ use std::path::Path;
 
 use tessera_shard::DiskFile;
 
+use crate::disk::damage::MARKED_LEN;
 use crate::disk::*;
+use crate::register::MARK;
 
 fn disk() -> SimDisk {
     let profile = DiskProfile {
@@ -33,19 +35,28 @@ fn stored(disk: &SimDisk, name: &str) -> Vec<u8> {
 }
 
 #[test]
-fn a_row_rots_while_no_process_runs_and_is_mended() {
+fn a_row_rots_and_stays_so_until_the_data_is_set_aside() {
     let disk = disk();
     let row = commit(&disk, "state-inbox-0.redb");
-    disk.flip_once_off(1);
-    assert!(disk.is_or_will_be_flipped() && !disk.is_flipped());
-    disk.end_life();
-    assert!(disk.is_flipped());
+    disk.flip(1);
+    disk.heal();
     assert_ne!(stored(&disk, "state-inbox-0.redb"), row);
     assert!(disk.has_reported_errors());
-    disk.end_life();
-    assert!(disk.mend_flips());
-    assert_eq!(stored(&disk, "state-inbox-0.redb"), row);
+    assert_eq!(disk.set_aside(), Some(Damage::Flip));
+    assert!(disk.lacks("state-inbox-0.redb"));
+    disk.begin_life();
     assert!(!disk.has_reported_errors());
+}
+
+#[test]
+fn a_rollback_loses_what_was_synced_after_the_copy() {
+    let disk = disk();
+    let row = commit(&disk, "earlier");
+    let copy = disk.copy();
+    commit(&disk, "later");
+    disk.roll_back(copy);
+    assert_eq!(stored(&disk, "earlier"), row);
+    assert!(disk.lacks("later"));
 }
 
 #[test]
@@ -53,6 +64,6 @@ fn what_redb_may_still_fall_back_from_does_not_rot() {
     let disk = disk();
     let row = commit(&disk, "log.redb");
     disk.flip(1);
-    assert!(!disk.is_flipped());
+    assert_eq!(disk.damage(), None);
     assert_eq!(stored(&disk, "log.redb"), row);
 }

@@ -2,7 +2,7 @@
 
 pub(crate) const NAME: &str = "fenced for a reason";
 
-/// A node stopped because of `why`. `has_reported_errors`: its disk did return an error, or has flipped bits.
+/// A node stopped because of `why`. `has_reported_errors`: its disk did return an error, or has damaged data.
 pub(crate) fn check(node: u64, has_reported_errors: bool, why: &str) -> Result<(), String> {
     if has_reported_errors {
         return Ok(());

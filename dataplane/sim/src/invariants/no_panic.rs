@@ -1,4 +1,4 @@
-//! No task panics.
+//! No task panics. Only redb may, on a damaged file, if the node reports that as damage.
 
 use std::cell::Cell;
 use std::panic;
@@ -8,6 +8,7 @@ pub(crate) const NAME: &str = "no panic";
 
 thread_local! {
     static PANICS: Cell<u64> = const { Cell::new(0) };
+    static PANICS_OF_REDB: Cell<u64> = const { Cell::new(0) };
     static IS_WATCHED: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -21,12 +22,20 @@ pub(crate) fn watch() {
             if !IS_WATCHED.get() {
                 before(info);
             } else if let Some(place) = info.location() {
+                PANICS_OF_REDB
+                    .set(PANICS_OF_REDB.get() + u64::from(place.file().contains("/redb")));
                 LAST.with_borrow_mut(|last| *last = format!("{place}: {info}"));
             }
         }));
     });
     IS_WATCHED.set(true);
     PANICS.set(0);
+    PANICS_OF_REDB.set(0);
+}
+
+/// A node with damaged data has reported it.
+pub(crate) fn excuse_redb() {
+    PANICS.set(PANICS.get().saturating_sub(PANICS_OF_REDB.take()));
 }
 
 thread_local! {

@@ -39,7 +39,7 @@ pub struct ServiceOutcome {
 pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Result<ServiceOutcome> {
     let plan = Plan::of(seed);
     let plan = match course {
-        Course::Full => plan,
+        Course::Full | Course::FullWithAnyRollback => plan,
         Course::Brief => plan.briefly(),
         Course::BriefWithoutFaults => plan.briefly().without_faults(),
     };
