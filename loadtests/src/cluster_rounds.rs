@@ -1,8 +1,9 @@
 //! Lets a cluster of three nodes suffer one fault after the other, while clients do everything that MQTT allows.
 //!
 //! `tessera_sim::contract` checks what these clients have seen. Beside them, `probes` measure for how long publishers wait.
-//! `faults` has what is done to the nodes, `network` what is done between them.
+//! `faults` has what is done to the nodes, `damage` what is done to their files, `network` what is done between them.
 
+mod damage;
 mod faults;
 mod network;
 mod probes;

@@ -184,7 +184,7 @@ impl Machines {
     }
 
     /// Without data, a node joins through one that runs, or begins the cluster.
-    async fn start(&mut self, node: usize) -> anyhow::Result<()> {
+    pub(crate) async fn start(&mut self, node: usize) -> anyhow::Result<()> {
         let options = match self.data_folder(node).exists() {
             true => Vec::new(),
             false => self.first_options().await?,
@@ -253,11 +253,16 @@ impl Machines {
         .await
     }
 
+    /// Fails if the process of a node has ended by itself.
+    pub(crate) fn check_running(&mut self) -> anyhow::Result<()> {
+        self.running.values_mut().try_for_each(Child::check)
+    }
+
     /// Waits until the cluster is settled.
     pub(crate) async fn settled(&mut self) -> anyhow::Result<Cluster> {
         let deadline = Instant::now() + SETTLE_MAX;
         loop {
-            self.running.values_mut().try_for_each(Child::check)?;
+            self.check_running()?;
             match self.api.cluster().await {
                 Ok(cluster) if cluster.is_settled => return Ok(cluster),
                 last => ensure!(

@@ -13,6 +13,7 @@ use tessera_sdk::types::MemberState;
 use tessera_tenancy::ClusterLevel;
 use tokio::time::sleep;
 
+use super::damage;
 use super::network::{self, Proxies};
 use super::probes::Probes;
 use crate::compare::programs::Child;
@@ -29,6 +30,9 @@ pub(super) const NODES_MAX: usize = 3 * ZONES;
 const LASTS: Duration = Duration::from_secs(10);
 /// The longest wait of a publisher while all nodes can serve, or one was stopped as planned.
 const WAIT_MAX: Duration = Duration::from_secs(3);
+const SLOW_SYNC: Duration = Duration::from_millis(1_500);
+/// How often a round looks whether a node has begun its repair.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// What happens in a round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
@@ -63,6 +67,12 @@ pub(super) enum Fault {
     FullDisk,
     /// The syncs of a node's disk fail
     BrokenDisk,
+    /// A bit flips in stored messages of a stopped node. It must repair itself
+    FlipBit,
+    /// A killed node loses half of its journal, of its log or of a state file. It must repair itself
+    CutFile,
+    /// A killed node starts from a snapshot that was taken while it ran. It must repair itself
+    OldDisk,
     /// All nodes are killed at once
     Blackout,
     /// The cluster gets a new key
@@ -127,9 +137,12 @@ impl Round<'_> {
             Fault::ClosedPort => self.disturb(network::close_port(node)).await?,
             Fault::Delay => self.proxies.delay(Duration::from_millis(50), LASTS).await,
             Fault::Loss => self.disturb(network::lose(5)).await?,
-            Fault::SlowDisk => self.slow_disk().await?,
+            Fault::SlowDisk => self.slow_disk([next, last]).await?,
             Fault::FullDisk => self.fill_disk().await?,
             Fault::BrokenDisk => self.break_disk().await?,
+            Fault::FlipBit => self.flip_bit().await?,
+            Fault::CutFile => self.cut_file().await?,
+            Fault::OldDisk => self.roll_disk_back().await?,
             Fault::Blackout => self.blackout().await?,
             Fault::RotateKey => {
                 self.machines.api.replace_cluster_key().await?;
@@ -214,11 +227,16 @@ impl Round<'_> {
         network::heal().await
     }
 
-    async fn slow_disk(&self) -> anyhow::Result<()> {
-        // Its replicas fall behind, as if it were cut off.
-        self.clients.cut_off_for(LASTS);
-        let mut strace = self.change_syncs("delay_enter=1500ms")?;
+    async fn slow_disk(&self, others: [usize; 2]) -> anyhow::Result<()> {
+        // It gives up its leases, as if it were cut off.
+        self.clients.cut_off_for(2 * LASTS);
+        let mut strace = self.change_syncs(&format!("delay_enter={}ms", SLOW_SYNC.as_millis()))?;
         sleep(LASTS).await;
+        let waited = self.probes.visit(&others).await?;
+        ensure!(
+            waited < SLOW_SYNC,
+            "{LASTS:?} after a disk became slow, a device on another node still waited for {waited:?}"
+        );
         strace.check()?;
         strace.stop().await
     }
@@ -255,6 +273,63 @@ impl Round<'_> {
             Ok(_) | Err(_) => sleep(LASTS).await,
         }
         Ok(std::fs::remove_file(path)?)
+    }
+
+    async fn flip_bit(&mut self) -> anyhow::Result<()> {
+        let former = self.machines.id(self.node).await?;
+        // The node applies the first messages of the probes, and its shutdown writes them to its state files.
+        self.machines.settled().await?;
+        self.clients.node_ends(self.node);
+        self.machines.take(self.node)?.stop().await?;
+        damage::flip_bits(
+            &self.machines.data_folder(self.node),
+            self.probes.stored_payload().as_bytes(),
+        )?;
+        self.start_and_await_repair(&former).await
+    }
+
+    async fn cut_file(&mut self) -> anyhow::Result<()> {
+        let former = self.machines.id(self.node).await?;
+        self.kill().await?;
+        damage::cut_file(&self.machines.data_folder(self.node), self.node)?;
+        self.start_and_await_repair(&former).await
+    }
+
+    async fn roll_disk_back(&mut self) -> anyhow::Result<()> {
+        let former = self.machines.id(self.node).await?;
+        let (pid, data) = (
+            self.machines.pid(self.node)?,
+            self.machines.data_folder(self.node),
+        );
+        let snapshot = self.machines.disk(self.node).with_extension("snapshot");
+        // The process stands still, so that all files are of one moment.
+        self.clients.cut_off_for(Duration::ZERO);
+        send_signal(pid, Signal::STOP)?;
+        damage::copy_folder(&data, &snapshot).await?;
+        send_signal(pid, Signal::CONT)?;
+        self.clients.cut_off_for(Duration::ZERO);
+        sleep(LASTS).await;
+        self.kill().await?;
+        std::fs::remove_dir_all(&data)?;
+        damage::copy_folder(&snapshot, &data).await?;
+        std::fs::remove_dir_all(snapshot)?;
+        self.start_and_await_repair(&former).await
+    }
+
+    /// Starts the process once, without a join token, and only watches from then on.
+    async fn start_and_await_repair(&mut self, former: &str) -> anyhow::Result<()> {
+        let set_aside = self.machines.data_folder(self.node).join("set-aside");
+        self.machines.start(self.node).await?;
+        while !set_aside.exists() {
+            self.machines.check_running()?;
+            // It may serve at first, and ends its connections at a moment of its own choice.
+            self.clients.node_ends(self.node);
+            sleep(LOOK_EVERY).await;
+        }
+        let cluster = self.machines.start_up_to(NODES).await?;
+        damage::check_repaired(&cluster, former, NODES)?;
+        // A node keeps the data of only three repairs, and further rounds may follow.
+        Ok(std::fs::remove_dir_all(set_aside)?)
     }
 
     async fn blackout(&mut self) -> anyhow::Result<()> {

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
+use tessera_mqtt::Qos;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -81,6 +82,11 @@ impl Probes {
         probes.until_all_go_on().await.map(|()| probes)
     }
 
+    /// The payload of an acknowledged message that waits in each stored session until the round ends.
+    pub(super) fn stored_payload(&self) -> String {
+        payload(self.round, 0, 0)
+    }
+
     /// Waits until each has an acknowledgement for a message that it has sent after the call.
     pub(super) async fn until_all_go_on(&self) -> anyhow::Result<()> {
         let since = Some(Instant::now());
@@ -95,6 +101,24 @@ impl Probes {
                 .context("a publisher gets no acknowledgement any more")??;
         }
         Ok(())
+    }
+
+    /// The longest that a new device of any tenant waits on these nodes for a SUBACK, and for a PUBACK of a stored message.
+    pub(super) async fn visit(&self, nodes: &[usize]) -> anyhow::Result<Duration> {
+        let mut longest = Duration::ZERO;
+        for tenant in &self.tenants {
+            for node in nodes {
+                let mut client =
+                    Client::connect(&tenant.at(mqtt_address(*node)), "visitor").await?;
+                let began = Instant::now();
+                client.subscribe("visit", Qos::AtLeastOnce).await?;
+                let subscribed = Instant::now();
+                client.publish_acknowledged(TOPIC, "visit").await?;
+                longest = longest.max(subscribed - began).max(subscribed.elapsed());
+                client.disconnect().await?;
+            }
+        }
+        Ok(longest)
     }
 
     /// What those have seen that began on other nodes, and those that began on this one. Fails if a message is lost.
