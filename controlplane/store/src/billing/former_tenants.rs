@@ -14,8 +14,7 @@ use crate::tenants::TenantRow;
 /// A tenant as it was at its deletion.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FormerTenant {
-    /// Its owner, which may be deleted too.
-    pub organization: Option<OrganizationId>,
+    organization: Option<OrganizationId>,
     /// Its plan.
     pub plan: PlanSlug,
     plan_version: u64,
@@ -55,7 +54,8 @@ impl Tx {
         }))
     }
 
-    /// Gives a tenant that this transaction has created on the former one's plan also its prices and its spend limit.
+    /// Gives a tenant that this transaction has created on the former one's plan also its prices and, under the same owner,
+    /// its spend limit.
     pub async fn resume_billing(
         &mut self,
         tenant: &TenantRow,
@@ -63,7 +63,9 @@ impl Tx {
     ) -> Result<(), StoreError> {
         self.set_plan_version(tenant.id, former.plan_version)
             .await?;
-        if let Some(limit) = former.limit {
+        if let Some(limit) = former.limit
+            && tenant.organization == former.organization
+        {
             let subject = BillingSubject::Tenant(tenant.id, tenant.organization);
             self.set_spend_limit_after(subject, limit, former.cap)
                 .await?;

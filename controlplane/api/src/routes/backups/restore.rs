@@ -281,7 +281,7 @@ async fn follow_deletions(
     Ok((id, former))
 }
 
-/// The backup decides payer and plan only of a tenant that this database has never billed.
+/// The backup decides the plan only of a tenant that this database has never billed.
 async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
     if id.is_partition() {
         // It would share its keys with a spread tenant.
@@ -291,11 +291,8 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
         ));
     }
     let (_, former) = follow_deletions(tx, saved.id).await?;
-    let (organization, plan) = match &former {
-        Some(former) => (former.organization, &former.plan),
-        None => (saved.organization, &saved.plan),
-    };
-    let organization = match organization {
+    let plan = former.as_ref().map_or(&saved.plan, |former| &former.plan);
+    let organization = match saved.organization {
         Some(id) => tx.organization(&OrganizationRef::Id(id)).await?,
         None => None,
     };

@@ -7,8 +7,8 @@ use tessera_tenancy::{BackupId, Meters, NodeId};
 use time::OffsetDateTime;
 
 use super::{
-    ACME, BASE, CORP, add_version, change_plan, get, invoice, move_tenant, priced_rig, set_date,
-    set_limit, suspended_for, until_enforced, use_messages,
+    ACME, BASE, CORP, add_version, change_plan, get, invoice, priced_rig, set_date, set_limit,
+    suspended_for, until_enforced, use_messages,
 };
 use crate::rig::{Rig, Tenant};
 use crate::usage::report;
@@ -41,12 +41,10 @@ async fn restore(rig: &Rig, saved: &SavedTenant) -> String {
 }
 
 #[tokio::test]
-async fn a_restored_tenant_goes_on_with_its_last_owner_prices_and_limit() {
+async fn a_restored_tenant_goes_on_with_its_last_prices_and_limit() {
     let rig = priced_rig().await;
-    rig.organization("corp").await;
-    let mut acme = rig.tenant("acme").await;
+    let mut acme = rig.tenant_of(&rig.organization("corp").await, "acme").await;
     let saved = back_up(&rig, &acme).await;
-    move_tenant(&rig, "acme", "corp").await;
     add_version(&rig, "pro", [50, 10, 2]).await;
     change_plan(&rig, "pro").await;
     add_version(&rig, "pro", [999, 0, 9]).await;
