@@ -4,7 +4,7 @@ pub(crate) mod served_slots;
 pub(crate) mod stores;
 
 use std::num::NonZeroU32;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -164,6 +164,14 @@ impl Frontend {
         }
     }
 
+    /// A quarantined front end renews no lease and opens no node session. When its leases have run out, it disconnects its
+    /// devices, and no other node waits for it any more.
+    pub fn set_quarantined(&self, is_quarantined: bool) {
+        self.state
+            .is_quarantined
+            .store(is_quarantined, Ordering::Relaxed);
+    }
+
     /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
         self.state.limits.share(nodes);
@@ -287,6 +295,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         peers: transport.map(Peers::new),
         catch_up_rounds: CatchUpRounds::default(),
         forwarder: OnceLock::new(),
+        is_quarantined: AtomicBool::new(false),
         session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),
         methods: Arc::default(),

@@ -6,7 +6,7 @@ pub(crate) mod due_purges;
 
 use std::collections::BTreeSet;
 use std::future::Future;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -49,6 +49,8 @@ pub(crate) struct FrontendState {
     pub(crate) dist: Dist,
     pub(crate) inbox: Inbox,
     pub(crate) retain: Retain,
+    /// See [`Frontend::set_quarantined`](crate::Frontend::set_quarantined).
+    pub(crate) is_quarantined: AtomicBool,
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
     pub(crate) catch_up_rounds: CatchUpRounds,

@@ -22,6 +22,7 @@ mod rules;
 mod serving;
 mod shedding;
 mod silent;
+mod slow_disk;
 mod status;
 mod tenant_placement;
 mod threads;
@@ -55,7 +56,6 @@ pub(crate) use self::catch_up::{CatchUp, Ports};
 use self::forward::ConnectionForwarder;
 use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
-pub(crate) use self::member_info::Disk;
 use self::member_info::{MemberInfo, OwnMemberInfo};
 pub use self::operator::{OperatorError, join_token, request_cluster};
 pub(crate) use self::requests::OperatorRequests;
@@ -193,6 +193,7 @@ pub(crate) struct ClusterMember {
     pub(crate) view: ClusterView,
     pub(crate) membership: Membership,
     info: OwnMemberInfo,
+    probe: slow_disk::DiskProbe,
     pub(crate) threads: ClusterThreads,
 }
 
@@ -279,8 +280,10 @@ impl ClusterMember {
                 layouts,
                 relay: link.relay().clone(),
                 draining: CancellationToken::new(),
+                is_quarantined: Arc::default(),
             },
             info: OwnMemberInfo::new(info, membership.clone()),
+            probe: slow_disk::DiskProbe::new(data_dir),
             link,
             membership,
             threads,
@@ -338,6 +341,7 @@ impl ClusterMember {
             silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
         let serving = Serving {
             withdrawn: CancellationToken::new(),
+            probe: self.probe.clone(),
             view,
             info,
             engine,

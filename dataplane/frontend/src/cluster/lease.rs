@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
@@ -96,18 +97,17 @@ pub(crate) async fn end_own_sessions(state: &FrontendState) {
 /// Asks every leader once.
 async fn renew_once(state: &FrontendState, peers: &Peers) {
     let sent = Instant::now();
-    let asked = state
-        .dist
-        .begin_renewals()
-        .into_iter()
-        .map(async |(leader, renewals)| {
-            let outcomes =
-                timeout(ROUND_MAX, request_renewals(state, peers, leader, &renewals)).await;
-            let outcomes = outcomes.ok().flatten().unwrap_or_default();
-            for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
-                state.dist.note_renewal(renewal, outcome, sent);
-            }
-        });
+    let due = state.dist.begin_renewals();
+    if state.is_quarantined.load(Ordering::Relaxed) {
+        return;
+    }
+    let asked = due.into_iter().map(async |(leader, renewals)| {
+        let outcomes = timeout(ROUND_MAX, request_renewals(state, peers, leader, &renewals)).await;
+        let outcomes = outcomes.ok().flatten().unwrap_or_default();
+        for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
+            state.dist.note_renewal(renewal, outcome, sent);
+        }
+    });
     join_all(asked).await;
 }
 
@@ -144,7 +144,7 @@ pub(crate) async fn enter_shards(state: Arc<FrontendState>) {
     let (mut begun, mut entering) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         for shard in state.dist.shards_to_enter() {
-            if begun.insert(shard.id) {
+            if !state.is_quarantined.load(Ordering::Relaxed) && begun.insert(shard.id) {
                 entering.push(enter(&state, shard));
             }
         }

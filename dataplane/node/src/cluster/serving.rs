@@ -1,27 +1,25 @@
 //! Tells the other members which tenants this node can serve, and gives up those that have moved.
 //! [`ServedSlots`] explains how a slot moves.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tessera_config::Config;
 use tessera_frontend::{Frontend, ServedSlots, Stores};
 use tessera_shard::{DiskState, Engine, PlacementGroups};
 use tessera_tenancy::NodeId;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::catch_up::{CatchUp, Ports};
 use super::member_info::{ClusterLevel, Disk, OwnMemberInfo, REPLACED_MAX};
+use super::slow_disk::{DiskProbe, DiskSpeed, SlowDiskDetector, is_dispensable};
 use super::view::ClusterView;
 use crate::acceptance::Acceptance;
 use crate::load::DevicesLoad;
 
 /// Pause between two rounds.
 const ROUND_PAUSE: Duration = ServedSlots::ROUND_PAUSE;
-/// A disk is slow if one write takes this long, …
-const SLOW_WRITE: Duration = Duration::from_secs(1);
-/// … and stays so for this time.
-const SLOW_FOR: Duration = Duration::from_secs(20);
 /// How long a node that has a part of its data waits for the rest before it opens its ports.
 const SETTLE_MAX: Duration = Duration::from_secs(10);
 
@@ -36,6 +34,7 @@ pub(super) struct Serving {
     pub(super) frontend: Frontend,
     pub(super) acceptance: Acceptance,
     pub(super) load: DevicesLoad,
+    pub(super) probe: DiskProbe,
     /// Cancelled when the node begins to stop.
     pub(super) withdrawn: CancellationToken,
 }
@@ -43,18 +42,46 @@ pub(super) struct Serving {
 impl Serving {
     /// Works until it is dropped.
     pub(super) async fn run(self) {
+        // Nobody waits for the disk of an ephemeral node.
+        if self.info.get().is_ephemeral {
+            return self.follow_layout().await;
+        }
+        tokio::join!(self.follow_layout(), self.probe.run());
+    }
+
+    async fn follow_layout(&self) {
         let mut served = ServedSlots::new(self.engine.clone(), self.frontend.clone());
-        let mut slow_until = Instant::now();
+        let (mut detector, mut speed) = (SlowDiskDetector::default(), DiskSpeed::Normal);
         loop {
-            let in_use = served.follow(&self.view.layout(), self.view.draining.is_cancelled());
-            if self.engine.disk_wait() >= SLOW_WRITE {
-                if Instant::now() >= slow_until {
-                    tracing::warn!(waited = ?self.engine.disk_wait(), "the disk of this node's data folder is slow, so the node lets others lead");
-                }
-                slow_until = Instant::now() + SLOW_FOR;
+            let layout = self.view.layout();
+            let in_use = served.follow(&layout, self.view.draining.is_cancelled());
+            let latency = self.probe.latency().max(self.engine.disk_wait());
+            let former = std::mem::replace(&mut speed, detector.note(latency));
+            if former == DiskSpeed::Normal && speed != former {
+                let folder = self.probe.data_dir.display();
+                tracing::warn!(%folder, ?latency, "the disk of this node's data folder is slow, so the node lets others lead");
             }
-            self.tell_others(in_use, Instant::now() < slow_until);
+            self.set_quarantined(
+                speed == DiskSpeed::TooSlowToServe && is_dispensable(self.view.node, &layout),
+            );
+            self.tell_others(in_use, speed != DiskSpeed::Normal);
             sleep(ROUND_PAUSE).await;
+        }
+    }
+
+    fn set_quarantined(&self, is_quarantined: bool) {
+        self.frontend.set_quarantined(is_quarantined);
+        match (
+            self.view
+                .is_quarantined
+                .swap(is_quarantined, Ordering::Relaxed),
+            is_quarantined,
+        ) {
+            (false, true) => tracing::warn!(
+                "this node goes into quarantine, because its disk stays slow: other nodes take its devices"
+            ),
+            (true, false) => tracing::warn!("the quarantine of this node has ended"),
+            (true, true) | (false, false) => {}
         }
     }
 

@@ -1,6 +1,7 @@
 //! What the layout of the cluster means for this node.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use tessera_cluster::Relay;
 use tessera_shard::{Layout, NodePlacement, PlacementGroups, PlacementState};
@@ -17,6 +18,8 @@ pub(crate) struct ClusterView {
     pub(crate) relay: Relay,
     /// Cancelled when this node leaves and takes no more devices.
     pub(super) draining: CancellationToken,
+    /// Its disk is so slow that it leaves its devices to the other nodes.
+    pub(super) is_quarantined: Arc<AtomicBool>,
 }
 
 impl ClusterView {
@@ -24,6 +27,9 @@ impl ClusterView {
     pub(crate) fn obstacle(&self) -> Option<&'static str> {
         if self.is_leaving() {
             return Some("the node leaves its cluster");
+        }
+        if self.is_quarantined.load(Ordering::Relaxed) {
+            return Some("the node is in quarantine, because its disk is slow");
         }
         // If only some tenants have lost their nodes, every node must go on for the others.
         let is_ready = self.own_placement_is(|own| own.ready != PlacementGroups::NONE);
@@ -55,6 +61,7 @@ impl ClusterView {
         let layout = self.layout();
         let serves_as_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
         !self.draining.is_cancelled()
+            && !self.is_quarantined.load(Ordering::Relaxed)
             && (serves_as_spread || layout.serves(self.node, layout.group_of(tenant)))
     }
 

@@ -108,3 +108,25 @@ async fn a_suback_waits_only_for_the_ephemeral_nodes_that_serve_its_tenant() {
     assert_eq!(subscriber.receive_payload().await, "loaded");
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_suback_waits_for_a_quarantined_node_and_it_serves_again_afterwards() {
+    let (cluster, acme) = (Cluster::start().await, tenant_id(ACME));
+    let session = cluster.stores(3).dist.node_session(acme);
+    cluster.frontend(3).set_quarantined(true);
+    cluster
+        .until(|| !cluster.stores(1).dist.is_live(acme, session))
+        .await;
+    let mut device = cluster.connected(1, &Hello::new(ACME, "device")).await;
+    cluster.take_request_kinds();
+    let options = SubscriptionOptions::new(Qos::AtMostOnce);
+    device.send(&subscription("t", options, None)).await;
+    assert!(matches!(device.next().await, Packet::SubAck(_)));
+    assert!(!cluster.take_request_kinds().contains(&(3, CATCH_UP_TO)));
+
+    cluster.frontend(3).set_quarantined(false);
+    let mut publisher = cluster.connected(3, &Hello::new(ACME, "publisher")).await;
+    publisher.publish_acknowledged("t", "back").await;
+    assert_eq!(device.receive_payload().await, "back");
+    cluster.stop().await;
+}

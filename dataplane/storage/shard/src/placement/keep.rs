@@ -88,7 +88,7 @@ fn audience(layout: &Layout, kind: StoreKind, has_partitions: bool) -> Option<Au
     })
 }
 
-/// Begins a step for each range that has none in progress, and hands over at most one range.
+/// Begins a step for each range that has none in progress. It hands over at most one range, unless this node may not lead.
 fn begin_steps(
     replicas: &[Arc<Replica>],
     (layout, has_spread_tenants): (&Layout, bool),
@@ -121,7 +121,10 @@ fn begin_steps(
             }
             continue;
         };
-        if matches!(step, Step::HandOver(_)) && !std::mem::take(&mut can_hand_over) {
+        let leader = status.leader.and_then(|leader| layout.placement(leader));
+        let can_wait =
+            matches!(step, Step::HandOver(_)) && leader.is_none_or(|leader| leader.may_lead);
+        if can_wait && !std::mem::take(&mut can_hand_over) {
             continue;
         }
         steps.insert(shard, tokio::spawn(take(Arc::clone(replica), step)));
