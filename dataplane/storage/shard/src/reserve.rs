@@ -20,7 +20,6 @@ use rustix::fs::{FallocateFlags, fallocate};
 use rustix::io::Errno;
 use tokio::time::Instant;
 
-use crate::folder::folder_of;
 use crate::space::SharedDiskGauge;
 use crate::writeback::{SyncSteps, Writeback};
 
@@ -33,9 +32,7 @@ const WRITTEN_STEP: usize = 4 * 1024 * 1024;
 /// Frees the space that the engine has reserved in its folder. Call it at the start of the process,
 /// before anything else is written to the same disk.
 pub fn release_reserve(folder: &Path) -> io::Result<()> {
-    remove(&folder.join(RESERVE_FILE))?;
-    commit_freed_space(folder);
-    Ok(())
+    remove(&folder.join(RESERVE_FILE))
 }
 
 fn remove(path: &Path) -> io::Result<()> {
@@ -126,7 +123,6 @@ impl Reserve {
             0
         };
         held.gauge.set_full();
-        commit_freed_space(folder_of(&held.path));
         let left = *held_bytes;
         tracing::warn!(
             bytes = before - left,
@@ -144,7 +140,10 @@ fn grow(path: &Path, held: u64, wanted: u64) -> io::Result<u64> {
         .create(true)
         .truncate(held == 0)
         .open(path)?;
-    match fallocate(&file, FallocateFlags::empty(), 0, wanted) {
+    // btrfs frees only whole extents, so each half that is freed later is allocated by itself.
+    let halves = (1..u64::BITS).rev().map(|halvings| wanted >> halvings);
+    let mut lengths = halves.filter(|len| *len >= PART_MIN).chain([wanted]);
+    match lengths.try_for_each(|len| fallocate(&file, FallocateFlags::empty(), 0, len)) {
         Ok(()) if file.metadata()?.blocks() * 512 >= wanted => Ok(wanted),
         // ZFS accepts the call and reserves nothing. ext3 refuses it.
         Ok(()) | Err(Errno::OPNOTSUPP) => grow_by_writing(&file, held, wanted),
@@ -162,23 +161,6 @@ fn grow_by_writing(file: &File, held: u64, wanted: u64) -> io::Result<u64> {
     file.sync_data()?;
     Ok(held + filler.len() as u64)
 }
-
-/// A copy-on-write file system can use freed blocks only after its next commit. Others are not synced, because that waits for
-/// the writes of all programs.
-#[cfg(target_os = "linux")]
-fn commit_freed_space(folder: &Path) {
-    const BTRFS: i128 = 0x9123_683e;
-    const ZFS: i128 = 0x2fc1_2fc1;
-    let commit = |folder: File| match i128::from(rustix::fs::fstatfs(&folder)?.f_type) {
-        BTRFS | ZFS => Ok(rustix::fs::syncfs(&folder)?),
-        _ => io::Result::Ok(()),
-    };
-    // If this fails, the write that needs the space reports it.
-    drop(File::open(folder).and_then(commit));
-}
-
-#[cfg(not(target_os = "linux"))]
-const fn commit_freed_space(_folder: &Path) {}
 
 /// A quota counts reserved space too, so freeing that helps in both cases.
 fn is_out_of_space(error: &io::Error) -> bool {
