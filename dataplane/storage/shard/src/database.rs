@@ -10,7 +10,7 @@ use parking_lot::RwLock;
 use redb::{Builder, Database};
 
 use crate::disk::Storage;
-use crate::error::{OpenError, RowError, shows_damage};
+use crate::error::{OpenError, RowError, catch_damage, shows_damage};
 use crate::writeback::Writeback;
 
 /// An open database. Closing one clone closes all.
@@ -33,7 +33,7 @@ impl SharedDatabase {
         builder.set_cache_size(cache_bytes);
         let database = open_file(storage, path, &builder, writeback)?;
         let database = Self(Arc::new(RwLock::new(Some(Arc::new(database)))));
-        begin(&database)?;
+        catch_damage(|| begin(&database))?;
         new_file.map_or(Ok(()), |new_file| new_file.end(storage).map_err(failed))?;
         Ok(database)
     }

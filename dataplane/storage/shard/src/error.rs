@@ -1,6 +1,7 @@
 //! Errors. Each operation has its own enum.
 
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -56,6 +57,26 @@ impl RowError {
             return Self::undecodable("page of a database file");
         }
         Self::Storage(error.to_string().into())
+    }
+}
+
+/// Runs calls of redb, which verifies no page that it reads, and panics on some damaged ones.
+pub(crate) fn catch_damage<T>(call: impl FnOnce() -> Result<T, RowError>) -> Result<T, RowError> {
+    catch_unwind(AssertUnwindSafe(call))
+        .unwrap_or_else(|_panic| Err(RowError::undecodable("page of a database file")))
+}
+
+impl DamageMonitor {
+    /// Runs calls of redb, and reports the damage that they meet. Otherwise each start would fail on it, without a repair.
+    pub(crate) fn guard<T>(
+        &self,
+        call: impl FnOnce() -> Result<T, RowError>,
+    ) -> Result<T, RowError> {
+        catch_damage(call).inspect_err(|error| {
+            if matches!(error, RowError::Corrupt { .. }) {
+                self.report(error);
+            }
+        })
     }
 }
 

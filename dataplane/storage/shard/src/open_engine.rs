@@ -71,7 +71,7 @@ impl OpenEngine {
         let synced = storage.sync_names(&options.folder);
         synced.map_err(|source| OpenError::io(&options.folder, source))?;
         let database = log.database().get_open()?;
-        let claimed = read_owner(&database)?;
+        let claimed = options.damage.guard(|| read_owner(&database))?;
         if let Some((node, cluster, last)) = claimed {
             if (node, cluster) != (options.node, options.cluster) {
                 return Err(OpenError::Foreign { node, cluster });

@@ -452,5 +452,8 @@ pub(crate) fn recorded(
     kind: StoreKind,
 ) -> Result<Vec<RangeRecord>, OpenError> {
     let database = setup.log.database().get_open()?;
-    Ok(log::read_ranges(&database, kind)?)
+    Ok(setup
+        .fence
+        .damage()
+        .guard(|| log::read_ranges(&database, kind))?)
 }

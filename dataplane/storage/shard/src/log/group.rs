@@ -16,7 +16,7 @@ use redb::{ReadTransaction, ReadableDatabase as _};
 use tokio::sync::oneshot;
 
 use crate::bytes_io::Reader;
-use crate::error::RowError;
+use crate::error::{RowError, catch_damage};
 use crate::log::memory::{LogMemory, State, payload_bytes};
 use crate::log::node_log::NodeLog;
 use crate::log::op::Op;
@@ -48,13 +48,13 @@ pub(crate) struct GroupLog {
 impl GroupLog {
     /// Reads the state of a group's log from the archive, which must have all of it. Blocks.
     pub(crate) fn load(node_log: &NodeLog, shard: ShardId) -> Result<Arc<Self>, RowError> {
-        let state = load_state(node_log, shard)?;
+        let state = catch_damage(|| load_state(node_log, shard))?;
         let group = Arc::new(Self {
             shard,
             node_log: node_log.clone(),
             memory: Arc::new(LogMemory::new(state)),
         });
-        group.sweep_leftovers()?;
+        catch_damage(|| group.sweep_leftovers())?;
         Ok(group)
     }
 
@@ -194,7 +194,7 @@ impl LogHandle {
         let (group, last_archived) = (Arc::clone(&self.0), archived.end - 1);
         let workers = self.0.node_log.workers();
         let read = workers
-            .run(move || group.read_archive(archived, bytes_max))
+            .run(move || catch_damage(|| group.read_archive(archived, bytes_max)))
             .await;
         let mut entries =
             read.ok_or_else(|| RowError::Storage("reading the log panicked".into()))??;

@@ -1,7 +1,6 @@
 //! Writes the queued operations of all groups together, and decides what goes to the journal and what to the archive.
 
 use std::collections::VecDeque;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -130,12 +129,9 @@ impl Writer {
             return Err("the node is fenced".into());
         }
         *self.writing_since.lock() = Some(Instant::now());
-        let written = catch_unwind(AssertUnwindSafe(|| write(self)));
+        let written = self.fence.damage().clone().guard(|| write(self));
         *self.writing_since.lock() = None;
-        let written = match written {
-            Ok(written) => written.map_err(|error| error.to_string()),
-            Err(_panic) => Err("a panic".into()),
-        };
+        let written = written.map_err(|error| error.to_string());
         written.inspect_err(|error| self.fence.trip("writing the log", error))
     }
 

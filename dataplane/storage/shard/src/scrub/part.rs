@@ -3,7 +3,6 @@
 //! Replicas must end a part at the same row, so its bounds and the hash are a format: other ones need a new cluster level.
 
 use std::ops::ControlFlow;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use crate::digest::Hasher;
@@ -68,13 +67,7 @@ pub(super) async fn digest(replica: &Replica, view: View, from: RowCursor) -> Op
     for _ in 0..PART_STEPS {
         let Some(from) = next else { break };
         tokio::time::sleep(STEP_PAUSE).await;
-        let step = move || {
-            // redb verifies no page that it reads, and panics on some damaged ones.
-            let read = catch_unwind(AssertUnwindSafe(|| reader.step(&from)));
-            let read =
-                read.unwrap_or_else(|_panic| Err(RowError::undecodable("page of a state file")));
-            read.map(|next| (reader, next))
-        };
+        let step = move || reader.step(&from).map(|next| (reader, next));
         let read = replica.link.node_link.workers.run(step).await?;
         (reader, next) = read.inspect_err(|error| report(replica, error)).ok()?;
     }

@@ -267,11 +267,15 @@ impl StateFile {
         self.current_open()?.save(&txn)?;
         match purpose {
             Saving::Spill => {
-                commit(txn, Durability::None)?;
+                self.fence
+                    .damage()
+                    .guard(|| commit(txn, Durability::None))?;
                 self.read_anew(&database, &[])?;
             }
             Saving::Checkpoint(groups) => {
-                commit(txn, Durability::Immediate)?;
+                self.fence
+                    .damage()
+                    .guard(|| commit(txn, Durability::Immediate))?;
                 self.read_anew(&database, groups)?;
                 free_replaced_pages(&database)?;
                 self.read_anew(&database, groups)?;

@@ -111,7 +111,9 @@ impl Table {
             damage: damage.clone(),
             newest: Changes::default(),
             saving: Changes::default(),
-            stored: Arc::new(txn.open_table(definition).map_err(RowError::storage)?),
+            stored: Arc::new(
+                damage.guard(|| txn.open_table(definition).map_err(RowError::storage))?,
+            ),
         })
     }
 
@@ -119,11 +121,11 @@ impl Table {
         if let Some(change) = self.newest.get(key).or_else(|| self.saving.get(key)) {
             return Ok(change.shared_value());
         }
-        let Some(row) = self.stored.get(key).map_err(RowError::storage)? else {
-            return Ok(None);
-        };
-        let value = self.verified(key, row.value())?;
-        Ok(Some(Bytes::copy_from_slice(value)))
+        self.damage.guard(|| {
+            let row = self.stored.get(key).map_err(RowError::storage)?;
+            row.map(|row| self.verified(key, row.value()).map(Bytes::copy_from_slice))
+                .transpose()
+        })
     }
 
     /// Sets a row, or deletes it if `value` is `None`. Returns the length of its former value.
@@ -136,10 +138,10 @@ impl Table {
         self.newest.replace(key, |former| {
             former_len = match former.or_else(|| saving.get(key)) {
                 Some(change) => change.value().map(<[u8]>::len),
-                None => {
+                None => self.damage.guard(|| {
                     let row = stored.get(key).map_err(RowError::storage)?;
-                    row.map(|row| value_len(row.value()))
-                }
+                    Ok(row.map(|row| value_len(row.value())))
+                })?,
             };
             let older_len = former.map_or(former_len, Change::older_len);
             let kind = match (value, older_len.is_some()) {
@@ -200,9 +202,22 @@ impl Table {
             Bound::Included(from),
             until.map_or(Bound::Unbounded, Bound::Excluded),
         );
-        let stored = self.stored.range::<&[u8]>(bounds);
-        let mut stored = stored.map_err(RowError::storage)?;
-        let mut next_stored = || stored.next().transpose().map_err(RowError::storage);
+        let range = || {
+            self.stored
+                .range::<&[u8]>(bounds)
+                .map_err(RowError::storage)
+        };
+        let mut stored = self.damage.guard(range)?;
+        let mut next_stored = || {
+            self.damage.guard(|| {
+                let row = stored.next().transpose().map_err(RowError::storage)?;
+                // A damaged offset in the page shows only when the row is looked at.
+                let _seen = row
+                    .as_ref()
+                    .map(|(key, value)| (key.value(), value.value()));
+                Ok(row)
+            })
+        };
         let mut changes = Merged {
             newest: self.newest.range(from, until).peekable(),
             saving: self.saving.range(from, until).peekable(),
@@ -255,7 +270,8 @@ impl Table {
         let mut table = txn.open_table(definition).map_err(RowError::storage)?;
         let changes = self.saving.range(&[], None);
         let writes = Vec::from_iter(changes.map(|change| (change.key(), change.value())));
-        write_rows(&mut table, self.tag, &writes).map_err(RowError::storage)
+        self.damage
+            .guard(|| write_rows(&mut table, self.tag, &writes).map_err(RowError::storage))
     }
 }
 

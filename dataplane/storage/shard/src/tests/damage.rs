@@ -198,3 +198,31 @@ async fn a_shortened_file_is_reported_and_a_journal_can_be_salvaged() {
     assert_eq!(counts, [1, 0]);
     engine.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_page_on_which_redb_panics_is_reported_as_damage() {
+    let temp = tempfile::tempdir().unwrap();
+    let (engine, store) = open(temp.path(), 1).await;
+    add(&store, tenant(1), &MARK).await;
+    engine.shutdown().await;
+    let path = temp.path().join("state-inbox-0.redb");
+    let mut bytes = std::fs::read(&path).unwrap();
+    for page in bytes.chunks_mut(4096) {
+        if page.windows(MARK.len()).any(|window| window == MARK) {
+            // The offsets of its rows follow the header.
+            page[4..12].fill(0xa5);
+        }
+    }
+    std::fs::write(&path, bytes).unwrap();
+
+    let engine = Engine::open(options(temp.path(), 2)).unwrap();
+    let opened = engine
+        .open_store(StoreKind::Inbox, 4, |_| Counters::default())
+        .await;
+    assert!(
+        matches!(opened, Err(OpenError::Rows(RowError::Corrupt { .. }))),
+        "{opened:?}"
+    );
+    assert!(engine.damage().found().is_some());
+    engine.shutdown().await;
+}
