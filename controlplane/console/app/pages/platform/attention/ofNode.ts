@@ -37,7 +37,7 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
     {
       tone: "warn",
       title: "has a slow disk",
-      advice: "It lets other nodes lead meanwhile. Check the disk, and what else uses it.",
+      advice: "Other nodes lead meanwhile, and take its devices if it lasts. Check the disk, and what else uses it.",
     },
   ],
 ]);

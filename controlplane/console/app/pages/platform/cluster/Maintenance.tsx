@@ -68,8 +68,8 @@ function ReplaceKeyButton(): ReactNode {
       done="The key is replaced."
     >
       <p>
-        First remove every node that is not yours. All members must answer. Devices notice nothing, and all join tokens
-        stop working.
+        First remove every node that is not yours. Members that hold data must answer; others that are down are removed.
+        Devices notice nothing, and all join tokens stop working.
       </p>
       <p>If it fails half way, repeat it, since no node can join until then.</p>
     </ConfirmButton>
