@@ -266,7 +266,7 @@ impl Replica {
             return Ok(None);
         }
         let state = self.state.clone();
-        let read = move || Ok(digest(&state.view(View::new)?)?);
+        let read = move || Ok(digest(&state.view(View::verifying)?)?);
         let read = self.link.node_link.workers.run(read).await;
         read.ok_or(ReadError::Closed)?
     }

@@ -53,7 +53,7 @@ impl Check {
     async fn part(self, replica: Arc<Replica>, from: RowCursor) -> Option<RowCursor> {
         match self {
             Self::Checksums => {
-                let view = replica.state.view(View::new).ok()?;
+                let view = replica.state.view(View::verifying).ok()?;
                 part::digest(&replica, view, from).await?.next
             }
             Self::Digests => replica.compare_part(from).await,

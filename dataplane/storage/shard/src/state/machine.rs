@@ -45,7 +45,7 @@ pub(crate) struct SnapshotView {
 
 impl SnapshotView {
     pub(crate) fn records(&self) -> SnapshotRecords {
-        let view = View::new(Arc::clone(&self.version), self.extent.clone());
+        let view = View::verifying(Arc::clone(&self.version), self.extent.clone());
         SnapshotRecords::new(view, self.time_ms)
     }
 }

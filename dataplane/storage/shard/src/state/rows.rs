@@ -42,6 +42,12 @@ impl View {
         }
     }
 
+    /// The same for checks and copies of a whole range. A flipped bit in a key can move a row out of every span that is read, so
+    /// its scans also verify the rows beside their span. Other readers must not fail on the row of another tenant.
+    pub(crate) fn verifying(version: Arc<Version>, extent: Extent) -> Self {
+        Self::new(Arc::new(version.verifying_edges()), extent)
+    }
+
     /// A view whose scans may take [`READ_TIME_MAX`].
     pub(crate) fn reading(version: Arc<Version>, extent: Extent) -> Self {
         Self {

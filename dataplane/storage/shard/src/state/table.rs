@@ -33,6 +33,9 @@ const ROWS_PER_CLOCK: usize = 256;
 /// The keys from the first one on, and before the second one, if there is any.
 pub(super) type Span<'a> = (&'a [u8], Option<&'a [u8]>);
 
+type StoredRows = redb::Range<'static, &'static [u8], &'static [u8]>;
+type StoredBytes = redb::AccessGuard<'static, &'static [u8]>;
+
 /// The value of a row, by where it was found.
 enum Value<'a> {
     Changed(&'a [u8]),
@@ -54,6 +57,13 @@ impl Version {
             rows: Table::stored(txn, ROWS, Tag::Rows, damage)?,
             local: Table::stored(txn, LOCAL, Tag::Local, damage)?,
         })
+    }
+
+    /// The same rows, whose scans also verify the row before and the row behind their span.
+    pub(super) fn verifying_edges(&self) -> Self {
+        let mut version = self.clone();
+        (version.rows.verifies_edges, version.local.verifies_edges) = (true, true);
+        version
     }
 
     /// See [`Changes::cost`]. Only of the newest changes.
@@ -94,6 +104,7 @@ impl Version {
 pub(super) struct Table {
     tag: Tag,
     damage: DamageMonitor,
+    verifies_edges: bool,
     newest: Changes,
     saving: Changes,
     stored: Arc<ReadOnlyTable<&'static [u8], &'static [u8]>>,
@@ -109,6 +120,7 @@ impl Table {
         Ok(Self {
             tag,
             damage: damage.clone(),
+            verifies_edges: false,
             newest: Changes::default(),
             saving: Changes::default(),
             stored: Arc::new(
@@ -198,26 +210,8 @@ impl Table {
         if until.is_some_and(|until| until <= from) {
             return Ok(());
         }
-        let bounds = (
-            Bound::Included(from),
-            until.map_or(Bound::Unbounded, Bound::Excluded),
-        );
-        let range = || {
-            self.stored
-                .range::<&[u8]>(bounds)
-                .map_err(RowError::storage)
-        };
-        let mut stored = self.damage.guard(range)?;
-        let mut next_stored = || {
-            self.damage.guard(|| {
-                let row = stored.next().transpose().map_err(RowError::storage)?;
-                // A damaged offset in the page shows only when the row is looked at.
-                let _seen = row
-                    .as_ref()
-                    .map(|(key, value)| (key.value(), value.value()));
-                Ok(row)
-            })
-        };
+        let mut stored = self.damage.guard(|| self.stored_rows((from, until)))?;
+        let mut next_stored = || self.damage.guard(|| self.next_stored(&mut stored, until));
         let mut changes = Merged {
             newest: self.newest.range(from, until).peekable(),
             saving: self.saving.range(from, until).peekable(),
@@ -250,6 +244,43 @@ impl Table {
             }
         }
         Ok(())
+    }
+
+    fn stored_rows(&self, (from, until): Span<'_>) -> Result<StoredRows, RowError> {
+        if self.verifies_edges {
+            let before = self
+                .stored
+                .range(..from)
+                .map_err(RowError::storage)?
+                .next_back();
+            if let Some((key, sealed)) = before.transpose().map_err(RowError::storage)? {
+                self.verified(key.value(), sealed.value())?;
+            }
+        }
+        let until = until.filter(|_| !self.verifies_edges);
+        let bounds = (
+            Bound::Included(from),
+            until.map_or(Bound::Unbounded, Bound::Excluded),
+        );
+        self.stored
+            .range::<&[u8]>(bounds)
+            .map_err(RowError::storage)
+    }
+
+    fn next_stored(
+        &self,
+        rows: &mut StoredRows,
+        until: Option<&[u8]>,
+    ) -> Result<Option<(StoredBytes, StoredBytes)>, RowError> {
+        let Some(row) = rows.next().transpose().map_err(RowError::storage)? else {
+            return Ok(None);
+        };
+        // A damaged offset in the page shows here.
+        let (key, sealed) = (row.0.value(), row.1.value());
+        if self.verifies_edges && until.is_some_and(|until| key >= until) {
+            return self.verified(key, sealed).map(|_| None);
+        }
+        Ok(Some(row))
     }
 
     fn verified<'v>(&self, key: &[u8], sealed: &'v [u8]) -> Result<&'v [u8], RowError> {

@@ -226,3 +226,31 @@ async fn a_page_on_which_redb_panics_is_reported_as_damage() {
     assert!(engine.damage().found().is_some());
     engine.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_scrub_finds_a_row_whose_damaged_key_has_left_its_range() {
+    let temp = tempfile::tempdir().unwrap();
+    let (engine, store) = open(temp.path(), 1).await;
+    add(&store, tenant(1), &MARK).await;
+    engine.shutdown().await;
+    let (path, key) = (
+        temp.path().join("state-inbox-0.redb"),
+        key_of(tenant(1), &MARK),
+    );
+    let mut bytes = std::fs::read(&path).unwrap();
+    while let Some(at) = bytes
+        .windows(key.len())
+        .position(|window| *window == key[..])
+    {
+        // It now belongs to the second range, which is in another file.
+        bytes[at] ^= 0x40;
+    }
+    std::fs::write(&path, bytes).unwrap();
+
+    let (engine, _store) = open(temp.path(), 2).await;
+    assert_eq!(engine.damage().found(), None);
+    engine.keep_scrubbing();
+    let found = tokio::time::timeout(Duration::from_mins(1), engine.damage().until_found()).await;
+    assert!(found.unwrap().contains("wrong checksum"));
+    engine.shutdown().await;
+}
