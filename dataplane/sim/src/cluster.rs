@@ -541,11 +541,18 @@ impl Node {
         world
             .journal
             .trace(|| format!("node {} stops: {stop:?}", self.id()));
+        // An engine that was shut down lists no replicas.
+        let shards = process.shards();
         match stop {
             Stop::Kill => {}
             Stop::CutPower => self.disk.cut_power(),
             Stop::Shutdown => {
-                let shutdown = timeout(START_WITHIN, process.engine.shutdown()).await;
+                // A node still writes while it shuts down, and announces that.
+                let shutdown = tokio::select! {
+                    biased;
+                    shutdown = timeout(START_WITHIN, process.engine.shutdown()) => shutdown,
+                    never = gossip::run(world, self, &process.engine) => match never {},
+                };
                 if shutdown.is_err() {
                     let detail = format!("the shutdown of node {} did not end", self.id());
                     world.journal.violated(every_operation_ends::NAME, detail);
@@ -558,7 +565,7 @@ impl Node {
         }
         self.disk.end_life();
         world.net.disconnect(self.id());
-        *self.last_replicas.lock() = Some(process.engine.shards());
+        *self.last_replicas.lock() = Some(shards.iter().map(Shard::status).collect());
         *self.process.lock() = None;
         process.ended.set();
     }
