@@ -7,11 +7,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use redb::{Builder, Database};
+use redb::{Builder, Database, ReadableDatabase as _, TableHandle as _};
 
 use crate::disk::Storage;
 use crate::error::{OpenError, RowError, catch_damage, shows_damage};
 use crate::writeback::Writeback;
+
+/// The tables of the log and of the state files.
+const TABLES: [&str; 4] = ["entries", "meta", "rows", "local"];
 
 /// An open database. Closing one clone closes all.
 #[derive(Debug, Clone)]
@@ -32,6 +35,7 @@ impl SharedDatabase {
         let mut builder = Builder::new();
         builder.set_cache_size(cache_bytes);
         let database = open_file(storage, path, &builder, writeback)?;
+        catch_damage(|| check_table_names(&database))?;
         let database = Self(Arc::new(RwLock::new(Some(Arc::new(database)))));
         catch_damage(|| begin(&database))?;
         new_file.map_or(Ok(()), |new_file| new_file.end(storage).map_err(failed))?;
@@ -52,6 +56,16 @@ impl SharedDatabase {
     /// Closes the file when the last running operation has ended.
     pub(crate) fn close(&self) {
         self.0.write().take();
+    }
+}
+
+/// A table whose name is damaged would be created again, without its rows.
+fn check_table_names(database: &Database) -> Result<(), RowError> {
+    let txn = database.begin_read().map_err(RowError::storage)?;
+    let mut tables = txn.list_tables().map_err(RowError::storage)?;
+    match tables.all(|table| TABLES.contains(&table.name())) {
+        true => Ok(()),
+        false => Err(RowError::undecodable("name of a table")),
     }
 }
 

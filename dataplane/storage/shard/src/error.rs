@@ -88,7 +88,16 @@ pub(crate) fn shows_damage(error: &redb::Error) -> bool {
             io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof
         );
     }
-    matches!(error, redb::Error::Corrupted(_))
+    // All versions have the same tables, so a description that differs is damaged.
+    matches!(
+        error,
+        redb::Error::Corrupted(_)
+            | redb::Error::TableTypeMismatch { .. }
+            | redb::Error::TypeDefinitionChanged { .. }
+            | redb::Error::TableIsMultimap(_)
+            | redb::Error::TableDoesNotExist(_)
+            | redb::Error::UpgradeRequired(_)
+    )
 }
 
 /// Why a command failed.

@@ -254,3 +254,24 @@ async fn the_scrub_finds_a_row_whose_damaged_key_has_left_its_range() {
     assert!(found.unwrap().contains("wrong checksum"));
     engine.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_flipped_bit_in_the_name_or_the_type_of_a_table_is_reported() {
+    for what in [&b"rows"[..], b"&[u8]"] {
+        let temp = tempfile::tempdir().unwrap();
+        let (engine, store) = open(temp.path(), 1).await;
+        add(&store, tenant(1), b"kept").await;
+        engine.shutdown().await;
+        assert!(flip(&temp.path().join("state-inbox-0.redb"), what) > 0);
+
+        let engine = Engine::open(options(temp.path(), 2)).unwrap();
+        let opened = engine
+            .open_store(StoreKind::Inbox, 4, |_| Counters::default())
+            .await;
+        assert!(
+            opened.is_err() && engine.damage().found().is_some(),
+            "{opened:?}"
+        );
+        engine.shutdown().await;
+    }
+}
