@@ -24,8 +24,8 @@ fn damage_a_message(shards: &Path) {
     flip_bits(shards, "kept/0", 1);
 }
 
-/// Flips these bits in the topic of a message, in each state file that has it.
-fn flip_bits(shards: &Path, topic: &str, bits: u8) {
+/// Flips these bits in the first byte of a text, in each state file that has it.
+fn flip_bits(shards: &Path, stored: &str, bits: u8) {
     let mut flipped = 0;
     for file in fs::read_dir(shards).unwrap().map(Result::unwrap) {
         if file
@@ -35,7 +35,7 @@ fn flip_bits(shards: &Path, topic: &str, bits: u8) {
         {
             let mut bytes = fs::read(file.path()).unwrap();
             for at in 0..bytes.len() {
-                if bytes[at] == b'k' && bytes[at..].starts_with(topic.as_bytes()) {
+                if bytes[at] == b'k' && bytes[at..].starts_with(stored.as_bytes()) {
                     bytes[at] ^= bits;
                     flipped += 1;
                 }
@@ -174,7 +174,8 @@ async fn a_salvage_corrects_a_bit_and_resets_a_tenant_with_worse_damage_only_whe
     );
     operator.publish_through_each_node().await;
     operator.stop(1, Signal::TERM).await;
-    damage_a_message(&shards);
+    // The payload repeats the topic, and only one of them is to change.
+    flip_bits(&shards, "kept/0\0kept/0", 1);
     let report = text(&operator.installation.tessera(&salvage).await);
     assert!(report.contains("can be corrected: 1."), "{report}");
     operator.start(1, "--init-cluster").await;
