@@ -249,6 +249,14 @@ impl Link {
         self.0.spawn(task);
     }
 
+    /// Such work cannot be cancelled, so [`shutdown`](Self::shutdown) waits for it.
+    pub(crate) fn spawn_blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> tokio::task::JoinHandle<T> {
+        self.0.tasks.spawn_blocking(work)
+    }
+
     /// Notes the newest run of a node. Older ones are refused from now on.
     pub(crate) fn note_life(&self, node: NodeId, life: Life) {
         // An older one changes nothing.

@@ -38,7 +38,10 @@ impl Inner {
             list.set_life(advanced);
         }
         let inner = Arc::clone(self);
-        let written = tokio::task::spawn_blocking(move || inner.file.write(&list.all())).await;
+        let written = self
+            .link
+            .spawn_blocking(move || inner.file.write(&list.all()))
+            .await;
         written
             .map_err(|panic| panic.to_string())?
             .map_err(|error| error.to_string())?;
