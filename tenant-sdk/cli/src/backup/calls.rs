@@ -27,7 +27,7 @@ pub(super) struct Calls {
 
 /// The nodes cannot do it for this tenant. They may still do it for others.
 #[derive(Debug)]
-pub(super) struct TenantFailure(String);
+pub(super) struct TenantFailure(pub(super) String);
 
 impl fmt::Display for TenantFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

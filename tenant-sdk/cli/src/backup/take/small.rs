@@ -17,11 +17,16 @@ impl Taking<'_> {
         tenants: &[TenantId],
         pack: &mut Pack,
     ) -> anyhow::Result<Vec<Taken>> {
-        let Some((node, server_keys)) = self.calls.node_for_small(tenants, self.node).await else {
+        let found = self.calls.node_for_small(tenants, self.node).await;
+        let Some((first, (node, server_keys))) = tenants.first().zip(found) else {
             return Ok(Vec::new());
         };
         let save = BackupCall::SaveSmall(self.backup, node, tenants.to_vec());
-        let saved: Vec<SmallTenant> = self.calls.call(save).await.unwrap_or_default();
+        let saving = async { Ok(self.calls.call::<Vec<SmallTenant>>(save).await?) };
+        let saved = self
+            .unless_gone((*first, node), saving)
+            .await
+            .unwrap_or_default();
         let mut all = Vec::new();
         for tenant in saved {
             let mut folder = Folder::for_pack(self.storage);

@@ -1,6 +1,8 @@
 //! Backs up one tenant of any size, step by step: the data first and the configuration after it. In this order, the backup has the credential of
 //! every session and message, unless it was deleted.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -24,6 +26,8 @@ use crate::output::note;
 const PART_BYTES: usize = 4 << 20;
 /// How often a configuration is read if it changes meanwhile so that its pages do not fit together.
 const CONFIG_READS_MAX: usize = 3;
+/// A node must miss two looks in a row before another replica is used, because that one begins the tenant again.
+const LOOK_EVERY: Duration = Duration::from_secs(2);
 const TENANT_FILE: &str = "tenant.json";
 
 /// One `tessera backup`.
@@ -79,6 +83,40 @@ impl Taking<'_> {
         };
         let stopped = || self.stopped_at(&format!("tenant {tenant}"));
         backup.run().await.with_context(stopped)
+    }
+
+    /// Gives a call up if its node stops answering while another one has the tenant. A node with damaged data stops by itself.
+    pub(super) async fn unless_gone<T>(
+        &self,
+        (tenant, node): (TenantId, NodeId),
+        call: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<T> {
+        let gone = async {
+            let mut missed = 0;
+            while missed < 2 {
+                tokio::time::sleep(LOOK_EVERY).await;
+                let found = self
+                    .calls
+                    .call::<BackupNodes>(BackupCall::Nodes(tenant))
+                    .await;
+                let has_other = found.is_ok_and(|found| {
+                    holder(&found, Some(node)).is_some_and(|holder| holder != node)
+                });
+                missed = if has_other { missed + 1 } else { 0 };
+            }
+        };
+        tokio::select! {
+            ended = Box::pin(call) => ended,
+            () = Box::pin(gone), if self.node.is_none() => bail!(TenantFailure(format!("node {node} has stopped answering"))),
+        }
+    }
+
+    async fn forward(
+        &self,
+        to: (TenantId, NodeId),
+        request: BackupRequest,
+    ) -> anyhow::Result<BackupResponse> {
+        self.unless_gone(to, self.calls.forward(to, request)).await
     }
 
     pub(super) fn stopped_at(&self, what: &str) -> String {
@@ -198,11 +236,8 @@ impl TenantBackup<'_> {
         let export = BackupRequest::Export {
             backup: self.taking.backup,
         };
-        let BackupResponse::Exported(file) = self
-            .taking
-            .calls
-            .forward((self.tenant, node), export)
-            .await?
+        let BackupResponse::Exported(file) =
+            self.taking.forward((self.tenant, node), export).await?
         else {
             bail!(lost_file(node));
         };
@@ -257,7 +292,6 @@ impl TenantBackup<'_> {
             let read = BackupRequest::Read { file, offset };
             let answer = self
                 .taking
-                .calls
                 .forward((self.tenant, download.node), read)
                 .await?;
             let BackupResponse::Chunk { base64 } = answer else {
