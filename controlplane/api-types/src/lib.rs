@@ -17,6 +17,7 @@
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
 //! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
+//! - [`sign_in_requirements`]: what a session must have proved.
 //! - [`usage`]: what tenants have used.
 //! - [`prices`], [`invoices`], [`spend_limits`]: what that costs.
 //! - [`explanations`], [`policy_previews`], [`traces`]: why a message does not arrive, and what a policy would do.
@@ -90,6 +91,7 @@ pub mod problem;
 pub mod quota_details;
 pub mod reserved_slugs;
 pub mod secret;
+pub mod sign_in_requirements;
 pub mod sign_up;
 pub mod spend_limits;
 pub mod stored;
@@ -170,6 +172,7 @@ pub use quota_details::{
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use reserved_slugs::ReservedSlug;
 pub use secret::Secret;
+pub use sign_in_requirements::{SignInRequirement, UnmetRequirement};
 pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
 pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};
 pub use stored::{

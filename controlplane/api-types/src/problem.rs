@@ -104,6 +104,8 @@ error_codes! {
         "The caller lacks the scope that `missing_scope` names, or would give more than it has.";
     CrossOrigin = "cross_origin", 403, "Cross origin",
         "Send the header `Origin` with the public URL of the installation; the detail names it.";
+    SignInRequirementUnmet = "sign_in_requirement_unmet", 403, "Sign-in requirement unmet",
+        "This needs a sign-in through an identity provider, or with a second factor; the detail says which.";
     SignUpClosed = "sign_up_closed", 403, "Sign-up closed",
         "The operator has not opened sign-up, or not to this domain. Ask for an invitation.";
     QuotaExceeded = "quota_exceeded", 403, "Quota exceeded",

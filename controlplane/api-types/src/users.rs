@@ -9,6 +9,7 @@ use crate::members::MemberRole;
 use crate::named::{DisplayName, EmailAddress, UserPassword};
 use crate::nulls::{not_null, present};
 use crate::secret::Secret;
+use crate::sign_in_requirements::UnmetRequirement;
 
 /// A user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -82,6 +83,9 @@ pub struct Me {
     pub platform_scopes: Vec<String>,
     /// The organizations that this session reaches as a member, by slug.
     pub memberships: Vec<Membership>,
+    /// The roles that this session lacks until it meets a requirement. They are not among the scopes and memberships.
+    #[serde(default)]
+    pub unmet_requirements: Vec<UnmetRequirement>,
 }
 
 /// What a user is in one organization.
@@ -215,6 +219,7 @@ impl Me {
             user,
             platform_scopes,
             memberships,
+            unmet_requirements: Vec::new(),
         }
     }
 }

@@ -7,7 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::header;
 use axum::http::request::Parts;
 use futures_util::FutureExt as _;
-use tessera_api_types::ErrorCode;
+use tessera_api_types::{ErrorCode, UnmetRequirement};
 use tessera_domain::{Actor, KeyOwner, Reach, Scope, Scopes};
 use tessera_store::{TenantRow, View};
 use tessera_tenancy::{GeneratedSecret, OrganizationId, SecretKind, UserId};
@@ -31,6 +31,8 @@ pub(crate) struct Caller {
     /// The name of the key, or the mail address of the user.
     pub(crate) name: String,
     pub(crate) reach: Reach,
+    /// Why its session lacks some roles of the user.
+    pub(crate) unmet: Vec<UnmetRequirement>,
     /// When its key expires.
     pub(crate) expires_at: Option<OffsetDateTime>,
     /// What the request's log line says of it.
@@ -51,6 +53,7 @@ impl Caller {
             actor,
             name,
             reach,
+            unmet: Vec::new(),
             expires_at: None,
             about,
             is_on_platform_path: parts.uri.path().starts_with(PLATFORM_PATHS),
@@ -81,6 +84,7 @@ impl Caller {
     /// Refuses unless it has a platform role with all these scopes.
     pub(crate) fn require_platform_scopes(&self, wanted: Scopes) -> Result<(), ApiError> {
         self.require(self.reach.on_platform(), wanted, " on the platform")
+            .map_err(|error| self.unmet_in(None).unwrap_or(error))
     }
 
     /// Refuses unless it has all these scopes in the organization.
@@ -91,6 +95,7 @@ impl Caller {
     ) -> Result<(), ApiError> {
         let held = self.reach.in_organization(organization);
         self.require(held, wanted, " in this organization")
+            .map_err(|error| self.unmet_in(Some(organization)).unwrap_or(error))
     }
 
     /// Refuses a key of a tenant, which has no scope in any organization.
@@ -109,6 +114,7 @@ impl Caller {
     ) -> Result<(), ApiError> {
         let held = self.reach.in_tenant(tenant.id, tenant.organization);
         self.require(held, wanted, " in this tenant")
+            .map_err(|error| self.unmet_in(tenant.organization).unwrap_or(error))
     }
 
     /// Refuses unless it has the scope in some place.
@@ -132,6 +138,15 @@ impl Caller {
         };
         let detail = format!("{} lacks the scope {missing}{place}", self.in_words());
         Err(ApiError::forbidden(detail, missing))
+    }
+
+    /// The refusal that says how its session gets the user's role in an organization, or with `None` on the platform.
+    pub(crate) fn unmet_in(&self, organization: Option<OrganizationId>) -> Option<ApiError> {
+        let found = self
+            .unmet
+            .iter()
+            .find(|unmet| unmet.organization == organization);
+        found.map(ApiError::from)
     }
 
     /// The same refusal for something that does not exist and for something that a customer may not see.
@@ -161,6 +176,16 @@ impl Caller {
             Reach::Organizations(all) => View::Organizations(all.keys().copied().collect()),
             Reach::Tenant(id, _) => View::Tenant(*id),
         }
+    }
+
+    /// What a transaction may see to look up a name, before the scopes are checked. It includes the organizations whose
+    /// requirements are unmet, so that their members are told what to do.
+    pub(crate) fn view_for_lookup(&self) -> View {
+        let mut view = self.view();
+        if let View::Organizations(all) = &mut view {
+            all.extend(self.unmet.iter().filter_map(|unmet| unmet.organization));
+        }
+        view
     }
 
     /// Whom its key belongs to; `None` for a user.
@@ -212,7 +237,8 @@ pub(crate) async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller,
         && let Some(signed_in) = user_session::authenticate(parts, app).await?
     {
         let user = &signed_in.user;
-        let caller = Caller::of_user(parts, user.id, user.email.to_string(), signed_in.reach());
+        let mut caller = Caller::of_user(parts, user.id, user.email.to_string(), signed_in.reach());
+        caller.unmet.clone_from(&signed_in.unmet);
         parts.extensions.insert(signed_in);
         return Ok(caller);
     }

@@ -109,6 +109,7 @@ mod restoring;
 mod routes;
 mod shape;
 mod sharing;
+mod sign_in_requirements;
 mod sign_up;
 mod spend_events;
 mod spend_job;

@@ -5,14 +5,15 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use tessera_api_types::ErrorCode;
+use tessera_api_types::{ErrorCode, UnmetRequirement};
 use tessera_domain::{Reach, Role};
-use tessera_store::{MembershipRow, StoreError, Tx, UserRow, View};
-use tessera_tenancy::{GeneratedSecret, OrganizationId, SecretKind, ServerKey, UserSessionId};
+use tessera_store::{MembershipRow, SessionFacts, StoreError, Tx, UserRow, View};
+use tessera_tenancy::{GeneratedSecret, SecretKind, ServerKey, UserSessionId};
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::public_url::PublicUrl;
+use crate::sign_in_requirements::unmet_in;
 
 /// The name of the cookie, without its prefix.
 pub(crate) const COOKIE: &str = "tessera";
@@ -24,10 +25,11 @@ pub(crate) const COOKIE: &str = "tessera";
 pub(crate) struct SignedIn {
     pub(crate) session: UserSessionId,
     pub(crate) user: UserRow,
-    /// If set, the identity provider of this organization has signed the user in. It vouches for nothing else.
-    pub(crate) only_organization: Option<OrganizationId>,
+    pub(crate) facts: SessionFacts,
     /// Those that the session reaches.
     pub(crate) memberships: Vec<MembershipRow>,
+    /// Why it lacks further roles of the user. One without an organization withholds the role of the platform.
+    pub(crate) unmet: Vec<UnmetRequirement>,
 }
 
 /// The user whose cookie the request carries; `None` if it carries none.
@@ -84,7 +86,7 @@ impl SignedIn {
             return Ok(None);
         };
         tx.note_user_session_use(&user, session.id).await?;
-        Self::read(tx, session.id, user, session.only_organization)
+        Self::read(tx, session.id, user, session.facts)
             .await
             .map(Some)
     }
@@ -94,15 +96,29 @@ impl SignedIn {
         tx: &mut Tx,
         session: UserSessionId,
         user: UserRow,
-        only_organization: Option<OrganizationId>,
+        facts: SessionFacts,
     ) -> Result<Self, StoreError> {
         let mut memberships = tx.memberships(user.id).await?;
-        memberships.retain(|one| only_organization.is_none_or(|only| only == one.organization));
+        memberships.retain(|one| {
+            facts
+                .only_organization
+                .is_none_or(|only| only == one.organization)
+        });
+        let unmet: Vec<UnmetRequirement> = memberships
+            .iter()
+            .filter_map(|one| unmet_in(one, &facts))
+            .collect();
+        memberships.retain(|one| {
+            unmet
+                .iter()
+                .all(|unmet| unmet.organization != Some(one.organization))
+        });
         Ok(Self {
             session,
             user,
-            only_organization,
+            facts,
             memberships,
+            unmet,
         })
     }
 
@@ -110,7 +126,8 @@ impl SignedIn {
     pub(crate) fn platform_role(&self) -> Option<Role> {
         self.user
             .platform_role
-            .filter(|_| self.only_organization.is_none())
+            .filter(|_| self.facts.only_organization.is_none())
+            .filter(|_| self.unmet.iter().all(|unmet| unmet.organization.is_some()))
     }
 
     pub(crate) fn reach(&self) -> Reach {
@@ -124,7 +141,7 @@ impl SignedIn {
     /// Refuses a session that reaches only one organization.
     pub(crate) fn require_whole_account(&self) -> Result<(), ApiError> {
         let detail = "the identity provider of one organization has signed you in, so this session cannot change your account";
-        match self.only_organization {
+        match self.facts.only_organization {
             Some(_) => Err(ApiError::new(ErrorCode::Forbidden, detail)),
             None => Ok(()),
         }

@@ -4,7 +4,7 @@
 
 use tessera_domain::{Reach, Scopes};
 use tessera_store::{OrganizationRef, OrganizationRow, StoreError, TenantRef, TenantRow, Tx, View};
-use tessera_tenancy::TenantSlug;
+use tessera_tenancy::{OrganizationId, TenantSlug};
 
 use crate::app::App;
 use crate::caller::Caller;
@@ -18,13 +18,14 @@ pub(crate) async fn open_tenant(
     name: &str,
 ) -> Result<(Tx, TenantRow), ApiError> {
     caller.require_for_path(scopes)?;
-    let mut tx = app.store.begin(caller.view()).await?;
+    let mut tx = app.store.begin(caller.view_for_lookup()).await?;
     let found = match tenant_ref(name) {
         Some(reference) => tx.tenant(&reference).await?,
         None => None,
     };
     let tenant = found.ok_or_else(|| caller.does_not_see("tenant", name))?;
     caller.about.tenant(tenant.id);
+    refuse_if_withheld(caller, tenant.organization)?;
     caller.require_in_tenant(&tenant, scopes)?;
     tx.set_view(View::Tenant(tenant.id)).await?;
     // A key of the tenant was counted when it was admitted.
@@ -45,12 +46,24 @@ pub(crate) async fn open_organization(
     caller.require_for_path(scopes)?;
     // This refusal is the same for every name, so it tells nothing.
     caller.refuse_key_of_tenant(scopes)?;
-    let mut tx = app.store.begin(caller.view()).await?;
+    let mut tx = app.store.begin(caller.view_for_lookup()).await?;
     let found = find_organization(&mut tx, name).await?;
     let organization = found.ok_or_else(|| caller.does_not_see("organization", name))?;
+    refuse_if_withheld(caller, Some(organization.id))?;
     caller.require_in_organization(organization.id, scopes)?;
     tx.set_view(View::organization(organization.id)).await?;
     Ok((tx, organization))
+}
+
+/// Refuses what only the view for lookups has shown, even if the request needs no scope.
+fn refuse_if_withheld(
+    caller: &Caller,
+    organization: Option<OrganizationId>,
+) -> Result<(), ApiError> {
+    let refusal = caller
+        .unmet_in(organization)
+        .filter(|_| !caller.reach.is_platform());
+    refusal.map_or(Ok(()), Err)
 }
 
 /// The organization with this id or slug, among those that the transaction sees.

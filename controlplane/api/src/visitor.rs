@@ -14,8 +14,8 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Actor;
-use tessera_store::{Tx, UserRow, UserSessionNew, View};
-use tessera_tenancy::{OrganizationId, SecretKind, UserId, UserSessionId};
+use tessera_store::{SessionFacts, Tx, UserRow, UserSessionNew, View};
+use tessera_tenancy::{SecretKind, UserId, UserSessionId};
 use tokio::time::timeout;
 
 use crate::app::App;
@@ -127,7 +127,7 @@ impl Visitor {
         &self,
         tx: &mut Tx,
         user: UserId,
-        only_organization: Option<OrganizationId>,
+        facts: SessionFacts,
     ) -> Result<OpenedSession, ApiError> {
         let user = tx.lock_user(user).await?.filter(|user| !user.is_blocked);
         let user = user.ok_or_else(|| {
@@ -138,7 +138,7 @@ impl Visitor {
             id: UserSessionId::from_bytes(random_bytes()?),
             key_id: secret.key_id(),
             digest: self.app.server_key.digest(secret.expose().as_bytes()),
-            only_organization,
+            facts,
             address: self.address.0.to_string(),
             user_agent: self.user_agent(),
         };
@@ -149,7 +149,7 @@ impl Visitor {
             .public_url
             .set_cookie(COOKIE, secret.expose(), user.session_age_max());
         Ok(OpenedSession {
-            signed_in: SignedIn::read(tx, new.id, user, only_organization).await?,
+            signed_in: SignedIn::read(tx, new.id, user, new.facts).await?,
             cookie: Some(cookie),
         })
     }

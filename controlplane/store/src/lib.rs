@@ -145,6 +145,6 @@ pub use tenants::{
 pub use unknown_tenants::UnknownTenantRow;
 pub use usage::{NearLimitRow, UsageRow, dropped_by_reason};
 pub use usage_history::{TenantUsageRow, UsageOf};
-pub use user_sessions::{UserSessionNew, UserSessionRow};
+pub use user_sessions::{SessionFacts, UserSessionNew, UserSessionRow};
 pub use users::{UserNew, UserRow};
 pub use write_budgets::BudgetUsedUp;

@@ -41,6 +41,8 @@ pub struct MembershipRow {
     pub name: String,
     /// The user's role in it.
     pub role: MemberRole,
+    /// If the role needs a sign-in at a provider of the organization, the name of one: best one that knows the user.
+    pub required_provider: Option<String>,
 }
 
 struct Row {
@@ -192,7 +194,11 @@ impl Tx {
     /// The memberships of a user, by slug. Their number is bounded when the user joins.
     pub async fn memberships(&mut self, user: UserId) -> Result<Vec<MembershipRow>, StoreError> {
         let rows = sqlx::query!(
-            r#"select m.organization_id, o.slug, o.name, m.role
+            r#"select m.organization_id as "organization_id!", o.slug as "slug!", o.name as "name!", m.role as "role!",
+                (select p.name from identity_providers p
+                    left join user_identities i on i.issuer = p.issuer and i.user_id = m.user_id
+                    where p.organization_id = m.organization_id and (o.requires_identity_provider or m.is_from_provider)
+                    order by i.user_id is null, p.name limit 1) as "required_provider?"
             from members m join organizations o using (organization_id) where m.user_id = $1 order by o.slug"#,
             user.as_bytes()
         )
@@ -204,6 +210,7 @@ impl Tx {
                 slug: row.slug,
                 name: row.name,
                 role: parsed(&row.role, "role")?,
+                required_provider: row.required_provider,
             })
         });
         memberships.collect()

@@ -16,6 +16,15 @@ use crate::users::UserRow;
 /// The use of a session is written at most this often.
 const USE_NOTED_EVERY: Duration = Duration::from_secs(60);
 
+/// How the user of a session has signed in. A session that another one approves gets a copy of all of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SessionFacts {
+    /// If set, the identity provider of this organization has opened the session. It vouches for nothing else.
+    pub only_organization: Option<OrganizationId>,
+    /// The organizations at whose providers the user has signed in since the session began.
+    pub provider_organizations: Vec<OrganizationId>,
+}
+
 /// A session that has not ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UserSessionRow {
@@ -25,8 +34,8 @@ pub struct UserSessionRow {
     pub user: UserId,
     /// What is stored of its secret.
     pub digest: SecretDigest,
-    /// If set, it reaches only this organization.
-    pub only_organization: Option<OrganizationId>,
+    /// How its user has signed in.
+    pub facts: SessionFacts,
     /// The network address from which the user signed in.
     pub address: String,
     /// What the browser or program called itself then.
@@ -48,8 +57,8 @@ pub struct UserSessionNew {
     pub key_id: KeyId,
     /// What is stored of its secret.
     pub digest: SecretDigest,
-    /// If set, it reaches only this organization.
-    pub only_organization: Option<OrganizationId>,
+    /// How its user has signed in.
+    pub facts: SessionFacts,
     /// The network address of the user.
     pub address: String,
     /// What the browser or program calls itself.
@@ -61,11 +70,27 @@ struct Row {
     user_id: Vec<u8>,
     digest: Vec<u8>,
     only_organization_id: Option<Vec<u8>>,
+    provider_organization_ids: Vec<Vec<u8>>,
     address: String,
     user_agent: String,
     created_at: OffsetDateTime,
     last_used_at: OffsetDateTime,
     expires_at: OffsetDateTime,
+}
+
+impl SessionFacts {
+    /// Whether an identity provider of this organization has vouched for the user.
+    pub fn came_through_provider_of(&self, organization: OrganizationId) -> bool {
+        self.only_organization == Some(organization)
+            || self.provider_organizations.contains(&organization)
+    }
+
+    fn provider_organization_ids(&self) -> Vec<Vec<u8>> {
+        self.provider_organizations
+            .iter()
+            .map(|id| id.as_bytes().to_vec())
+            .collect()
+    }
 }
 
 impl UserRow {
@@ -94,20 +119,24 @@ impl Tx {
             i64::from(SESSIONS_MAX - 1)
         ))
         .await?;
+        let provider_organization_ids = new.facts.provider_organization_ids();
         let statement = sqlx::query!(
             r#"insert into user_sessions
-                (user_session_id, user_id, key_id, digest, only_organization_id, address, user_agent, expires_at)
-            values ($1, $2, $3, $4, $5, $6, $7, now() + make_interval(secs => $8))"#,
+                (user_session_id, user_id, key_id, digest, only_organization_id, address, user_agent, expires_at,
+                provider_organization_ids)
+            values ($1, $2, $3, $4, $5, $6, $7, now() + make_interval(secs => $8), $9)"#,
             new.id.as_bytes(),
             user.id.as_bytes(),
             new.key_id.as_str(),
             new.digest.as_bytes(),
-            new.only_organization
+            new.facts
+                .only_organization
                 .as_ref()
                 .map(|id| id.as_bytes().as_slice()),
             new.address,
             new.user_agent,
-            SESSION_IDLE_MAX.min(user.session_age_max()).as_secs_f64()
+            SESSION_IDLE_MAX.min(user.session_age_max()).as_secs_f64(),
+            &provider_organization_ids
         );
         self.run(statement).await.map(drop)
     }
@@ -120,7 +149,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select user_session_id, user_id, digest, only_organization_id, address, user_agent, created_at, last_used_at,
-                expires_at
+                expires_at, provider_organization_ids
             from user_sessions where key_id = $1 and expires_at > now()"#,
             key_id.as_str()
         )
@@ -134,7 +163,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select user_session_id, user_id, digest, only_organization_id, address, user_agent, created_at, last_used_at,
-                expires_at
+                expires_at, provider_organization_ids
             from user_sessions where user_id = $1 and expires_at > now() order by user_session_id"#,
             user.as_bytes()
         )
@@ -218,13 +247,20 @@ impl TryFrom<Row> for UserSessionRow {
 
     fn try_from(row: Row) -> Result<Self, StoreError> {
         let only_organization = row.only_organization_id.as_deref().map(id_bytes);
+        let provider_organizations = row
+            .provider_organization_ids
+            .iter()
+            .map(|id| id_bytes(id).map(OrganizationId::from_bytes));
         Ok(Self {
             id: UserSessionId::from_bytes(id_bytes(&row.user_session_id)?),
             user: UserId::from_bytes(id_bytes(&row.user_id)?),
             digest: SecretDigest::from_bytes(digest_bytes(&row.digest)?),
-            only_organization: only_organization
-                .transpose()?
-                .map(OrganizationId::from_bytes),
+            facts: SessionFacts {
+                only_organization: only_organization
+                    .transpose()?
+                    .map(OrganizationId::from_bytes),
+                provider_organizations: provider_organizations.collect::<Result<_, _>>()?,
+            },
             address: row.address,
             user_agent: row.user_agent,
             created_at: row.created_at,

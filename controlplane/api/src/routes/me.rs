@@ -199,7 +199,8 @@ async fn leave_organizations(
 async fn visible_sessions(tx: &mut Tx, me: &SignedIn) -> Result<Vec<UserSessionRow>, ApiError> {
     let mut rows = tx.user_sessions(me.user.id).await?;
     rows.retain(|row| {
-        me.only_organization.is_none() || row.only_organization == me.only_organization
+        me.facts.only_organization.is_none()
+            || row.facts.only_organization == me.facts.only_organization
     });
     Ok(rows)
 }

@@ -199,7 +199,7 @@ async fn count_and_find(
 /// A session that reaches only one organization must not add a way to reach the whole account.
 async fn signed_in_to_account(visitor: &Visitor) -> Result<Option<SignedIn>, ApiError> {
     let signed_in = visitor.signed_in().await?;
-    Ok(signed_in.filter(|signed_in| signed_in.only_organization.is_none()))
+    Ok(signed_in.filter(|signed_in| signed_in.facts.only_organization.is_none()))
 }
 
 fn begin_again(cause: &str) -> ApiError {

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use tessera_api_types::{Me, PasswordResetRequest, SignIn};
 use tessera_domain::EmailAddress;
 use tessera_domain::user::{FAILURES_PER_ADDRESS, RESET_MAILS, check_email};
-use tessera_store::{LinkPurpose, LinkRequest, Tx};
+use tessera_store::{LinkPurpose, LinkRequest, SessionFacts, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::audit::Audit;
@@ -49,7 +49,9 @@ async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, 
                 let user = passwords::lock_checked(tx, &checked)
                     .await?
                     .ok_or_else(wrong_password)?;
-                opener.open_session(tx, user.id, None).await
+                opener
+                    .open_session(tx, user.id, SessionFacts::default())
+                    .await
             })
         })
         .await

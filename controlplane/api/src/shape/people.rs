@@ -27,11 +27,13 @@ pub(crate) fn me(signed_in: &SignedIn) -> shape::Me {
     let mut user = user(&signed_in.user);
     user.platform_role = role.and_then(platform_role);
     let scopes = role.map(|role| role.scopes().names()).unwrap_or_default();
-    shape::Me::new(
+    let mut me = shape::Me::new(
         user,
         scopes,
         signed_in.memberships.iter().map(membership).collect(),
-    )
+    );
+    me.unmet_requirements.clone_from(&signed_in.unmet);
+    me
 }
 
 fn membership(row: &MembershipRow) -> shape::Membership {

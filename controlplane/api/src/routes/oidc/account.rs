@@ -6,7 +6,7 @@ use tessera_api_types::ErrorCode;
 use tessera_domain::text::{NAME_LEN_MAX, check_display};
 use tessera_domain::{EmailAddress, MemberRole};
 use tessera_login_methods::token::id_token::Identity;
-use tessera_store::{ProviderSettings, Tx, UserNew, UserRow};
+use tessera_store::{ProviderSettings, SessionFacts, Tx, UserNew, UserRow};
 use tessera_tenancy::UserId;
 
 use crate::audit::Audit;
@@ -52,12 +52,14 @@ impl Vouched {
         }
         match signed_in {
             Some(signed_in) => Ok(OpenedSession::existing(
-                SignedIn::read(tx, signed_in.session, user, None).await?,
+                SignedIn::read(tx, signed_in.session, user, signed_in.facts).await?,
             )),
             None => {
-                self.visitor
-                    .open_session(tx, user.id, self.provider.organization)
-                    .await
+                let facts = SessionFacts {
+                    only_organization: self.provider.organization,
+                    ..SessionFacts::default()
+                };
+                self.visitor.open_session(tx, user.id, facts).await
             }
         }
     }

@@ -11,7 +11,9 @@ use tessera_api_types::{
     ErrorCode, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse, Me, Secret,
 };
 use tessera_domain::{Role, Violation};
-use tessera_store::{InvitedRole, LinkPurpose, LinkRow, OrganizationRef, Tx, UserNew, UserRow};
+use tessera_store::{
+    InvitedRole, LinkPurpose, LinkRow, OrganizationRef, SessionFacts, Tx, UserNew, UserRow,
+};
 use tessera_tenancy::{GeneratedSecret, PasswordHash, SecretKind, UserId};
 use utoipa_axum::router::OpenApiRouter;
 
@@ -163,8 +165,9 @@ async fn organization_name(
 
 /// The visitor's session, if it is one of this account and may act for all of it.
 async fn session_of(visitor: &Visitor, account: &UserRow) -> Result<Option<SignedIn>, ApiError> {
-    let is_its_own =
-        |session: &SignedIn| session.user.id == account.id && session.only_organization.is_none();
+    let is_its_own = |session: &SignedIn| {
+        session.user.id == account.id && session.facts.only_organization.is_none()
+    };
     Ok(visitor.signed_in().await?.filter(is_its_own))
 }
 
@@ -215,7 +218,10 @@ async fn apply(
                 .lock_user(signed_in.user.id)
                 .await?
                 .filter(|user| !user.is_blocked);
-            (user.ok_or_else(session_ended)?, Some(signed_in.session))
+            (
+                user.ok_or_else(session_ended)?,
+                Some((signed_in.session, signed_in.facts.clone())),
+            )
         }
     };
     let mut user = before.clone();
@@ -251,10 +257,14 @@ async fn apply(
     }
     match session {
         // A new session would let a cookie outlive the sign-in that it came from.
-        Some(session) => Ok(OpenedSession::existing(
-            SignedIn::read(tx, session, user, None).await?,
+        Some((session, facts)) => Ok(OpenedSession::existing(
+            SignedIn::read(tx, session, user, facts).await?,
         )),
-        None => visitor.open_session(tx, user.id, None).await,
+        None => {
+            visitor
+                .open_session(tx, user.id, SessionFacts::default())
+                .await
+        }
     }
 }
 
