@@ -48,6 +48,8 @@ named! {
     UserPassword;
     /// A mail address.
     EmailAddress;
+    /// The URL of a link for people.
+    LinkUrl;
     /// The domain of mail addresses.
     MailDomain;
     /// A name for people.

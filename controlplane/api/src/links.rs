@@ -7,6 +7,7 @@ use tessera_tenancy::{GeneratedSecret, LinkId, OrganizationId, SecretKind, Serve
 
 use crate::app::App;
 use crate::error::ApiError;
+use crate::mail::Mail;
 use crate::public_url::PublicUrl;
 use crate::random::{random_bytes, random_secret};
 
@@ -53,23 +54,26 @@ fn url_of(public_url: &PublicUrl, link: &IssuedLink) -> String {
     format!("{public_url}/console/link#token={}", link.token.expose())
 }
 
-/// The part of a mail that says how to use a link. The password in its command is too short on purpose: nobody gets it by
-/// copying.
-pub(crate) fn instructions(public_url: &PublicUrl, link: &IssuedLink) -> String {
+/// Ends a mail with the button for a link, and with the other ways to use it. The password in the command is too short on
+/// purpose: nobody gets it by copying.
+pub(crate) fn add_to_mail(
+    mail: Mail,
+    label: &str,
+    public_url: &PublicUrl,
+    link: &IssuedLink,
+) -> Mail {
     let (token, until) = (link.token.expose(), link.row.expires_at.to_utc());
-    format!(
-        "Open this link:\n\n\
-         {}\n\n\
-         It can be used once, until {} {:02}:{:02} UTC. Show it to nobody.\n\n\
-         Without a browser, post its token with a password of at least 12 characters in place of the dots:\n\n\
+    let (date, hour, minute) = (until.date(), until.hour(), until.minute());
+    let commands = format!(
+        "Without a browser, post its token with a password of at least 12 characters in place of the dots:\n\n\
          curl {public_url}{PATH} -H 'Origin: {public_url}' --json '{{\"token\": \"{token}\", \"password\": \"...\"}}'\n\n\
          Or use the command line, which asks for the password:\n\n\
-         tessera sign-in --api-url {public_url} --link {token}\n",
-        url_of(public_url, link),
-        until.date(),
-        until.hour(),
-        until.minute()
-    )
+         tessera sign-in --api-url {public_url} --link {token}"
+    );
+    mail.button(label, url_of(public_url, link))
+        .paragraph(format!("This link works once, and expires on {date} at {hour:02}:{minute:02} UTC. Do not share it."))
+        .text_only(commands)
+        .keep_for(link.row.purpose.lifetime())
 }
 
 /// Withdraws the invitation of an address to an organization or the platform. It could give back a role that was just taken.

@@ -11,7 +11,7 @@ use tessera_store::{ClaimedMail, StoreError};
 use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
-use crate::mail::Mail;
+use crate::mail::rendered::RenderedMail;
 use crate::mail::smtp::{SEND_LIMIT, SendError, SmtpServer};
 
 /// How often a control plane asks whether a mail is due.
@@ -80,7 +80,7 @@ impl Delivery {
             ));
         }
         // Another control plane may have the key.
-        let mail = Mail::open(&self.app.server_key, &claimed.sealed).ok_or_else(|| {
+        let mail = RenderedMail::open(&self.app.server_key, &claimed.sealed).ok_or_else(|| {
             SendError::Temporary(
                 "a mail is encrypted under a server key that this control plane lacks".to_owned(),
             )

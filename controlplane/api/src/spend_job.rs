@@ -43,15 +43,24 @@ async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreE
     }));
     // The limit is locked, so its subject cannot have been deleted.
     let gone = StoreError::Corrupt("subject of a spend limit");
-    let (whose, audit) = match row.subject {
+    let (whose, area, audit) = match row.subject {
         BillingSubject::Tenant(id, _) => {
             let tenant = tx.tenant(&TenantRef::Id(id)).await?.ok_or(gone)?;
-            (format!("tenant {}", tenant.slug), audit.in_tenant(&tenant))
+            let slug = &tenant.slug;
+            (
+                format!("tenant {slug}"),
+                format!("tenants/{slug}"),
+                audit.in_tenant(&tenant),
+            )
         }
         BillingSubject::Organization(id) => {
             let found = tx.organization(&OrganizationRef::Id(id)).await?;
             let slug = found.ok_or(gone)?.slug;
-            (format!("organization {slug}"), audit.in_organization(id))
+            (
+                format!("organization {slug}"),
+                format!("organizations/{slug}"),
+                audit.in_organization(id),
+            )
         }
     };
     Auditor::system(OPERATION).record(tx, audit).await?;
@@ -64,28 +73,21 @@ async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreE
     if counted.await?.is_err() {
         return Ok(());
     }
-    let mut text = text(notice, &whose, &currency);
-    if let Some(url) = &app.public_url
-        && let Some(found) = tx.organization(&OrganizationRef::Id(organization)).await?
-    {
-        text = format!(
-            "{text}\nSee the usage, or change the limit:\n\n{url}/console/organizations/{}/billing\n",
-            found.slug
-        );
-    }
     for owner in tx.owner_addresses(organization).await? {
-        let mail = Mail {
-            to: owner.to_string(),
-            subject: format!("The {whose} has reached {percent}% of its spend limit"),
-            text: text.clone(),
-            keep_for: Mail::KEEP_FOR,
-        };
+        let mut mail = notice_mail(owner.as_str(), notice, &whose, &currency);
+        if let Some(url) = &app.public_url {
+            mail = mail.button(
+                "Review spend limit",
+                format!("{url}/console/{area}/billing"),
+            );
+        }
         app.mailer.queue(tx, mail).await?;
     }
     Ok(())
 }
 
-fn text(SpendNotice { row, .. }: &SpendNotice, whose: &str, currency: &str) -> String {
+fn notice_mail(to: &str, notice: &SpendNotice, whose: &str, currency: &str) -> Mail {
+    let SpendNotice { row, percent } = notice;
     let consequence = match (row.limit.action, row.is_stopping) {
         (SpendAction::Notify, _) => {
             "This limit only notifies you. Devices stay connected, and all usage is charged."
@@ -94,13 +96,16 @@ fn text(SpendNotice { row, .. }: &SpendNotice, whose: &str, currency: &str) -> S
             "When the limit is reached, its devices will be disconnected."
         }
         (SpendAction::Stop, true) => {
-            "Its devices are being disconnected. Their sessions and messages are kept.\n\
+            "Its devices are being disconnected. Their sessions and messages are kept. \
              They can connect again when you raise or remove the limit, or when the next month begins (UTC)."
         }
     };
-    format!(
-        "In {}, the usage of the {whose} amounts to {} {currency} so far.\n\
-         Its spend limit is {} {currency}.\n\n{consequence}\n",
+    let usage = format!(
+        "In {}, the usage of the {whose} amounts to {} {currency} so far. Its spend limit is {} {currency}.",
         row.month, row.state.spent, row.limit.amount
-    )
+    );
+    let subject = format!("The {whose} has reached {percent}% of its spend limit");
+    Mail::new(to, subject)
+        .paragraph(usage)
+        .paragraph(consequence)
 }

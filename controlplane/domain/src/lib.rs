@@ -12,6 +12,7 @@
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
 //! - [`sign_up`]: who may sign up and how often, and what the new organization is called.
+//! - [`branding`]: the product's name and links.
 //! - [`precondition`]: `If-Match` against a resource's revision.
 //! - [`clients`]: puts together what several nodes know of a tenant's devices.
 //! - [`backup`]: what a backup has of a tenant besides its data; [`backup_call`]: the steps of backups and restores.
@@ -42,6 +43,7 @@ pub mod backup;
 pub mod backup_call;
 pub mod ban;
 pub mod billing;
+pub mod branding;
 pub mod clients;
 pub mod cursor;
 pub mod delivery;

@@ -3,6 +3,7 @@
 use tessera_tenancy::names::{INVISIBLE, LABEL_LEN_MAX, USERNAME_LEN_MAX};
 use tessera_tenancy::{CredentialId, OrganizationId};
 
+use crate::branding::{LINK_URL_LEN_MAX, LINK_URL_PATTERN, check_link_url};
 use crate::object::TEXT_LEN_MAX;
 use crate::policy::check_topic;
 use crate::sign_up::{MAIL_DOMAIN_LEN_MAX, check_mail_domain};
@@ -55,6 +56,7 @@ pub fn text_rules() -> Vec<TextRule> {
         organization_name(),
         username(),
         email_address(),
+        link_url(),
         mail_domain(),
         user_password(),
         TextRule {
@@ -227,6 +229,19 @@ fn email_address() -> TextRule {
     }
 }
 
+fn link_url() -> TextRule {
+    TextRule {
+        description: "The URL of a link for people. Its scheme is `https`, `http` or `mailto`.",
+        example: "https://example.com/help",
+        ..rule(
+            "LinkUrl",
+            LINK_URL_LEN_MAX,
+            LINK_URL_PATTERN,
+            check_link_url,
+        )
+    }
+}
+
 fn mail_domain() -> TextRule {
     let pattern = "[a-z0-9]([a-z0-9.-]*[a-z0-9])?";
     TextRule {
@@ -386,6 +401,12 @@ mod tests {
             "a.@b",
             "a@b-",
             "a@b@c",
+            "https://",
+            "https:///a",
+            "http://a/._~:?#@!$&'()*+,;=%-",
+            "https://a b",
+            "mailto:a@b",
+            "javascript:a",
         ] {
             agrees(text);
         }

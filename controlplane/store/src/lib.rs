@@ -16,6 +16,7 @@
 //! - `backups`: the configuration of a tenant for a backup, and from one; [`restores`]: how far each restore is;
 //!   `last_backup`: how old the newest backup is.
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
+//! - [`branding`]: the product's name and links.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
 //! - [`billing`]: prices, invoices and spend limits.
@@ -53,6 +54,7 @@ pub mod audit;
 pub mod audit_pages;
 mod backups;
 pub mod billing;
+pub mod branding;
 pub mod changes;
 pub mod check_ins;
 mod connect_error;
@@ -106,6 +108,7 @@ pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
 pub use attempts::Attempt;
 pub use audit::{AuditLogs, AuditOrigin, AuditRecord};
 pub use audit_pages::{ActorFilter, AuditId, AuditLog, AuditPage, AuditQuery, AuditRow};
+pub use branding::BrandingRow;
 pub use changes::ConfigHeadRow;
 pub use check_ins::{CheckInRow, CheckedIn};
 pub use credential_imports::CredentialToImport;

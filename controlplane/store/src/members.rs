@@ -171,14 +171,17 @@ impl Tx {
         Ok(query.fetch_one(&mut *self.sql).await?)
     }
 
-    /// The verified addresses of the owners who are not blocked.
+    /// Where mail about an organization goes: the addresses of its owners who are not blocked.
+    ///
+    /// They need not be verified, or owners who came through a provider or a shown link would get none. So such mail must
+    /// hold no secret.
     pub async fn owner_addresses(
         &mut self,
         organization: OrganizationId,
     ) -> Result<Vec<EmailAddress>, StoreError> {
         let addresses = sqlx::query_scalar!(
             r#"select u.email from members m join users u using (user_id)
-            where m.organization_id = $1 and m.role = 'owner' and u.is_email_verified and not u.is_blocked
+            where m.organization_id = $1 and m.role = 'owner' and not u.is_blocked
             order by m.user_id limit $2"#,
             organization.as_bytes(),
             NOTIFIED_OWNERS_MAX

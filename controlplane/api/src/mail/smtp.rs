@@ -4,15 +4,15 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
-use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
+use lettre::message::{Mailbox, MultiPart};
 use lettre::{AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
 use tessera_store::MailId;
 use tessera_tenancy::encode_hex;
 use tessera_tenancy::names::is_invisible;
 use url::Url;
 
-use super::Mail;
+use super::rendered::RenderedMail;
 use crate::options::MailOptions;
 
 /// How long one mail may take, from connecting to the server's last reply.
@@ -57,7 +57,7 @@ impl SmtpServer {
         })
     }
 
-    pub(crate) async fn send(&self, id: MailId, mail: Mail) -> Result<(), SendError> {
+    pub(crate) async fn send(&self, id: MailId, mail: RenderedMail) -> Result<(), SendError> {
         let message = self
             .message(id, mail)
             .map_err(|error| SendError::Permanent(error.to_string()))?;
@@ -80,20 +80,22 @@ impl SmtpServer {
         })
     }
 
-    fn message(&self, id: MailId, mail: Mail) -> anyhow::Result<Message> {
+    fn message(&self, id: MailId, mail: RenderedMail) -> anyhow::Result<Message> {
         // A mail that is sent twice has the same id both times, so that mailboxes can deduplicate it.
         let message_id = format!("<{}@{}>", encode_hex(&id.0), self.from.email.domain());
         // This keeps out-of-office replies away (RFC 3834, 5).
         let automatic = HeaderName::new_from_ascii_str("Auto-Submitted");
-        let message = Message::builder()
-            .from(self.from.clone())
+        let sender_name = self.from.name.clone().or(mail.sender_name);
+        let head = Message::builder()
+            .from(Mailbox::new(sender_name, self.from.email.clone()))
             .to(Mailbox::new(None, mail.to.parse()?))
             .subject(mail.subject.replace(is_invisible, " "))
             .message_id(Some(message_id))
-            .raw_header(HeaderValue::new(automatic, "auto-generated".to_owned()))
-            .header(ContentType::TEXT_PLAIN)
-            .body(mail.text)?;
-        Ok(message)
+            .raw_header(HeaderValue::new(automatic, "auto-generated".to_owned()));
+        Ok(match mail.html {
+            Some(html) => head.multipart(MultiPart::alternative_plain_html(mail.text, html))?,
+            None => head.header(ContentType::TEXT_PLAIN).body(mail.text)?,
+        })
     }
 }
 
@@ -152,11 +154,12 @@ mod tests {
     #[tokio::test]
     async fn the_text_of_users_adds_no_header_and_no_recipient() {
         let server = server("smtp://localhost", "tessera@example.com").unwrap();
-        let mail = |to: &str| Mail {
+        let mail = |to: &str| RenderedMail {
             to: to.to_owned(),
             subject: "Acme\r\nBcc: eve@example.com".to_owned(),
             text: "Hello".to_owned(),
-            keep_for: Mail::KEEP_FOR,
+            html: None,
+            sender_name: None,
         };
         let id = MailId([1; 16]);
         let message = server.message(id, mail("ada@example.com")).unwrap();

@@ -333,17 +333,14 @@ impl Inviter {
         } else {
             &self.caller.name
         };
-        let mail = Mail {
-            to: self.email.to_string(),
-            subject: format!("Invitation to {into}"),
-            text: format!(
-                "{inviter} invites you to {into} at {public_url}, with the role {}.\n\n{}\n\
-                 If you have an account there already, use the password that it has.\n",
-                role.as_str(),
-                links::instructions(public_url, link)
-            ),
-            keep_for: link.row.purpose.lifetime(),
-        };
+        let (product, role) = (tx.product_name().await?, role.as_str());
+        let subject = format!("Invitation to {into} on {product}");
+        let mail = Mail::new(self.email.as_str(), subject)
+            .paragraph(format!(
+                "{inviter} invites you to {into} on {product}, with the role {role}."
+            ))
+            .paragraph("If you already have an account, use its password.");
+        let mail = links::add_to_mail(mail, "Accept invitation", public_url, link);
         Ok(self.app.mailer.queue(tx, mail).await?)
     }
 }

@@ -134,15 +134,16 @@ async fn mail_reset_link(
         created_by: None,
     };
     let link = links::issue(tx, &app.server_key, request).await?;
-    let url = &visitor.public_url;
-    let mail = Mail {
-        to: user.email.to_string(),
-        subject: "Set a new password".to_owned(),
-        text: format!(
-            "Somebody has asked for a new password for your account at {url}. If that was not you, ignore this mail.\n\n{}",
-            links::instructions(url, &link)
-        ),
-        keep_for: link.row.purpose.lifetime(),
-    };
+    let product = tx.product_name().await?;
+    let mail = Mail::new(
+        user.email.as_str(),
+        format!("Set a new password for {product}"),
+    )
+    .greeting(user.name.as_str())
+    .paragraph(format!(
+        "We received a request to reset the password of your {product} account."
+    ))
+    .paragraph("If you did not make this request, you can ignore this email.");
+    let mail = links::add_to_mail(mail, "Set a new password", &visitor.public_url, &link);
     Ok(app.mailer.queue(tx, mail).await?)
 }

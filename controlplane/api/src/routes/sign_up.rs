@@ -129,20 +129,23 @@ async fn mail_link(
         created_by: None,
     };
     let link = links::issue(tx, &app.server_key, request).await?;
+    let product = tx.product_name().await?;
     // The mail has no text that the visitor has chosen, so it is of no use to a spammer.
-    let (subject, advice) = if has_account {
-        let advice = "You have an account there already. Sign in, or reset your password.\n";
-        ("You have an account already", advice.to_owned())
-    } else {
-        ("Finish signing up", links::instructions(url, &link))
+    let begin = |subject: String| {
+        Mail::new(link.row.email.as_str(), subject)
+            .paragraph(format!(
+                "We received a request to sign up for {product} with this address."
+            ))
+            .paragraph("If you did not make this request, you can ignore this email.")
     };
-    let mail = Mail {
-        to: link.row.email.to_string(),
-        subject: subject.to_owned(),
-        text: format!(
-            "Somebody has asked to sign up at {url} with your address. If that was not you, ignore this mail.\n\n{advice}"
-        ),
-        keep_for: link.row.purpose.lifetime(),
+    let mail = if has_account {
+        begin(format!("You have an account already on {product}"))
+            .paragraph("You have an account already. Sign in, or reset your password.")
+            .button("Sign in", format!("{url}/console/login"))
+            .keep_for(link.row.purpose.lifetime())
+    } else {
+        let mail = begin(format!("Finish signing up for {product}"));
+        links::add_to_mail(mail, "Finish signing up", url, &link)
     };
     Ok(app.mailer.queue(tx, mail).await?)
 }

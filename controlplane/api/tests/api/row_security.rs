@@ -15,6 +15,7 @@ const OPEN: [&str; 3] = ["_sqlx_migrations", "config_head", "plans"];
 const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "api_keys",
     "audit_entries",
+    "branding",
     "currency",
     "deleted_tenants",
     "former_plan_versions",
@@ -84,8 +85,11 @@ async fn who_says_nothing_sees_nothing() {
             count(&mut app, &table).await,
         );
         assert!(all > 0, "{table} is empty: the test proves nothing");
-        assert_eq!(seen, 0, "{table}");
+        // The one row of the branding is shown before sign-in.
+        assert_eq!(seen, i64::from(table == "branding"), "{table}");
     }
+    let renamed = sqlx::query("update branding set product_name = 'Other'");
+    assert_eq!(renamed.execute(&mut app).await.unwrap().rows_affected(), 0);
 }
 
 #[tokio::test]

@@ -296,7 +296,7 @@ async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
     let mail = mailbox.next_to("bob@example.com").await;
     assert!(
         mail.text
-            .starts_with(&format!("{} invites you to corp", owner.email)),
+            .starts_with(&format!("Hello,\n\n{} invites you to corp", owner.email)),
         "{}",
         mail.text
     );
@@ -307,7 +307,7 @@ async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
         mail.text
     );
     assert_eq!(
-        mail.text.lines().nth(4),
+        mail.text.lines().nth(8),
         Some(&*format!("{PAGE}{}", mail.token()))
     );
     let bob = use_link(&rig, mail.token(), Some(PASSWORD))
