@@ -121,6 +121,10 @@ def make_real(path: str, body: dict[str, Any]) -> None:
         body.clear()
         body["payload"] = "21.5"
         return
+    if "/domains/" in path:
+        # The host of a custom domain cannot be changed.
+        body["host"] = "mqtt.acme.example"
+        return
     if "/bans/" in path:
         # One list needs a value, a reason has no invisible characters, and an end is not in the past.
         body.update(client_ids=["sensor-7"], usernames=body.get("usernames", [])[:5], addresses=["192.0.2.0/24"])

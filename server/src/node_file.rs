@@ -76,6 +76,8 @@ pub(crate) struct ListenerTable {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) proxies: Vec<Text<IpNet>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) server_name: Option<tessera_tenancy::HostName>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) session_tickets: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) http_messages: Option<bool>,
@@ -181,6 +183,7 @@ impl ListenerTable {
         };
         options.http_messages = self.http_messages.unwrap_or(options.http_messages);
         options.session_tickets = self.session_tickets.unwrap_or(options.session_tickets);
+        options.server_name = self.server_name.map(|name| name.to_string());
         options.proxies = self.proxies.into_iter().map(|proxy| proxy.0).collect();
         options
     }

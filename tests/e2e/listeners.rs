@@ -100,6 +100,44 @@ async fn other_protocols_are_refused_and_do_not_disturb_mqtt_clients() {
     dev.stop().await;
 }
 
+#[tokio::test]
+async fn imported_devices_keep_their_host_name_and_login() {
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let run = async |line: &str| {
+        let output = sandbox.tessera(line).await;
+        assert!(output.status.success(), "{line}: {}", text(&output.stderr));
+    };
+    let passwords = sandbox.path("passwords");
+    let alice = "alice:$7$101$o47h7qJIoNeFhYo7$qzkbnPJXssQliytIop7MWSjeqr3fJcZ7E2uIuZuz2NfAMBYpjbMFRs36D42HhjDB8RI+6rKAJ+yrSQ7orV1dxA==";
+    std::fs::write(&passwords, alice).unwrap();
+    run("tenant create moved").await;
+    run(&format!(
+        "import mosquitto moved --passwords {}",
+        passwords.display()
+    ))
+    .await;
+    let (neighbour, mut alice) = (Login::of(&dev.ready, 0), Login::of(&dev.ready, 0));
+    (alice.username, alice.password) = ("alice".into(), "secret one".into());
+    let is_accepted = async |host: &str, login: &Login| {
+        let stream = tcp(&dev.ready, "ws_port").await;
+        let mut wire = websocket_at(stream, &format!("ws://{host}/mqtt"), "mqtt")
+            .await
+            .unwrap();
+        wire.send_bytes(&connect(login)).await;
+        wire.receive_bytes().await == [0x20, 2, 0, 0]
+    };
+
+    assert!(!is_accepted("mqtt.moved.example", &alice).await);
+    run("domain set moved old --host mqtt.moved.example").await;
+    assert!(is_accepted("MQTT.Moved.example:8083", &alice).await);
+    assert!(!is_accepted("mqtt.moved.example", &neighbour).await);
+    assert!(is_accepted("other.example", &neighbour).await);
+    run("domain delete moved old").await;
+    assert!(!is_accepted("mqtt.moved.example", &alice).await);
+    dev.stop().await;
+}
+
 async fn is_closed(stream: &mut TcpStream) -> bool {
     let mut rest = Vec::new();
     // A TLS alert may come first. A connection reset also means closed.
@@ -162,7 +200,15 @@ async fn websocket<S: AsyncRead + AsyncWrite + Unpin>(
     path: &str,
     protocol: &'static str,
 ) -> Result<WebSocketStream<S>, Error> {
-    let mut request = format!("ws://localhost{path}").into_client_request()?;
+    websocket_at(stream, &format!("ws://localhost{path}"), protocol).await
+}
+
+async fn websocket_at<S: AsyncRead + AsyncWrite + Unpin>(
+    stream: S,
+    url: &str,
+    protocol: &'static str,
+) -> Result<WebSocketStream<S>, Error> {
+    let mut request = url.into_client_request()?;
     let protocol = HeaderValue::from_static(protocol);
     request
         .headers_mut()

@@ -141,9 +141,9 @@ pub use messages::{
     ReceivedMessage, ResponseMatch, UserProperty,
 };
 pub use objects::{
-    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut,
-    LoginWebhook, LoginWebhookPut, ObjectInfo, PolicyPut, SharedPolicy, TokenIssuer,
-    TokenIssuerPut, VerificationCode, WebhookFormat,
+    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, CustomDomain, CustomDomainPut,
+    EventWebhook, EventWebhookPut, LoginWebhook, LoginWebhookPut, ObjectInfo, PolicyPut,
+    SharedPolicy, TokenIssuer, TokenIssuerPut, VerificationCode, WebhookFormat,
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{

@@ -36,6 +36,8 @@ named! {
     OrganizationName;
     /// The user name of a new credential.
     Username;
+    /// A DNS name.
+    HostName;
     /// How a token is signed.
     TokenAlgorithm;
     /// The keys of a token issuer.

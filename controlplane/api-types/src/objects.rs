@@ -317,6 +317,18 @@ object! {
     }
 }
 
+object! {
+    /// `PUT /v1/tenants/{tenant}/domains/{domain}`
+    #[schema(examples(json!({"host": "mqtt.acme.example"})))]
+    CustomDomainPut =>
+    /// A host name of the customer. Devices that connect to it need no tenant in their user names.
+    CustomDomain {
+        /// The host name. It is unique among all tenants, and cannot be changed.
+        #[schema(value_type = named::HostName)]
+        host: String,
+    }
+}
+
 /// `POST /v1/tenants/{tenant}/certificate-authorities/verification-code`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct VerificationCode {

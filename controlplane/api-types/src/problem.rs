@@ -122,6 +122,8 @@ error_codes! {
         "User names are unique in their tenant: choose another, or rotate the existing credential.";
     CertificateTaken = "certificate_taken", 409, "Certificate taken",
         "A client certificate belongs to one credential of a tenant: remove it from the other first.";
+    DomainTaken = "domain_taken", 409, "Domain taken",
+        "A host name leads to one tenant: delete the other custom domain first.";
     PolicyInUse = "policy_in_use", 409, "Policy in use",
         "Give the credentials that use it another policy first.";
     DeletionProtected = "deletion_protected", 409, "Deletion protected",

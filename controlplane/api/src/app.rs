@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
+use tessera_api_types::Endpoint;
 use tessera_domain::CursorKey;
 use tessera_egress::{AllowedNetworks, IpNet};
 use tessera_outage::Outage;
@@ -61,6 +62,8 @@ pub(crate) struct App {
     pub(crate) server_key: ServerKey,
     pub(crate) device_secret_key: DeviceSecretKey,
     pub(crate) push_key: FrameKey,
+    /// Where devices connect. A host may have a placeholder for the tenant.
+    pub(crate) endpoints: Vec<Endpoint>,
     pub(crate) allowed_networks: AllowedNetworks,
     pub(crate) public_url: Option<PublicUrl>,
     pub(crate) trusted_proxies: Vec<IpNet>,
@@ -127,6 +130,7 @@ impl App {
             device_secret_key: DeviceSecretKey::new(server_key.clone()),
             server_key,
             push_key,
+            endpoints: options.endpoints.clone(),
             allowed_networks: options.allowed_networks.clone(),
             public_url: options.public_url.clone(),
             trusted_proxies: options.trusted_proxies.clone(),

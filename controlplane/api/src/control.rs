@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::Context as _;
 use axum::{Extension, Router};
 use futures_util::future::{BoxFuture, LocalBoxFuture};
-use tessera_api_types::Endpoints;
 use tessera_domain::{KeyOwner, Role};
 use tessera_outage::Outage;
 use tessera_push::Hub;
@@ -101,9 +100,7 @@ impl Control {
         )?);
         sharing::expect_nodes(&app).await?;
         app.read_gone_nodes().await?;
-        let router = wired(router, &app)
-            .layer(Extension(RequestTimes::new()?))
-            .layer(Extension(Endpoints::new(options.endpoints)));
+        let router = wired(router, &app).layer(Extension(RequestTimes::new()?));
         let router = query_routes::in_front_of(router);
         Ok(Self {
             app,

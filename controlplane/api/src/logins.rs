@@ -80,7 +80,8 @@ impl SharedPolicies {
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
             | TenantObject::EventWebhook(_)
-            | TenantObject::Ban(_) => None,
+            | TenantObject::Ban(_)
+            | TenantObject::CustomDomain(_) => None,
         });
         Ok(Self(policies.collect()))
     }

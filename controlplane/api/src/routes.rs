@@ -95,6 +95,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         queues::resource(),
         receivers::resource(),
         objects::bans::resource(),
+        objects::custom_domains::resource(),
         retained::resource(),
         messages::resource(),
         explanations::resource(),

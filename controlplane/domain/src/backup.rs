@@ -188,7 +188,8 @@ impl SavedTenant {
             TenantObject::TokenIssuer(_)
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
-            | TenantObject::EventWebhook(_) => false,
+            | TenantObject::EventWebhook(_)
+            | TenantObject::CustomDomain(_) => false,
         });
         Self {
             id: derived_id(

@@ -10,6 +10,7 @@
 //! - [`delivery`]: why a client would not get a message. [`trace`]: puts the nodes' records of a trace together.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
+//! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
 //! - [`sign_up`]: who may sign up and how often, and what the new organization is called.
 //! - [`branding`]: the product's name and links.
@@ -46,6 +47,7 @@ pub mod billing;
 pub mod branding;
 pub mod clients;
 pub mod cursor;
+pub mod custom_domain;
 pub mod delivery;
 pub mod explain;
 pub mod idempotency;

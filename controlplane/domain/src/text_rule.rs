@@ -1,9 +1,10 @@
 //! The texts that requests hold: for each, what the API document says of it beside what is enforced.
 
-use tessera_tenancy::names::{INVISIBLE, LABEL_LEN_MAX, USERNAME_LEN_MAX};
+use tessera_tenancy::names::{HOST_NAME_LEN_MAX, INVISIBLE, LABEL_LEN_MAX, USERNAME_LEN_MAX};
 use tessera_tenancy::{CredentialId, OrganizationId};
 
 use crate::branding::{LINK_URL_LEN_MAX, LINK_URL_PATTERN, check_link_url};
+use crate::custom_domain::check_host_name;
 use crate::object::TEXT_LEN_MAX;
 use crate::policy::check_topic;
 use crate::sign_up::{MAIL_DOMAIN_LEN_MAX, check_mail_domain};
@@ -55,6 +56,7 @@ pub fn text_rules() -> Vec<TextRule> {
         },
         organization_name(),
         username(),
+        host_name(),
         email_address(),
         link_url(),
         mail_domain(),
@@ -239,6 +241,17 @@ fn link_url() -> TextRule {
             LINK_URL_PATTERN,
             check_link_url,
         )
+    }
+}
+
+fn host_name() -> TextRule {
+    let pattern = r"([a-z0-9-]+\.)*[a-z][a-z0-9-]*";
+    TextRule {
+        description: "A DNS name in lower case, without a scheme, a port or a wildcard.",
+        example: "mqtt.acme.example",
+        ..rule("HostName", HOST_NAME_LEN_MAX, pattern, |at, text| {
+            check_host_name(at, text).map(drop)
+        })
     }
 }
 

@@ -161,11 +161,31 @@ impl Tx {
         };
         let tenant = self.update_tenant(old, &update).await?;
         self.set_overrides(&tenant, &saved.overrides).await?;
-        for row in self.all_objects(old.id).await? {
-            self.delete_object(old.id, row.id).await?;
+        self.set_saved_objects(old.id, saved).await
+    }
+
+    /// Custom domains stay, because DNS still leads devices to them. A tenant without any gets those of the backup that are free.
+    async fn set_saved_objects(
+        &mut self,
+        tenant: TenantId,
+        saved: &SavedTenant,
+    ) -> Result<(), CreateObjectError> {
+        let mut has_domains = false;
+        for row in self.all_objects(tenant).await? {
+            if row.object.is_custom_domain() {
+                has_domains = true;
+            } else {
+                self.delete_object(tenant, row.id).await?;
+            }
         }
         for (id, object) in &saved.objects {
-            self.create_object(old.id, *id, object).await?;
+            if has_domains && object.is_custom_domain() {
+                continue;
+            }
+            match self.create_object(tenant, *id, object).await {
+                Ok(_) | Err(CreateObjectError::DomainTaken) => {}
+                Err(error) => return Err(error),
+            }
         }
         Ok(())
     }

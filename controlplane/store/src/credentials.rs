@@ -272,7 +272,8 @@ fn shared_policy_of(body: serde_json::Value) -> Result<SharedPolicy, StoreError>
         | TenantObject::CertificateAuthority(_)
         | TenantObject::LoginWebhook(_)
         | TenantObject::EventWebhook(_)
-        | TenantObject::Ban(_) => Err(StoreError::Corrupt("shared policy")),
+        | TenantObject::Ban(_)
+        | TenantObject::CustomDomain(_) => Err(StoreError::Corrupt("shared policy")),
     }
 }
 

@@ -85,6 +85,12 @@ impl Tx {
         operation: OperationId,
         nodes: &[NodeId],
     ) -> Result<Revision, StoreError> {
+        // Its host names are free at once, however long the purge takes.
+        self.run(sqlx::query!(
+            "delete from tenant_objects where tenant_id = $1 and type = 'custom_domain'",
+            tenant.as_bytes()
+        ))
+        .await?;
         // For most tenants, the first step is also the last.
         let is_purged = self.purge_step(tenant).await?;
         let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;

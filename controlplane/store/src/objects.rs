@@ -48,6 +48,9 @@ pub enum CreateObjectError {
         TenantObject::COUNT_MAX
     )]
     TooMany,
+    /// A custom domain of any tenant has this host name.
+    #[error("a custom domain with this host name exists already; delete that one first")]
+    DomainTaken,
     /// The database failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -164,7 +167,8 @@ impl Tx {
         let statement = sqlx::query!(
             r#"insert into tenant_objects (tenant_id, object_id, type, name, body)
             select $1, $2, $3, $4, $5
-            where (select count(*) from tenant_objects where tenant_id = $1) < $6"#,
+            where (select count(*) from tenant_objects where tenant_id = $1) < $6
+            on conflict ((body ->> 'host')) where type = 'custom_domain' do nothing"#,
             tenant.as_bytes(),
             id.as_bytes(),
             object.object_type().as_str(),
@@ -174,7 +178,11 @@ impl Tx {
         );
         let inserted = self.run(statement).await?;
         if inserted == 0 {
-            return Err(CreateObjectError::TooMany);
+            return Err(if object.is_custom_domain() {
+                CreateObjectError::DomainTaken
+            } else {
+                CreateObjectError::TooMany
+            });
         }
         Ok(self.announce_object(tenant, id, object).await?)
     }

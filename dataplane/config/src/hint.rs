@@ -1,10 +1,10 @@
-//! What a device shows that can name its tenant when neither server name nor user name does.
+//! What a device shows that can name its tenant without its slug.
 
 use sha2::{Digest as _, Sha256};
 use tessera_tenancy::{CertificateFingerprint, CredentialRecord, TenantId, TenantObject};
 
-/// Something that a device shows: who issued its token or certificate, or the certificate itself. Different tenants may
-/// know the same.
+/// Something that a device shows: who issued its token or certificate, the certificate itself, or a custom domain.
+/// Different tenants may know the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LoginHint([u8; 16]);
 
@@ -35,6 +35,11 @@ impl LoginHint {
         Self::new(b"certificate", certificate.as_bytes())
     }
 
+    /// The name under which a device knows the server, in lower case.
+    pub fn of_server_name(name: &str) -> Self {
+        Self::new(b"server name", name.as_bytes())
+    }
+
     pub(crate) const fn as_bytes(&self) -> &[u8; 16] {
         &self.0
     }
@@ -46,6 +51,7 @@ impl LoginHint {
             TenantObject::CertificateAuthority(authority) => {
                 Some(Self::of_certificate_issuer(&authority.subject))
             }
+            TenantObject::CustomDomain(domain) => Some(Self::of_server_name(domain.host.as_str())),
             TenantObject::Policy(_)
             | TenantObject::LoginWebhook(_)
             | TenantObject::EventWebhook(_)

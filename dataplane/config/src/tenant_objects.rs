@@ -53,7 +53,8 @@ impl TenantObjects {
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
             | TenantObject::EventWebhook(_)
-            | TenantObject::Ban(_) => None,
+            | TenantObject::Ban(_)
+            | TenantObject::CustomDomain(_) => None,
         }
     }
 }

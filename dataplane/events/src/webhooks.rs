@@ -220,6 +220,7 @@ const fn as_webhook(object: &TenantObject) -> Option<&EventWebhook> {
         | TenantObject::TokenIssuer(_)
         | TenantObject::CertificateAuthority(_)
         | TenantObject::LoginWebhook(_)
-        | TenantObject::Ban(_) => None,
+        | TenantObject::Ban(_)
+        | TenantObject::CustomDomain(_) => None,
     }
 }

@@ -169,6 +169,9 @@ impl<S: DeviceServer> Arrivals<S> {
     async fn connect(&self, mut stream: TcpStream, address: SocketAddr) -> Result<(), Refused> {
         let mut peer = peer::at(address);
         let http_proxies = self.read_proxy_header(&mut stream, &mut peer).await?;
+        if let Some(name) = &self.options.server_name {
+            peer::add_server_name(&mut peer, name);
+        }
         let found = self.first_bytes(&stream).await?;
         let expected = expected(self.on().carrier);
         if found != expected {

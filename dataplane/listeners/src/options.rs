@@ -28,6 +28,8 @@ pub struct ListenerOptions {
     pub proxies: Vec<IpNet>,
     /// Whether a port that serves WebSocket also takes messages in HTTP requests.
     pub http_messages: bool,
+    /// A server name in lower case that counts for every device on this port, also for one that sends none.
+    pub server_name: Option<String>,
 }
 
 impl ListenerOptions {
@@ -41,6 +43,7 @@ impl ListenerOptions {
             client_certificates: ClientCertificates::Off,
             proxies: Vec::new(),
             http_messages: true,
+            server_name: None,
         }
     }
 }

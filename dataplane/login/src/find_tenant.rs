@@ -1,5 +1,6 @@
 //! Finds the tenant that a device names, in the configuration.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -84,8 +85,9 @@ impl TenantFinder {
         work: Option<&Work>,
     ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
         let username = attempt.username.unwrap_or_default();
+        let by_server_name = self.slugs_in_server_names(attempt);
         let mut names = TenantNames {
-            server_names: self.slugs_in_server_names(attempt),
+            server_names: by_server_name.iter().map(Cow::as_ref).collect(),
             username,
             ..TenantNames::default()
         };
@@ -175,7 +177,7 @@ impl TenantFinder {
             by_server_name: self
                 .slugs_in_server_names(attempt)
                 .into_iter()
-                .find_map(id_of),
+                .find_map(|slug| id_of(&slug)),
             by_username: prefix.and_then(|(slug, _)| id_of(slug)),
         }
     }
@@ -191,12 +193,24 @@ impl TenantFinder {
         tenant.filter(|tenant| !self.config.is_being_erased(*tenant))
     }
 
-    fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<&'a str> {
-        let domain = self.device_domain.as_deref();
+    fn slugs_in_server_names<'a>(&self, attempt: &Attempt<'a>) -> Vec<Cow<'a, str>> {
         let server_names = attempt.peer.server_names().iter();
         server_names
-            .filter_map(|name| slug_in_server_name(name, domain?))
+            .filter_map(|name| self.slug_of_server_name(name))
             .collect()
+    }
+
+    /// Only a name outside the device domain can be a custom domain, so that none takes the devices of other tenants.
+    fn slug_of_server_name<'a>(&self, name: &'a str) -> Option<Cow<'a, str>> {
+        let domain = self.device_domain.as_deref();
+        if domain == Some(name) {
+            return None;
+        }
+        if let Some(slug) = domain.and_then(|domain| slug_in_server_name(name, domain)) {
+            return Some(slug.into());
+        }
+        let owner = self.config.tenant_by_hint(LoginHint::of_server_name(name));
+        Some(self.only(owner)?.slug.to_string().into())
     }
 
     fn tenant(&self, slug: &str) -> Option<(TenantId, Arc<TenantRecord>)> {

@@ -343,7 +343,8 @@ const fn as_webhook((id, object): (ObjectId, &TenantObject)) -> Option<(ObjectId
         | TenantObject::TokenIssuer(_)
         | TenantObject::CertificateAuthority(_)
         | TenantObject::EventWebhook(_)
-        | TenantObject::Ban(_) => None,
+        | TenantObject::Ban(_)
+        | TenantObject::CustomDomain(_) => None,
     }
 }
 

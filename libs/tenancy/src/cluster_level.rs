@@ -89,6 +89,8 @@ impl ClusterLevel {
     pub const GROWING_INCARNATION: Self = Self(5);
     /// Replicas compare digests of their rows, and a member can say that its disk is damaged.
     pub const COMPARED_REPLICAS: Self = Self(5);
+    /// A host name of the customer can lead to its tenant.
+    pub const CUSTOM_DOMAINS: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

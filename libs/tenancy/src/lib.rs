@@ -85,7 +85,7 @@ pub use message::{
     is_http_client,
 };
 pub use metering::{MeterReport, MeteredTenant, Meters};
-pub use names::{DeviceUsername, NameError, ObjectName, PlanSlug, TenantSlug, Zone};
+pub use names::{DeviceUsername, HostName, NameError, ObjectName, PlanSlug, TenantSlug, Zone};
 pub use node_request::{
     CLIENT_ID_LEN_MAX, ClientFilter, ClientPage, ClientRequest, ClientState, LISTED_FILTER_LEN_MAX,
     ListedSubscription, NodeRequest, NodeRequestKind, NodeResponse, Presence, RequestBatch,

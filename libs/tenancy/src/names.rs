@@ -101,7 +101,13 @@ name_type! {
     /// The name of a zone, whose nodes may all fail at once: 1 to 63 of `A-Z a-z 0-9 . _ -`, which clouds and Kubernetes use.
     Zone, check_zone
 }
+name_type! {
+    /// A DNS name in lower case, without a dot at its end. It is no IP address, and has no wildcard.
+    HostName, check_host_name
+}
 
+/// Longest DNS name, without the dot at its end.
+pub const HOST_NAME_LEN_MAX: usize = 253;
 /// Longest DNS label (RFC 1035, 2.3.4).
 pub const LABEL_LEN_MAX: usize = 63;
 /// Longest user name of a device inside its tenant, in characters. The subject of a token may have 255.
@@ -158,6 +164,26 @@ impl DeviceUsername {
     pub(crate) fn digest(&self) -> [u8; 32] {
         Sha256::digest(&self.0).into()
     }
+}
+
+fn check_host_name(text: &str) -> Result<(), NameError> {
+    check_length(text, HOST_NAME_LEN_MAX)?;
+    let last_label = text.rfind('.').map_or(0, |dot| dot + 1);
+    // Bytes count as characters, because all before the first refused one are ASCII.
+    for (at, found) in text.char_indices() {
+        let is_allowed = match found {
+            'a'..='z' => true,
+            '0'..='9' | '-' => at != last_label,
+            '.' => at > 0 && at + 1 < text.len() && !text[..at].ends_with('.'),
+            _ => false,
+        };
+        if !is_allowed {
+            let allowed =
+                "labels of a-z 0-9 - with dots between them, the last with a letter first";
+            return Err(NameError::Character { found, at, allowed });
+        }
+    }
+    Ok(())
 }
 
 fn check_label(text: &str) -> Result<(), NameError> {

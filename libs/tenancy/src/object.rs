@@ -1,5 +1,5 @@
 //! What a tenant has besides its credentials: policies that credentials share, who else may say who a device is,
-//! where events go, and who is banned.
+//! where events go, who is banned, and which host names lead to it.
 //!
 //! To add a type of object: a variant of [`TenantObject`] with a golden test, and what uses it. Storing, pushing and
 //! removing it follow from that. A node that does not know the type refuses the push, so upgrade nodes first.
@@ -10,7 +10,7 @@ mod webhook;
 use serde::{Deserialize, Serialize};
 
 use crate::login::CertificateFingerprint;
-use crate::names::ObjectName;
+use crate::names::{HostName, ObjectName};
 use crate::policy::{Policy, Statements};
 
 pub use self::ban::{AddressRange, AddressRangeError, Ban, BanIndex, BanSubject};
@@ -34,6 +34,18 @@ pub enum TenantObject {
     EventWebhook(EventWebhook),
     /// Clients that may not connect.
     Ban(Ban),
+    /// A host name of the customer that leads to the tenant.
+    CustomDomain(CustomDomain),
+}
+
+/// A host name of the customer. A device that connects to it belongs to the tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CustomDomain {
+    /// Unique among the tenant's custom domains.
+    pub name: ObjectName,
+    /// Unique among all tenants.
+    pub host: HostName,
 }
 
 /// A policy with a name. Credentials that use it follow its changes.
@@ -185,6 +197,8 @@ pub enum ObjectType {
     EventWebhook,
     /// [`TenantObject::Ban`]
     Ban,
+    /// [`TenantObject::CustomDomain`]
+    CustomDomain,
 }
 
 impl TenantObject {
@@ -208,6 +222,7 @@ impl TenantObject {
             Self::LoginWebhook(_) => ObjectType::LoginWebhook,
             Self::EventWebhook(_) => ObjectType::EventWebhook,
             Self::Ban(_) => ObjectType::Ban,
+            Self::CustomDomain(_) => ObjectType::CustomDomain,
         }
     }
 
@@ -220,6 +235,7 @@ impl TenantObject {
             Self::LoginWebhook(object) => &object.name,
             Self::EventWebhook(object) => &object.name,
             Self::Ban(object) => &object.name,
+            Self::CustomDomain(object) => &object.name,
         }
     }
 
@@ -229,7 +245,8 @@ impl TenantObject {
             Self::Policy(_)
             | Self::TokenIssuer(_)
             | Self::CertificateAuthority(_)
-            | Self::Ban(_) => None,
+            | Self::Ban(_)
+            | Self::CustomDomain(_) => None,
             Self::LoginWebhook(object) => Some(&mut object.secret),
             Self::EventWebhook(object) => Some(&mut object.secret),
         }
@@ -239,7 +256,7 @@ impl TenantObject {
     pub fn needs_upgraded_nodes(&self) -> bool {
         match self {
             Self::Policy(_) | Self::CertificateAuthority(_) => false,
-            Self::Ban(_) => true,
+            Self::Ban(_) | Self::CustomDomain(_) => true,
             Self::TokenIssuer(object) => object.any_audience.is_some(),
             Self::LoginWebhook(LoginWebhook { secret, .. })
             | Self::EventWebhook(EventWebhook { secret, .. }) => *secret != secret.without_former(),
@@ -251,10 +268,15 @@ impl TenantObject {
         matches!(self, Self::EventWebhook(webhook) if !webhook.headers.is_empty() || !webhook.format.is_batch())
     }
 
+    /// Whether it is a custom domain. Nodes below [`crate::ClusterLevel::CUSTOM_DOMAINS`] refuse a push with one.
+    pub const fn is_custom_domain(&self) -> bool {
+        matches!(self, Self::CustomDomain(_))
+    }
+
     /// What its devices may do, if devices log in with it.
     pub const fn policy_of_devices(&self) -> Option<&Policy> {
         match self {
-            Self::Policy(_) | Self::EventWebhook(_) | Self::Ban(_) => None,
+            Self::Policy(_) | Self::EventWebhook(_) | Self::Ban(_) | Self::CustomDomain(_) => None,
             Self::TokenIssuer(object) => Some(&object.policy),
             Self::CertificateAuthority(object) => Some(&object.policy),
             Self::LoginWebhook(object) => Some(&object.policy),
@@ -274,13 +296,14 @@ impl TokenIssuer {
 
 impl ObjectType {
     /// Every type.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Policy,
         Self::TokenIssuer,
         Self::CertificateAuthority,
         Self::LoginWebhook,
         Self::EventWebhook,
         Self::Ban,
+        Self::CustomDomain,
     ];
 
     /// Its name in the database and on the wire.
@@ -292,6 +315,7 @@ impl ObjectType {
             Self::LoginWebhook => "login_webhook",
             Self::EventWebhook => "event_webhook",
             Self::Ban => "ban",
+            Self::CustomDomain => "custom_domain",
         }
     }
 }
@@ -373,6 +397,18 @@ mod tests {
                 format: WebhookFormat::Batch,
             }),
             &json!({"type": "event_webhook", "name": "main", "url": url, "secret": "whsec_AA"}),
+        );
+    }
+
+    #[test]
+    fn a_custom_domain_is_golden() {
+        let domain = CustomDomain {
+            name: "main".parse().unwrap(),
+            host: "mqtt.acme.example".parse().unwrap(),
+        };
+        golden(
+            &TenantObject::CustomDomain(domain),
+            &json!({"type": "custom_domain", "name": "main", "host": "mqtt.acme.example"}),
         );
     }
 

@@ -24,6 +24,8 @@ certificates = [{ certificate-file = "mqtt.pem", key-file = "mqtt.key" }]
 client-certificates = { demand = "required", ca-file = "ca.pem", revocation-files = ["revoked.pem"] }
 # These addresses must name the device: in a header of the PROXY protocol or, for HTTP, in X-Forwarded-For.
 proxies = ["10.0.0.0/8"]
+# Reserves the port for the tenant with this host name, also for devices without TLS or SNI.
+# server-name = "acme.mqtt.example.com"
 # false: no device gets a TLS session ticket.
 session-tickets = true
 # false: this port takes no messages over HTTP. Without it: --http-messages.

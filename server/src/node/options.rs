@@ -42,6 +42,7 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
         on,
         certificates: Vec::new(),
         proxies: Vec::new(),
+        server_name: None,
         session_tickets: None,
         http_messages: None,
     });

@@ -18,6 +18,7 @@ use crate::commands::connect_attempts::ConnectAttemptsArgs;
 use crate::commands::console::ConsoleArgs;
 use crate::commands::credential::CredentialArgs;
 use crate::commands::doctor::DoctorArgs;
+use crate::commands::domain::DomainArgs;
 use crate::commands::events::EventsArgs;
 use crate::commands::explain::ExplainArgs;
 use crate::commands::invoice::InvoiceArgs;
@@ -87,6 +88,8 @@ enum Command {
     Client(ClientArgs),
     /// Bans, which keep clients out by their identifier, user name or address.
     Ban(Box<BanArgs>),
+    /// Maps a customer's own host names to its tenant.
+    Domain(Box<DomainArgs>),
     /// The retained messages of a tenant.
     Retained(Box<RetainedArgs>),
     /// The event log of a tenant: which devices have connected and disconnected.
@@ -193,6 +196,7 @@ impl CommandLine {
             Command::EventWebhook(args) => on_this_thread(args.run()),
             Command::Client(args) => on_this_thread(args.run()),
             Command::Ban(args) => on_this_thread(args.run()),
+            Command::Domain(args) => on_this_thread(args.run()),
             Command::Retained(args) => on_this_thread(args.run()),
             Command::Events(args) => on_this_thread(args.run()),
             Command::Presence(args) => on_this_thread(args.run()),

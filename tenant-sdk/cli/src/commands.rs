@@ -10,6 +10,7 @@ pub(crate) mod connect_attempts;
 pub(crate) mod console;
 pub(crate) mod credential;
 pub(crate) mod doctor;
+pub(crate) mod domain;
 pub(crate) mod events;
 pub(crate) mod explain;
 pub(crate) mod invoice;

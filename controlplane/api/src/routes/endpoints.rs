@@ -1,6 +1,6 @@
 //! `/v1/tenants/{tenant}/endpoints`
 
-use axum::{Extension, Json};
+use axum::Json;
 use tessera_api_types::Endpoints;
 use tessera_domain::Scope;
 use utoipa_axum::router::OpenApiRouter;
@@ -20,13 +20,10 @@ pub(crate) fn resource() -> Resource {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/endpoints", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug")),
     responses((status = 200, body = Endpoints, description = "The addresses")))]
-async fn get_endpoints(
-    read: Read,
-    At(tenant): At<String>,
-    Extension(mut endpoints): Extension<Endpoints>,
-) -> Result<Json<Endpoints>, ApiError> {
+async fn get_endpoints(read: Read, At(tenant): At<String>) -> Result<Json<Endpoints>, ApiError> {
     let (tx, tenant) = read.begin_tenant(Scope::TenantsRead, &tenant).await?;
     tx.commit().await?;
+    let mut endpoints = Endpoints::new(read.app.endpoints.clone());
     for endpoint in &mut endpoints.data {
         endpoint.url = endpoint.url.replace(TENANT_IN_HOST, tenant.slug.as_str());
         endpoint.http_url = endpoint

@@ -3,6 +3,7 @@
 
 pub(crate) mod bans;
 pub(crate) mod certificate_authorities;
+pub(crate) mod custom_domains;
 pub(crate) mod event_webhooks;
 pub(crate) mod login_webhooks;
 pub(crate) mod shared_policies;
@@ -276,8 +277,8 @@ async fn make_room(
 fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiError> {
     if !counts.are_allowed() {
         let detail = format!(
-            "a tenant may have {} each of policies, token issuers, certificate authorities, login webhooks, event webhooks \
-             and bans, and {} more of all these together; delete some first",
+            "a tenant may have {} each of policies, token issuers, certificate authorities, login webhooks, event webhooks, \
+             custom domains and bans, and {} more of all these together; delete some first",
             TenantObject::RESERVED_PER_TYPE,
             TenantObject::SHARED_MAX
         );
@@ -398,6 +399,7 @@ const fn path_of(object_type: ObjectType) -> &'static str {
         ObjectType::LoginWebhook => "login-webhooks",
         ObjectType::EventWebhook => "event-webhooks",
         ObjectType::Ban => "bans",
+        ObjectType::CustomDomain => "domains",
     }
 }
 
@@ -405,6 +407,7 @@ impl From<CreateObjectError> for ApiError {
     fn from(error: CreateObjectError) -> Self {
         match error {
             CreateObjectError::TooMany => Self::new(ErrorCode::QuotaExceeded, error.to_string()),
+            CreateObjectError::DomainTaken => Self::new(ErrorCode::DomainTaken, error.to_string()),
             CreateObjectError::Store(error) => error.into(),
         }
     }

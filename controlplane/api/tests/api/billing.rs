@@ -4,7 +4,7 @@ mod deletions;
 mod invoices;
 mod plan_changes;
 mod prices;
-mod restores;
+pub(crate) mod restores;
 mod spend_limits;
 mod upgrade;
 mod wrong_dates;

@@ -21,6 +21,7 @@ mod clients;
 mod connect_attempts;
 mod control_planes;
 mod credentials;
+mod custom_domains;
 mod database_tls;
 mod deletions;
 mod diagnosis;

@@ -3,11 +3,11 @@ import type { ConnectAttempt, PolicyStatement } from "tessera-sdk";
 import * as ban from "../../app/pages/access/bans/draft";
 import { readImport } from "../../app/pages/access/credentials/imports";
 import * as issuer from "../../app/pages/access/issuers/draft";
-import { checkName, proposeName } from "../../app/pages/access/objects/names";
 import { withoutPrivateKeys } from "../../app/pages/access/pem";
 import { summarize } from "../../app/pages/access/policies/summary";
 import { groupByCause } from "../../app/pages/access/refusals/groups";
 import { labelsOf, labelsPatch } from "../../app/parts/labels/labels";
+import { checkName, proposeName } from "../../app/parts/objectNames";
 import { draftOf, inOtherView, statementsOf } from "../../app/parts/policy/statements";
 
 test("statements stay the same through form and JSON", () => {

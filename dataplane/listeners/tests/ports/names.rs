@@ -172,3 +172,15 @@ async fn x_forwarded_for_counts_only_from_a_proxy_that_sends_no_proxy_header() {
     assert_eq!(answer, "HTTP/1.1 400 Bad Request");
     port.close().await;
 }
+
+#[tokio::test]
+async fn a_port_gives_its_server_name_to_devices_that_send_none() {
+    let mut options = ListenerOptions::new(on(Carrier::Tcp), Vec::new());
+    options.server_name = Some("mqtt.acme.example".into());
+    let mut port = Port::open(options);
+    let stream = TcpStream::connect(port.address).await.unwrap();
+    Device(stream).exchange().await.unwrap();
+    let details = port.peer().await.details.unwrap();
+    assert_eq!(details.server_names, ["mqtt.acme.example"]);
+    port.close().await;
+}

@@ -1,9 +1,9 @@
 //! The operations that all types of a tenant's named objects have, so that one command serves them all.
 
 use tessera_api_types::{
-    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, EventWebhook, EventWebhookPut,
-    LoginWebhook, LoginWebhookPut, PolicyPut, SharedPolicy, TokenIssuer, TokenIssuerPut,
-    WriteAccepted,
+    Ban, BanPut, CertificateAuthority, CertificateAuthorityPut, CustomDomain, CustomDomainPut,
+    EventWebhook, EventWebhookPut, LoginWebhook, LoginWebhookPut, PolicyPut, SharedPolicy,
+    TokenIssuer, TokenIssuerPut, WriteAccepted,
 };
 use tessera_sdk::rest::{Api, Call, Listing, TakesWait, Versioned};
 
@@ -52,6 +52,8 @@ macro_rules! object_calls {
 }
 
 object_calls! {
+    CustomDomain, CustomDomainPut:
+        list_custom_domains get_custom_domain put_custom_domain delete_custom_domain;
     Ban, BanPut:
         list_bans get_ban put_ban delete_ban;
     CertificateAuthority, CertificateAuthorityPut:

@@ -236,6 +236,12 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
     {
         app.require_nodes_of_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
     }
+    if saved.objects.values().any(TenantObject::is_custom_domain) {
+        app.require_nodes_of_level(
+            ClusterLevel::CUSTOM_DOMAINS,
+            "a custom domain of this backup",
+        )?;
+    }
     Ok(())
 }
 

@@ -259,6 +259,8 @@ async fn stored_messages_and_bans(t: &mut Trial<'_>) {
     t.write("drop_queued_messages", &format!("{T}/clients/pump-1/queue"), NONE, &["TO =clients/pump-1/queue"]).await;
     t.write("put_ban", &format!("{T}/bans/floods"), json!({"usernames": ["eve"]}), &["TO +bans/floods"]).await;
     t.write("delete_ban", &format!("{T}/bans/floods"), NONE, &["TO -bans/floods"]).await;
+    t.write("put_custom_domain", &format!("{T}/domains/main"), json!({"host": "mqtt.acme.example"}), &["TO +domains/main"]).await;
+    t.write("delete_custom_domain", &format!("{T}/domains/main"), NONE, &["TO -domains/main"]).await;
 }
 
 /// Their route is not in the API document. A step that is repeated writes no second entry.

@@ -20,13 +20,13 @@ async fn call(rig: &Rig, call: BackupCall) -> Value {
         .json()
 }
 
-async fn back_up(rig: &Rig, tenant: &Tenant) -> SavedTenant {
+pub(crate) async fn back_up(rig: &Rig, tenant: &Tenant) -> SavedTenant {
     serde_json::from_value(call(rig, BackupCall::ReadTenant(tenant.id.parse().unwrap())).await)
         .unwrap()
 }
 
 /// Returns the id that the tenant has then.
-async fn restore(rig: &Rig, saved: &SavedTenant) -> String {
+pub(crate) async fn restore(rig: &Rig, saved: &SavedTenant) -> String {
     let wanted = Restore {
         backup: BackupId::from_bytes([7; 16]),
         scope: RestoreScope::Tenant,

@@ -26,6 +26,8 @@ export const TENANT_OPERATIONS: Operations = {
   delete_policy: ["Deleted", "policy"],
   put_ban: [PUT, "ban"],
   delete_ban: ["Lifted", "ban"],
+  put_custom_domain: [PUT, "custom domain"],
+  delete_custom_domain: ["Deleted", "custom domain"],
   put_token_issuer: [PUT, "token issuer"],
   create_token: ["Began to issue tokens with", "token issuer"],
   delete_token_issuer: ["Deleted", "token issuer"],

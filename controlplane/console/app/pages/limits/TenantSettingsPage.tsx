@@ -3,6 +3,7 @@ import { useRegistry } from "../../parts/limits/registry";
 import { Copyable } from "../../ui/Copy";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Page, Section } from "../../ui/Page";
+import { DomainsRow } from "./DomainsRow";
 import { LabelsRow } from "./LabelsRow";
 import { DeletionRow, ProtectionRow, SuspensionRow } from "./lifecycleRows";
 import { MqttSettingsForm } from "./MqttSettingsForm";
@@ -29,6 +30,7 @@ export function TenantSettingsPage(): ReactNode {
               <LabelsRow tenant={tenant} etag={etag} />
               <PlanRow tenant={tenant} etag={etag} />
               <OrganizationRow tenant={tenant} etag={etag} />
+              <DomainsRow />
             </SettingRows>
             <Section
               title="MQTT"

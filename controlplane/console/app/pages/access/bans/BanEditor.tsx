@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
 import type { Ban, BanPut } from "tessera-sdk";
 import { useSearchParam } from "../../../api/search";
+import { proposeName } from "../../../parts/objectNames";
 import { useDraft } from "../../../ui/draft";
 import { type Choice, SelectField, TextArea, TextField } from "../../../ui/fields";
 import type { EditorProps } from "../objects/kind";
-import { proposeName } from "../objects/names";
 import { ObjectForm } from "../objects/ObjectForm";
 import { type BanDraft, draftOf, requestOf } from "./draft";
 

@@ -3,10 +3,10 @@ import type { Tessera, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { InvalidField, unlessMissing } from "../../../api/failure";
+import { checkName, NAME_LENGTH_MAX } from "../../../parts/objectNames";
 import { Form } from "../../../ui/Form";
 import { TextField } from "../../../ui/fields";
 import type { EditorProps, NamedObject } from "./kind";
-import { checkName, NAME_LENGTH_MAX } from "./names";
 
 interface Props<T extends NamedObject> extends EditorProps<T> {
   put: (

@@ -3,10 +3,10 @@ import type { SharedPolicy } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { useChangeSearch } from "../../../api/search";
+import { checkName } from "../../../parts/objectNames";
 import { Button } from "../../../ui/Button";
 import { Form } from "../../../ui/Form";
 import { Dialog } from "../../../ui/Modal";
-import { checkName } from "../objects/names";
 import { NameField } from "../objects/ObjectForm";
 
 export function RenameButton({ object: policy }: { object: SharedPolicy }): ReactNode {

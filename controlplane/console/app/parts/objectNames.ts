@@ -1,4 +1,4 @@
-import { InvalidField } from "../../../api/failure";
+import { InvalidField } from "../api/failure";
 
 export const NAME_LENGTH_MAX = 63;
 const NAME_RULE = "Use lower-case letters, digits and hyphens. Begin with a letter, and do not end with a hyphen.";
