@@ -157,10 +157,7 @@ fn websocket(endpoint: &Endpoint) -> Option<WebSocketAddress> {
 
 fn default_sender(public_url: Option<&PublicUrl>) -> String {
     let domain = public_url.and_then(PublicUrl::domain);
-    format!(
-        "Tessera <tessera@{}>",
-        domain.as_deref().unwrap_or("localhost")
-    )
+    format!("tessera@{}", domain.as_deref().unwrap_or("localhost"))
 }
 
 fn endpoint(text: &str) -> anyhow::Result<Endpoint> {
@@ -208,9 +205,9 @@ mod tests {
         for (url, sender) in [
             (
                 "https://cloud.example.com:8443",
-                "Tessera <tessera@cloud.example.com>",
+                "tessera@cloud.example.com",
             ),
-            ("http://127.0.0.1:7880", "Tessera <tessera@localhost>"),
+            ("http://127.0.0.1:7880", "tessera@localhost"),
         ] {
             assert_eq!(default_sender(Some(&url.parse().unwrap())), sender);
         }

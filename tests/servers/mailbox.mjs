@@ -39,12 +39,13 @@ const server = new SMTPServer({
 
   /**
    * @param {import("node:stream").Readable} stream
-   * @param {{envelope: {rcptTo: {address: string}[]}}} session
+   * @param {{envelope: {rcptTo: {address: string}[]}, hostNameAppearsAs: string}} session
    * @param {() => void} reply
    */
-  async onData(stream, { envelope }, reply) {
-    const { from, subject, text } = await PostalMime.parse(Buffer.concat(await stream.toArray()));
-    for (const { address } of envelope.rcptTo) print({ from: from.address, to: address, subject, text });
+  async onData(stream, { envelope, hostNameAppearsAs }, reply) {
+    const { from, subject, text, html = "" } = await PostalMime.parse(Buffer.concat(await stream.toArray()));
+    const mail = { client_name: hostNameAppearsAs, from: from.address, sender_name: from.name, subject, text, html };
+    for (const { address } of envelope.rcptTo) print({ ...mail, to: address });
     reply();
   },
 });

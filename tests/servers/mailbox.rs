@@ -30,10 +30,15 @@ pub(crate) struct Mailbox {
 /// A mail, decoded.
 #[derive(Debug)]
 pub(crate) struct ReceivedMail {
+    /// What the client has called itself in `EHLO`.
+    pub(crate) client_name: String,
     pub(crate) from: String,
+    pub(crate) sender_name: String,
     pub(crate) to: String,
     pub(crate) subject: String,
     pub(crate) text: String,
+    /// Empty if it has only text.
+    pub(crate) html: String,
 }
 
 impl NodeServer {
@@ -107,10 +112,13 @@ impl Mailbox {
             let line = self.server.next_line().await;
             let member = |name: &str| line[name].as_str().unwrap().to_owned();
             self.unread.push(ReceivedMail {
+                client_name: member("client_name"),
                 from: member("from"),
+                sender_name: member("sender_name"),
                 to: member("to"),
                 subject: member("subject"),
                 text: member("text"),
+                html: member("html"),
             });
         }
     }

@@ -14,6 +14,7 @@
 //! - [`messages`]: what is published over HTTP.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`events`]: what happened, when clients were last seen, and how far an event webhook has got.
+//! - [`branding`]: the product's name and links.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
 //! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
@@ -57,6 +58,7 @@ extern crate tessera_no_schema as utoipa;
 
 pub mod api_key_details;
 pub mod audit;
+pub mod branding;
 pub mod clients;
 pub mod cluster;
 mod compat;
@@ -106,6 +108,7 @@ pub use api_key_details::{
 };
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use audit::{AuditActor, AuditEntry};
+pub use branding::{Branding, BrandingPut};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,

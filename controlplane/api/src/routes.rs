@@ -6,6 +6,7 @@
 pub(crate) mod api_keys;
 pub(crate) mod audit_log;
 pub(crate) mod backups;
+pub(crate) mod branding;
 pub(crate) mod check_ins;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
@@ -111,6 +112,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         operations::resource(),
         nodes::resource(),
         platform::resource(),
+        branding::resource(),
         cluster::resource(),
         unknown_tenants::resource(),
         reserved_slugs::resource(),

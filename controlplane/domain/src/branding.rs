@@ -2,8 +2,6 @@
 
 use crate::text::Violation;
 
-/// The name of the product until the operator sets another.
-pub const PRODUCT_NAME_DEFAULT: &str = "Tessera";
 /// Longest URL of a link, in characters.
 pub const LINK_URL_LEN_MAX: usize = 1_024;
 /// What [`check_link_url`] accepts, for the API document.

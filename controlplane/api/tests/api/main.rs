@@ -15,6 +15,7 @@ mod audit;
 mod authority;
 mod bans;
 mod billing;
+mod branding;
 mod change_batches;
 mod check_ins;
 mod clients;

@@ -289,6 +289,28 @@ async fn each_tenant_of_a_limit_gets_its_event_also_if_no_node_has_taken_it_at_f
 }
 
 #[tokio::test]
+async fn an_owner_without_a_verified_address_is_mailed_the_page_of_the_limit() {
+    let (rig, mut mailbox) = crate::mail::start_with_mailbox().await;
+    run(&rig, include_str!("calendar.sql")).await;
+    super::set_prices(&rig, "free", 1).await;
+    let corp = rig.organization("corp").await;
+    let acme = rig.tenant_of(&corp, "acme").await;
+    let owner = rig.member("corp", "owner").await;
+    run(&rig, "update users set is_email_verified = false").await;
+    use_messages(&rig, &acme, 150).await;
+    for (subject, area) in [(ACME, "tenants/acme"), (CORP, "organizations/corp")] {
+        set_limit(&rig, subject, 100, "notify").await;
+        until_enforced(&rig).await;
+        let mail = mailbox.next_to(&owner.email).await;
+        let page = format!("https://cloud.example.com/console/{area}/billing");
+        assert!(
+            mail.text.contains(&page) && mail.html.contains(&page),
+            "{mail:?}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn changing_a_limit_again_and_again_sends_few_mails() {
     let (rig, mailbox) = crate::mail::start_with_mailbox().await;
     // So all mail stays in the queue.
