@@ -20,3 +20,7 @@ create policy anybody_reads on branding for select using (true);
 grant select, update on branding to tessera_app;
 
 alter table waiting_mail add column queued_at timestamptz not null default now();
+
+create index waiting_mail_by_age on waiting_mail (queued_at);
+-- New mail is sent first, so that mail which the server keeps refusing does not delay it.
+create index waiting_mail_untried on waiting_mail (due_at) where attempts = 0;

@@ -9,6 +9,12 @@ const USER = "tessera";
 const PASSWORD = "p@ss word";
 /** Mail to this address is refused for good. */
 const UNKNOWN = "nobody@example.com";
+/** The first mail to each of these is refused with a reply about the sender's account. */
+const refusedOnce = new Map([
+  ["daily-limit@example.com", { responseCode: 550, message: "5.4.5 too much mail today" }],
+  ["no-relay@example.com", { responseCode: 550, message: "relaying is not allowed" }],
+  ["unverified@example.com", { responseCode: 554, message: "this identity is not verified" }],
+]);
 
 /** @param {object} line */
 const print = (line) => console.log(JSON.stringify(line));
@@ -34,7 +40,9 @@ const server = new SMTPServer({
    * @param {(error: Error | null) => void} reply
    */
   onRcptTo({ address }, _session, reply) {
-    reply(address === UNKNOWN ? new Error("no such mailbox") : null);
+    const refusal = refusedOnce.get(address);
+    if (refusedOnce.delete(address)) reply(Object.assign(new Error(), refusal));
+    else reply(address === UNKNOWN ? new Error("no such mailbox") : null);
   },
 
   /**

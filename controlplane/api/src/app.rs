@@ -21,7 +21,7 @@ use crate::contract::Contract;
 use crate::device_secret_key::DeviceSecretKey;
 use crate::event_feeds::EventFeeds;
 use crate::mail::Mailer;
-use crate::metrics::PropagationTimes;
+use crate::metrics::{MailAttempts, PropagationTimes};
 use crate::oidc::OidcClient;
 use crate::options::ControlOptions;
 use crate::password_hashing::PasswordHashing;
@@ -68,6 +68,7 @@ pub(crate) struct App {
     pub(crate) public_url: Option<PublicUrl>,
     pub(crate) trusted_proxies: Vec<IpNet>,
     pub(crate) mailer: Mailer,
+    pub(crate) mail_attempts: MailAttempts,
     pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
     pub(crate) audit_sampling: AuditSampling,
@@ -115,6 +116,7 @@ impl App {
                 Some(_) => Mailer::On(Arc::new(server_key.clone())),
                 None => Mailer::Off,
             },
+            mail_attempts: MailAttempts::new()?,
             oidc: OidcClient::new(
                 options.allowed_networks.clone(),
                 options.sign_in_proxy.clone(),

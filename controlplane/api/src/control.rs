@@ -87,7 +87,11 @@ impl Control {
         let server_key = read_server_key(&options.server_key_file)?;
         tracing::info!(server_key = ?server_key.short_fingerprints(), push_key = ?push_key.short_fingerprints(),
             "the fingerprints of the keys");
-        let smtp_server = options.mail.as_ref().map(SmtpServer::new).transpose()?;
+        let smtp_server = options
+            .mail
+            .as_ref()
+            .map(|mail| SmtpServer::new(mail, options.public_url.as_ref()))
+            .transpose()?;
         let ports = Ports::open(&options).await?;
         let store = open_when_it_answers(&options).await?;
         if let Some(path) = &options.bootstrap_platform_key_file {

@@ -1,9 +1,10 @@
 //! Mail to people. It is queued in the transaction of the change that it tells of, so it leaves only if that commits.
 //!
 //! [`Mailer`] queues, `mail_delivery` takes mail from the queue, and [`smtp`] talks to the operator's server. A mail is sent
-//! at least once, unless it expires first or the server refuses it for good.
+//! at least once, unless it expires first or the server says that its recipient does not exist.
 
 mod content;
+mod refusal;
 mod render;
 pub(crate) mod rendered;
 pub(crate) mod smtp;

@@ -56,6 +56,7 @@ impl Delivery {
         };
         let sent = self.send(&mail).await;
         self.log(&sent);
+        self.count(&mail, &sent);
         let mut tx = self.app.store.begin_in_background().await?;
         let next_in = match sent {
             Ok(()) | Err(SendError::Permanent(_)) => {
@@ -86,6 +87,16 @@ impl Delivery {
             )
         })?;
         self.server.send(claimed.id, mail).await
+    }
+
+    fn count(&self, mail: &ClaimedMail, sent: &Result<(), SendError>) {
+        let attempts = &self.app.mail_attempts;
+        match sent {
+            Ok(()) => attempts.sent.inc(),
+            Err(SendError::Temporary(_)) => attempts.deferred.inc(),
+            Err(SendError::Permanent(_)) if mail.is_expired => attempts.expired.inc(),
+            Err(SendError::Permanent(_)) => attempts.rejected.inc(),
+        }
     }
 
     fn log(&self, sent: &Result<(), SendError>) {

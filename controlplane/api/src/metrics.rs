@@ -6,11 +6,12 @@ use std::time::{Duration, Instant};
 
 use prometheus::core::Collector;
 use prometheus::{
-    Error, Gauge, Histogram, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts,
-    Registry, TextEncoder,
+    Error, Gauge, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGaugeVec,
+    Opts, Registry, TextEncoder,
 };
 use tessera_api_types::{QuotaDetails, TenantQuotas};
 use tessera_push::{Hub, NodeView};
+use tessera_store::MailBacklog;
 use tessera_tenancy::{LimitCode, Revision, TenantSlug};
 
 /// Upper bounds in seconds. A write that waits for the nodes takes up to seven.
@@ -80,6 +81,31 @@ impl PropagationTimes {
     }
 }
 
+/// How attempts to send mail have ended since the process started. Cheap to clone.
+#[derive(Debug, Clone)]
+pub(crate) struct MailAttempts {
+    all: IntCounterVec,
+    pub(crate) sent: IntCounter,
+    pub(crate) deferred: IntCounter,
+    pub(crate) rejected: IntCounter,
+    pub(crate) expired: IntCounter,
+}
+
+impl MailAttempts {
+    /// Each series begins at zero, so that an alert sees its first increase.
+    pub(crate) fn new() -> Result<Self, Error> {
+        let help = "attempts of this control plane to send a mail";
+        let all = IntCounterVec::new(Opts::new("tessera_mail_attempts_total", help), &["outcome"])?;
+        Ok(Self {
+            sent: all.with_label_values(&["sent"]),
+            deferred: all.with_label_values(&["deferred"]),
+            rejected: all.with_label_values(&["rejected"]),
+            expired: all.with_label_values(&["expired"]),
+            all,
+        })
+    }
+}
+
 /// What the platform's page shows.
 #[derive(Debug)]
 pub(crate) struct PlatformFigures {
@@ -93,6 +119,8 @@ pub(crate) struct PlatformFigures {
     pub(crate) backup_age: Option<f64>,
     /// In seconds.
     pub(crate) invoice_delay: f64,
+    pub(crate) mail_attempts: MailAttempts,
+    pub(crate) mail_backlog: MailBacklog,
 }
 
 impl PlatformFigures {
@@ -100,6 +128,7 @@ impl PlatformFigures {
         let page = Registry::new();
         add(&page, self.requests.0)?;
         add(&page, self.propagation.0)?;
+        add(&page, self.mail_attempts.all)?;
         let gauge = |name, help, value| {
             Gauge::new(name, help)
                 .and_then(|gauge| add(&page, gauge))
@@ -116,6 +145,11 @@ impl PlatformFigures {
         }
         let help = "the time since the end of the oldest month whose invoices are not closed";
         gauge("tessera_invoice_delay_seconds", help, self.invoice_delay)?;
+        let mail = self.mail_backlog;
+        let help = "mails that wait for the SMTP server";
+        gauge("tessera_mail_waiting", help, mail.count as f64)?;
+        let help = "how long the oldest waiting mail has waited";
+        gauge("tessera_mail_delay_seconds", help, mail.oldest_seconds)?;
         for (code, name, help) in TOTALS {
             gauge(
                 name,

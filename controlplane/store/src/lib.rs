@@ -126,7 +126,7 @@ pub use identity_providers::{IdentityRow, ProviderRow, ProviderSettings};
 pub use jobs::ClaimedJob;
 pub use links::{InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow};
 pub use listen::{News, NewsListener};
-pub use mail::{ClaimedMail, MailId};
+pub use mail::{ClaimedMail, MailBacklog, MailId};
 pub use members::{MemberRow, MembershipRow};
 pub use migrate::{MigrateError, migrate};
 pub use nodes::NodeRow;

@@ -6,6 +6,9 @@ use crate::convert::id_bytes;
 use crate::error::StoreError;
 use crate::store::Tx;
 
+/// Waiting mail is counted up to this number.
+const COUNTED_MAX: i64 = 10_000;
+
 /// Identifies a waiting mail. It is random.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MailId(pub [u8; 16]);
@@ -21,6 +24,15 @@ pub struct ClaimedMail {
     pub attempts: u32,
     /// Whether it has waited for too long to be sent.
     pub is_expired: bool,
+}
+
+/// How much mail waits.
+#[derive(Debug, Clone, Copy)]
+pub struct MailBacklog {
+    /// The number of mails, up to 10,000.
+    pub count: u64,
+    /// How long the oldest has waited. Zero if there is none.
+    pub oldest_seconds: f64,
 }
 
 impl Tx {
@@ -39,15 +51,18 @@ impl Tx {
         Ok(())
     }
 
-    /// Claims the mail that has been due for longest. It is due again after `claim_for`, in case this process dies.
+    /// Claims the mail that has been due for longest, but new mail before any that has failed. It is due again after
+    /// `claim_for`, in case this process dies.
     pub async fn claim_mail(
         &mut self,
         claim_for: Duration,
     ) -> Result<Option<ClaimedMail>, StoreError> {
         let row = sqlx::query!(
             r#"update waiting_mail set due_at = now() + make_interval(secs => $1), attempts = attempts + 1
-            where mail_id = (select mail_id from waiting_mail where due_at <= now()
-                order by due_at limit 1 for update skip locked)
+            where mail_id = coalesce(
+                (select mail_id from waiting_mail where attempts = 0 and due_at <= now()
+                    order by due_at limit 1 for update skip locked),
+                (select mail_id from waiting_mail where due_at <= now() order by due_at limit 1 for update skip locked))
             returning mail_id, sealed, attempts, expires_at <= now() as "is_expired!""#,
             claim_for.as_secs_f64()
         )
@@ -62,6 +77,21 @@ impl Tx {
             attempts: row.attempts.unsigned_abs(),
             is_expired: row.is_expired,
         }))
+    }
+
+    /// Measures how much mail waits.
+    pub async fn mail_backlog(&mut self) -> Result<MailBacklog, StoreError> {
+        let row = sqlx::query!(
+            r#"select count(*) as "count!", greatest(extract(epoch from now() - min(queued_at))::float8, 0) as "oldest!"
+            from (select queued_at from waiting_mail order by queued_at limit $1) counted"#,
+            COUNTED_MAX
+        )
+        .fetch_one(&mut *self.sql)
+        .await?;
+        Ok(MailBacklog {
+            count: row.count.unsigned_abs(),
+            oldest_seconds: row.oldest,
+        })
     }
 
     /// Makes a mail due after `pause`.

@@ -1,24 +1,26 @@
 //! Hands one mail to the operator's SMTP server.
 
+use std::error::Error as _;
 use std::net::IpAddr;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
+use lettre::transport::smtp::extension::ClientId;
 use lettre::{AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
 use tessera_store::MailId;
 use tessera_tenancy::encode_hex;
 use tessera_tenancy::names::is_invisible;
 use url::Url;
 
+use super::refusal::is_about_recipient;
 use super::rendered::RenderedMail;
 use crate::options::MailOptions;
+use crate::public_url::PublicUrl;
 
 /// How long one mail may take, from connecting to the server's last reply.
 pub(crate) const SEND_LIMIT: Duration = Duration::from_secs(30);
-/// Permanent replies that are about our login and not about the mail (RFC 4954, 6). The operator can mend that.
-const LOGIN_REFUSED: [u16; 4] = [530, 534, 535, 538];
 
 /// The operator's SMTP server. Its `Debug` shows no password.
 pub(crate) struct SmtpServer {
@@ -37,20 +39,31 @@ pub(crate) enum SendError {
 
 impl SmtpServer {
     /// Checks the options, and does not connect yet. No error repeats the URL, which may hold a password.
-    pub(crate) fn new(options: &MailOptions) -> anyhow::Result<Self> {
+    pub(crate) fn new(
+        options: &MailOptions,
+        public_url: Option<&PublicUrl>,
+    ) -> anyhow::Result<Self> {
         let text = options.smtp_url.expose();
         let url =
             Url::parse(text).context("--smtp-url is no URL such as smtps://USER:PASSWORD@HOST")?;
         let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(text);
-        let builder = builder.map_err(|error| anyhow!("--smtp-url cannot be used: {error}"))?;
+        let mut builder = builder.map_err(|error| anyhow!("--smtp-url cannot be used: {error}"))?;
         ensure!(
             url.password().is_none() || is_private(&url),
             "--smtp-url would send its password without TLS: begin it with smtps://, or add ?tls=required"
         );
         let from = &options.from;
-        let from = from.parse().with_context(|| {
+        let from: Mailbox = from.parse().with_context(|| {
             format!("--mail-from is {from:?}, and not an address such as `Tessera <tessera@example.com>`")
         })?;
+        // The path of the URL is the name for `EHLO`. Without one, lettre would say `[127.0.0.1]`, which some relays refuse.
+        if url.path().len() <= 1 {
+            let host = public_url
+                .and_then(PublicUrl::domain)
+                .filter(|host| host.contains('.'));
+            let name = host.unwrap_or_else(|| from.email.domain().to_owned());
+            builder = builder.hello_name(ClientId::Domain(name));
+        }
         Ok(Self {
             transport: builder.build(),
             from,
@@ -70,10 +83,12 @@ impl SmtpServer {
                 )));
             }
         };
-        let is_about_login = error
+        let reply = error.source().map(ToString::to_string).unwrap_or_default();
+        let sender: &str = self.from.email.as_ref();
+        let is_undeliverable = error
             .status()
-            .is_some_and(|code| LOGIN_REFUSED.contains(&u16::from(code)));
-        Err(if error.is_permanent() && !is_about_login {
+            .is_some_and(|code| is_about_recipient(u16::from(code), &reply, sender));
+        Err(if is_undeliverable {
             SendError::Permanent(error.to_string())
         } else {
             SendError::Temporary(error.to_string())
@@ -124,10 +139,11 @@ mod tests {
     use super::*;
 
     fn server(url: &str, from: &str) -> anyhow::Result<SmtpServer> {
-        SmtpServer::new(&MailOptions {
+        let options = MailOptions {
             smtp_url: Secret::new(url.to_owned()),
             from: from.to_owned(),
-        })
+        };
+        SmtpServer::new(&options, None)
     }
 
     #[tokio::test]

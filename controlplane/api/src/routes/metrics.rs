@@ -56,6 +56,8 @@ async fn get_platform_metrics(
         usage: tx.usage_of_all().await?,
         backup_age: tx.backup_age().await?,
         invoice_delay: tx.invoice_delay().await?,
+        mail_attempts: read.app.mail_attempts.clone(),
+        mail_backlog: tx.mail_backlog().await?,
     };
     tx.commit().await?;
     answer(figures.page(Instant::now()))

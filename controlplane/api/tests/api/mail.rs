@@ -6,7 +6,9 @@ use serde_json::json;
 use sqlx::PgConnection;
 use tessera_api::{ControlOptions, MailOptions};
 use tessera_api_types::Secret;
+use tessera_domain::seal::Purpose;
 use tessera_store::View;
+use tessera_tenancy::ServerKey;
 
 use crate::mailbox::Mailbox;
 use crate::pruning::store;
@@ -80,6 +82,9 @@ async fn mail_waits_unreadable_while_the_server_is_down_and_is_sent_afterwards()
     invite(&rig, "last@example.com").await;
     mailbox.next_to("last@example.com").await;
     assert!(mailbox.unread.is_empty(), "{:?}", mailbox.unread);
+    for outcome in ["expired", "rejected"] {
+        assert_eq!(attempts(&rig, outcome).await, 1.0, "{outcome}");
+    }
 }
 
 #[tokio::test]
@@ -96,6 +101,76 @@ async fn a_wrong_password_for_the_server_loses_no_mail() {
         "select count(*) = 1 from waiting_mail where attempts > 1",
     )
     .await;
+    rig.execute("update waiting_mail set queued_at = now() - interval '1 hour'")
+        .await;
+    assert_eq!(metric(&rig, "tessera_mail_waiting").await, 1.0);
+    assert!(metric(&rig, "tessera_mail_delay_seconds").await >= 3_600.0);
+}
+
+#[tokio::test]
+async fn mail_outlasts_replies_about_the_account_of_the_sender() {
+    let (rig, mut mailbox) = start_with_mailbox().await;
+    rig.organization("acme").await;
+    let addresses =
+        ["daily-limit", "no-relay", "unverified"].map(|name| format!("{name}@example.com"));
+    for address in &addresses {
+        invite(&rig, address).await;
+    }
+    let mut owner = rig.database.owner().await;
+    until(&mut owner, "select count(*) = 0 from waiting_mail").await;
+    for (outcome, count) in [("deferred", 3.0), ("sent", 3.0), ("rejected", 0.0)] {
+        assert_eq!(attempts(&rig, outcome).await, count, "{outcome}");
+    }
+    assert_eq!(metric(&rig, "tessera_mail_delay_seconds").await, 0.0);
+    for address in &addresses {
+        mailbox.next_to(address).await;
+    }
+}
+
+#[tokio::test]
+async fn the_server_is_greeted_with_the_public_host_unless_the_url_names_another() {
+    let mut mailbox = Mailbox::start().await;
+    for (path, name) in [
+        ("", "cloud.example.com"),
+        ("/out.example.com", "out.example.com"),
+    ] {
+        let rig = Rig::start_with_options(send_to(mailbox.url() + path)).await;
+        rig.organization("acme").await;
+        let address = format!("ada@{name}");
+        invite(&rig, &address).await;
+        let mail = mailbox.next_to(&address).await;
+        assert_eq!(mail.client_name, name);
+        assert_eq!(mail.sender_name, "Cloud");
+    }
+}
+
+#[tokio::test]
+async fn mail_that_an_earlier_release_has_queued_is_sent() {
+    let (rig, mut mailbox) = start_with_mailbox().await;
+    let stored = br#"{"to":"ada@example.com","subject":"Hello","text":"A link"}"#;
+    let sealed = Purpose::WaitingMail.seal(&ServerKey::from_bytes([0x22; 32]), stored);
+    let store = store(&rig).await;
+    let mut tx = store.begin(View::Platform).await.unwrap();
+    tx.queue_mail(&sealed.unwrap(), 60 * MINUTE).await.unwrap();
+    tx.commit().await.unwrap();
+    let mail = mailbox.next_to("ada@example.com").await;
+    assert_eq!((mail.text.trim(), mail.html.as_str()), ("A link", ""));
+}
+
+#[tokio::test]
+async fn new_mail_does_not_wait_behind_mail_that_has_failed() {
+    let rig = Rig::start().await;
+    rig.execute(
+        "insert into waiting_mail (sealed, attempts, due_at, expires_at)
+        values ('failed', 5, now() - interval '1 hour', 'infinity'), ('new', 0, now(), 'infinity')",
+    )
+    .await;
+    let store = store(&rig).await;
+    let mut tx = store.begin_in_background().await.unwrap();
+    for expected in ["new", "failed"] {
+        let claimed = tx.claim_mail(MINUTE).await.unwrap().unwrap();
+        assert_eq!(claimed.sealed, expected.as_bytes());
+    }
 }
 
 #[tokio::test]
@@ -116,6 +191,17 @@ async fn a_mail_exists_only_after_its_commit_and_is_claimed_by_one() {
     assert_eq!(claim(Duration::ZERO).await, Some(1));
     assert_eq!(claim(60 * MINUTE).await, Some(2));
     assert_eq!(claim(MINUTE).await, None);
+}
+
+async fn attempts(rig: &Rig, outcome: &str) -> f64 {
+    let series = format!("tessera_mail_attempts_total{{outcome=\"{outcome}\"}}");
+    metric(rig, &series).await
+}
+
+async fn metric(rig: &Rig, series: &str) -> f64 {
+    let page = rig.get("/v1/platform/metrics").expect(200).await.text;
+    let value = page.lines().find_map(|line| line.strip_prefix(series));
+    value.expect(series).trim().parse().unwrap()
 }
 
 async fn invite(rig: &Rig, address: &str) {
