@@ -95,6 +95,7 @@ const platformPages = platform.addChildren([
   page(platform, "near-limits", lazy(load.platform, "NearLimitsPage")),
   page(platform, "unknown-tenants", lazy(load.platform, "UnknownTenantsPage")),
   page(platform, "organizations", lazy(load.platform, "OrganizationsPage")),
+  page(platform, "branding", lazy(load.platform, "BrandingPage")),
   page(platform, "cluster", lazy(load.platform, "ClusterPage")),
   page(platform, "users", lazy(load.platform, "UsersPage")),
   page(platform, "sign-in", lazy(load.platform, "SignInSettingsPage")),

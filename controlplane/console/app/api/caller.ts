@@ -1,5 +1,6 @@
 import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { ApiError, type Me, type Whoami } from "tessera-sdk";
+import { BRANDING_KEY } from "./branding";
 import { CALLER_KEY, cache } from "./cache";
 import { currentClient, hasApiKey, setApiKey } from "./client";
 
@@ -24,8 +25,11 @@ export function useCallerRead(): UseQueryResult<Caller | null> {
 /** Call this after each sign-in and sign-out. It discards all that the former caller has read. */
 export async function changeCaller(apiKey?: string): Promise<void> {
   setApiKey(apiKey);
-  await cache.cancelQueries();
-  cache.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== CALLER_KEY[0] });
+  // The branding is the same for everybody.
+  await cache.cancelQueries({ predicate: ({ queryKey }) => queryKey[0] !== BRANDING_KEY[0] });
+  cache.removeQueries({
+    predicate: ({ queryKey }) => queryKey[0] !== CALLER_KEY[0] && queryKey[0] !== BRANDING_KEY[0],
+  });
   await cache.fetchQuery({ queryKey: CALLER_KEY, queryFn: readCaller, staleTime: 0 });
 }
 

@@ -1,4 +1,5 @@
 export { AttentionPage } from "./platform/AttentionPage";
+export { BrandingPage } from "./platform/BrandingPage";
 export { ClusterPage } from "./platform/ClusterPage";
 export { NearLimitsPage } from "./platform/NearLimitsPage";
 export { OrganizationsPage } from "./platform/OrganizationsPage";

@@ -5,6 +5,7 @@ import { type Caller, changeCaller, platformScopes } from "../api/caller";
 import { useCaller, useHasScope } from "../api/context";
 import { useRead } from "../api/read";
 import { visible } from "../format/text";
+import { BrandingLinks } from "../ui/BrandingLinks";
 import { Logo } from "../ui/Logo";
 import { WriteButton } from "../ui/WriteButton";
 import { type Area, type Destination, linkTo, type Topic } from "./navigation";
@@ -25,7 +26,7 @@ export function Sidebar({ area, organization, onSearch, listsAllPages = false }:
   return (
     <div className="flex min-h-0 min-w-0 grow flex-col">
       <div className="flex flex-col gap-3 p-3 pt-4">
-        <Link to="/" activeOptions={EXACT} className="flex w-fit rounded-md px-1.5">
+        <Link to="/" activeOptions={EXACT} className="flex w-fit max-w-full rounded-md px-1.5">
           <Logo />
         </Link>
         <button
@@ -49,6 +50,7 @@ export function Sidebar({ area, organization, onSearch, listsAllPages = false }:
           ))}
         </ul>
       </nav>
+      <BrandingLinks className="px-5 py-2" />
       <OtherAreas area={area} organization={organization} />
     </div>
   );

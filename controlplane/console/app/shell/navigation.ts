@@ -12,6 +12,7 @@ import {
   LayoutDashboard,
   type LucideIcon,
   MessagesSquare,
+  Paintbrush,
   Receipt,
   Rocket,
   ScrollText,
@@ -164,6 +165,7 @@ export const PLATFORM_TOPICS: readonly Topic[] = [
       { title: "Sign-in and sign-up", to: "/platform/sign-in", needs: "users:read" },
     ],
   },
+  single("Branding", Paintbrush, "/platform/branding"),
   single("API keys", KeyRound, "/platform/keys", "platform_api_keys:read"),
   single("Audit log", ScrollText, "/platform/audit-log", "audit:read"),
 ];

@@ -1,13 +1,15 @@
 import { Link, type LinkProps } from "@tanstack/react-router";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect } from "react";
+import { useBranding } from "../api/branding";
 import { visible } from "../format/text";
 import { PauseButton } from "./PauseButton";
 
 export function useDocumentTitle(title: string): void {
+  const product = useBranding()?.product_name;
   useEffect(() => {
-    document.title = `${visible(title)} · Tessera`;
-  }, [title]);
+    document.title = product ? `${visible(title)} · ${product}` : visible(title);
+  }, [title, product]);
 }
 
 interface Props {

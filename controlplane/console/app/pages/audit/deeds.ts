@@ -55,7 +55,7 @@ function nameOf({ operation, before, after }: AuditEntry, collection: string, pa
 
 /** Who did it, in words. */
 export function titleOfActor({ type, name }: AuditActor): string {
-  if (type === "system") return "Tessera";
+  if (type === "system") return "The system";
   if (type === "platform") return "The operator";
   return name ? visible(name) : titleOf(type);
 }

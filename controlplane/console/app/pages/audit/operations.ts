@@ -106,6 +106,7 @@ export const PLATFORM_OPERATIONS: Operations = {
   delete_platform_api_key: ["Deleted", "platform API key"],
   put_identity_provider: [PUT, "identity provider"],
   delete_identity_provider: ["Deleted", "identity provider"],
+  put_branding: ["Changed", "the branding"],
   put_sign_up_settings: ["Changed", "the sign-up settings"],
   create_plan_version: ["Added a version to", "plan"],
   adopt_unknown_tenant: ["Adopted", "unknown tenant"],

@@ -51,7 +51,7 @@ export function PlatformInvoicesPage(): ReactNode {
   return (
     <Page
       title="Invoices"
-      description="What to collect from each payer: an organization, or a tenant without one. Tessera takes no payments and adds no tax."
+      description="What to collect from each payer: an organization, or a tenant without one. No payments are taken, and no tax is added."
     >
       <Toolbar>
         <Button icon={ChevronLeft} aria-label="Month before" onClick={() => setMonth(addMonths(month, -1))} />

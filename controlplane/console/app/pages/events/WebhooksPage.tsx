@@ -43,7 +43,7 @@ export function WebhooksPage(): ReactNode {
   return (
     <Page
       title="Webhooks"
-      description="Tessera sends this tenant's events to your web service, in signed HTTPS requests."
+      description="Send this tenant's events to your web service, in signed HTTPS requests."
       actions={
         <ButtonLink {...newLink} variant="primary">
           New webhook

@@ -3,6 +3,7 @@ import { LoaderCircle } from "lucide-react";
 import type { ReactNode } from "react";
 import { describeFailure } from "../../api/failure";
 import { visible } from "../../format/text";
+import { BrandingLinks } from "../../ui/BrandingLinks";
 import { Logo } from "../../ui/Logo";
 import { Notice } from "../../ui/Notice";
 import { useDocumentTitle } from "../../ui/Page";
@@ -30,6 +31,7 @@ export function Entrance({ title, description, footer, children }: Props): React
         {children}
       </div>
       {footer && <div className="flex flex-col items-center gap-3 text-center text-muted">{footer}</div>}
+      <BrandingLinks />
     </main>
   );
 }

@@ -7,6 +7,7 @@ import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
 import { Address, Entrance } from "./Entrance";
 import { NewPasswordField, PasswordField } from "./fields";
+import { TermsNotice } from "./TermsNotice";
 
 /** Asks for what a link needs beside its token, and uses it. */
 export function LinkForm({ token, link }: { token: string; link: LinkDescription }): ReactNode {
@@ -38,6 +39,7 @@ export function LinkForm({ token, link }: { token: string; link: LinkDescription
         {link.needs === "new_password" && <NewPasswordField autoFocus={link.account_exists} {...bind("password")} />}
         {link.needs === "current_password" && <PasswordField autoFocus {...bind("password")} />}
       </Form>
+      {!link.account_exists && <TermsNotice />}
     </Entrance>
   );
 }

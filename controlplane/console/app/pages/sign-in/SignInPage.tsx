@@ -1,6 +1,7 @@
 import { Link, useRouter } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useState } from "react";
 import type { SignInOptions } from "tessera-sdk";
+import { useBranding } from "../../api/branding";
 import { changeCaller, useCallerRead } from "../../api/caller";
 import { newClient } from "../../api/client";
 import { type Search, searchLink, useSearchParam } from "../../api/search";
@@ -52,11 +53,12 @@ function WayLink({ way, children }: { way: Search; children: string }): ReactNod
 
 function PasswordSignIn({ options, next }: { options: SignInOptions; next: string | undefined }): ReactNode {
   const [draft, bind] = useDraft({ email: "", password: "" });
+  const product = useBranding()?.product_name;
   const footer = (
     <>
       {options.sign_up && (
         <p>
-          New to Tessera?{" "}
+          {product && `New to ${product}?`}{" "}
           <Link to="/sign-up" className="link">
             Create an account
           </Link>

@@ -10,6 +10,7 @@ import { AddressField } from "./fields";
 import { MailSent } from "./MailSent";
 import { OriginNotice } from "./OriginNotice";
 import { Or, ProviderButtons } from "./ProviderButtons";
+import { TermsNotice } from "./TermsNotice";
 
 export function SignUpPage(): ReactNode {
   const read = useSignInOptions();
@@ -61,6 +62,7 @@ export function SignUpPage(): ReactNode {
       <Loaded read={read} skeleton={<Skeleton className="h-46" />}>
         {ways}
       </Loaded>
+      <TermsNotice />
     </Entrance>
   );
 }

@@ -61,7 +61,7 @@ export function Explain({ clientId }: { clientId?: string }): ReactNode {
         ) : (
           <Card>
             <Empty icon={Route} title="Name the message that did not arrive">
-              Tessera follows its way through policies, limits, subscriptions and the queue, and says where it would
+              This check follows its way through policies, limits, subscriptions and the queue, and says where it would
               stop and what to do. Nothing is published.
             </Empty>
           </Card>

@@ -45,7 +45,7 @@ export function NewProviderPanel({ onClose }: { onClose: () => void }): ReactNod
           onChange={setName}
         />
         {origin && (
-          <Notice title="Register Tessera at the provider with this redirect URI">
+          <Notice title="Register an application at the provider with this redirect URI">
             <Copyable text={`${origin}/console/login/oidc/${name || "SHORT-NAME"}`} wraps />
           </Notice>
         )}
