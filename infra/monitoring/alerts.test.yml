@@ -137,6 +137,31 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'tessera_mail_delay_seconds{instance="a"}', values: "0+60x40" }
+      - { series: 'tessera_mail_delay_seconds{instance="b"}', values: "300x40" }
+      - { series: 'tessera_mail_attempts_total{instance="a", outcome="deferred"}', values: "0+1x40" }
+      # Another control plane sends mail for the first 20 minutes.
+      - { series: 'tessera_mail_attempts_total{instance="b", outcome="sent"}', values: "0+1x20 20x20" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 30m
+        exp_samples: []
+      - expr: *fired
+        eval_time: 37m
+        exp_samples: [{ labels: '{alertname="TesseraMailStalled", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_mail_attempts_total{instance="a", outcome="expired"}', values: "0 1x30" }
+      - { series: 'tessera_mail_attempts_total{instance="b", outcome="expired"}', values: "3x30" }
+      - { series: 'tessera_mail_attempts_total{instance="b", outcome="rejected"}', values: "0 1x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="TesseraMailExpired", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'tessera_backup_age_seconds{instance="a"}', values: "129601+60x30" }
       - { series: 'tessera_backup_age_seconds{instance="b"}', values: "86400+60x30" }
     promql_expr_test:

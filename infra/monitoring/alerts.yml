@@ -87,6 +87,22 @@ groups:
           summary: A month has ended more than two days ago, and its invoices are not closed.
           runbook: docs/alerts.md#tesserainvoiceslate
 
+      # All control planes share the queue. While one of them sends, what waits concerns only single recipients.
+      - alert: TesseraMailStalled
+        expr: tessera_mail_delay_seconds > 600 unless on () increase(tessera_mail_attempts_total{outcome="sent"}[10m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Mail has waited for 15 minutes, and none was sent in that time.
+          runbook: docs/alerts.md#tesseramailstalled
+
+      - alert: TesseraMailExpired
+        expr: increase(tessera_mail_attempts_total{outcome="expired"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A mail was dropped, because the SMTP server did not accept it in time.
+          runbook: docs/alerts.md#tesseramailexpired
+
       - alert: TesseraBackupOld
         expr: tessera_backup_age_seconds > 36 * 3600
         for: 5m
