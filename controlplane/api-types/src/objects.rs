@@ -215,7 +215,8 @@ object! {
     LoginWebhookPut =>
     /// A web service that decides who may connect.
     LoginWebhook {
-        /// Its address: `https://…`
+        /// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+        /// query. Writing that form back keeps the address.
         url: String,
         /// How long an answer holds that allows a login: up to 86,400; 60 if it is absent.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -245,7 +246,8 @@ object! {
     EventWebhookPut =>
     /// A web service that gets the tenant's events.
     EventWebhook {
-        /// Its address: `https://…`
+        /// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+        /// query. Writing that form back keeps the address.
         url: String,
         /// The types of events that it gets; all if there are none.
         #[serde(default)]

@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use serde_json::{Map, Value};
 
 use crate::scope::Scope;
+use crate::secret_url;
 
 /// Longest state of a resource in an entry, in bytes of JSON.
 pub const STATE_BYTES_MAX: usize = 16 * 1024;
@@ -93,7 +94,11 @@ fn redacted(
         } else if name == "url" || name.ends_with("_url") {
             let former = former.and_then(|former| former.get(name)?.as_str());
             if let Value::String(url) = value {
-                *url = redacted_url(url, former.is_some_and(|former| former != url));
+                *url = if former.is_some_and(|former| former != url) {
+                    secret_url::redacted_as_changed(url)
+                } else {
+                    secret_url::redacted(url)
+                };
             }
         }
     }
@@ -104,25 +109,6 @@ fn remove_secret_key_members(key_set: &mut Value) {
     let keys = key_set.get_mut("keys").and_then(Value::as_array_mut);
     for key in keys.into_iter().flatten().filter_map(Value::as_object_mut) {
         key.retain(|name, _| !SECRET_KEY_MEMBERS.contains(&name.as_str()));
-    }
-}
-
-/// Keeps the scheme, the host and the port. Many services take their secret in the path or the query of a webhook's URL.
-fn redacted_url(url: &str, has_changed: bool) -> String {
-    let mark = if has_changed {
-        "[redacted, changed]"
-    } else {
-        "[redacted]"
-    };
-    let Some((scheme @ ("http" | "https"), rest)) = url.split_once("://") else {
-        return mark.to_owned();
-    };
-    let authority = rest.split(['/', '\\', '?', '#']).next().unwrap_or_default();
-    let host = authority.rsplit('@').next().unwrap_or_default();
-    if rest.trim_end_matches('/') == host {
-        url.to_owned()
-    } else {
-        format!("{scheme}://{host}/{mark}")
     }
 }
 

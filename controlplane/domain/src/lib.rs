@@ -65,6 +65,7 @@ pub mod role;
 pub mod roster;
 pub mod scope;
 pub mod seal;
+pub mod secret_url;
 pub mod secrets;
 pub mod setting;
 pub mod sign_up;

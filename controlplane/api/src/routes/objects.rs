@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tessera_api_types::{Ban, ErrorCode, ObjectInfo, PolicyRules};
 use tessera_domain::object_counts::ObjectCounts;
-use tessera_domain::{Scope, Violation};
+use tessera_domain::{Scope, Violation, secret_url};
 use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, TenantRow, Tx};
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{
@@ -27,10 +27,11 @@ use tessera_tenancy::{
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
+use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{Body, NoBody};
 use crate::list::{ListParams, Paging, unix_now};
-use crate::logins::SharedPolicies;
+use crate::logins::{SharedPolicies, check_url};
 use crate::outcome::{Audited, Outcome};
 use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
@@ -71,6 +72,20 @@ pub(crate) struct WriteContext<'a> {
     pub(crate) former: Option<&'a TenantObject>,
 }
 
+impl WriteContext<'_> {
+    /// The checked member `url` of a webhook.
+    fn webhook_url(&self, given: String) -> Result<String, Violation> {
+        let stored = match self.former {
+            Some(TenantObject::EventWebhook(former)) => Some(former.url.as_str()),
+            Some(TenantObject::LoginWebhook(former)) => Some(former.url.as_str()),
+            Some(_) | None => None,
+        };
+        let url = secret_url::given_or_kept("/url", given, stored)?;
+        check_url(self.app, "/url", &url)?;
+        Ok(url)
+    }
+}
+
 /// How an object is shown.
 #[derive(Clone, Copy)]
 pub(crate) struct ShowContext<'a> {
@@ -78,6 +93,8 @@ pub(crate) struct ShowContext<'a> {
     pub(crate) tenant: &'a TenantRow,
     /// Its secret is new, so its owner does not know it yet.
     pub(crate) has_new_secret: bool,
+    /// The caller may read it, but not change it.
+    is_for_viewer: bool,
 }
 
 impl<'a> ShowContext<'a> {
@@ -86,6 +103,23 @@ impl<'a> ShowContext<'a> {
             policies,
             tenant,
             has_new_secret: false,
+            is_for_viewer: false,
+        }
+    }
+
+    fn for_reader<T: ObjectResource>(mut self, caller: &Caller) -> Self {
+        self.is_for_viewer = caller
+            .require_in_tenant(self.tenant, T::WRITE.into())
+            .is_err();
+        self
+    }
+
+    /// The member `url` of a webhook. Whoever knows it whole may be able to post to the receiver.
+    fn webhook_url(&self, url: String) -> String {
+        if self.is_for_viewer {
+            secret_url::redacted(&url)
+        } else {
+            url
         }
     }
 
@@ -119,7 +153,7 @@ pub(crate) async fn list<T: ObjectResource>(
         .await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext::new(&policies, &tenant);
+    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller);
     let name = |row: &ObjectRow| row.object.name().to_string();
     let page = paging.page(rows, name, |row| show::<T>(row, &how));
     Ok(Json(page).into_response())
@@ -134,7 +168,7 @@ pub(crate) async fn get<T: ObjectResource>(
     let row = found::<T>(&mut tx, tenant.id, name).await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext::new(&policies, &tenant);
+    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller);
     Ok(with_etag(row.revision, show::<T>(row, &how)))
 }
 

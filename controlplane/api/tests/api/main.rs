@@ -76,5 +76,6 @@ mod streams;
 mod tenants;
 mod tokens;
 mod usage;
+mod webhook_urls;
 mod webhooks;
 mod write_budgets;

@@ -15,7 +15,6 @@ use super::{
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::handler::routes;
-use crate::logins::check_url;
 use crate::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
@@ -45,11 +44,11 @@ impl ObjectResource for EventWebhook {
     const WRITE: Scope = Scope::TenantsWrite;
 
     fn object(
-        put: Self::Put,
+        mut put: Self::Put,
         name: ObjectName,
         at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
-        check_url(at.app, "/url", &put.url)?;
+        put.url = at.webhook_url(put.url)?;
         object::check_events("/events", &put.events)?;
         let webhook = TenantObject::EventWebhook(stored::EventWebhook {
             name,
@@ -77,7 +76,7 @@ impl ObjectResource for EventWebhook {
             return None;
         };
         let mut put = EventWebhookPut::default();
-        put.url = object.url;
+        put.url = how.webhook_url(object.url);
         put.events = object.events;
         put.format = Some(match object.format {
             stored::WebhookFormat::Batch => WebhookFormat::Batch,

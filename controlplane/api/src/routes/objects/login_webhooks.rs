@@ -13,7 +13,7 @@ use super::{
 use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::handler::routes;
-use crate::logins::{PolicyChoice, check_url};
+use crate::logins::PolicyChoice;
 use crate::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
@@ -41,11 +41,11 @@ impl ObjectResource for LoginWebhook {
     const WORD: &'static str = "login webhook";
 
     fn object(
-        put: Self::Put,
+        mut put: Self::Put,
         name: ObjectName,
         at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
-        check_url(at.app, "/url", &put.url)?;
+        put.url = at.webhook_url(put.url)?;
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         Ok(TenantObject::LoginWebhook(stored::LoginWebhook {
@@ -62,7 +62,7 @@ impl ObjectResource for LoginWebhook {
             return None;
         };
         let mut put = LoginWebhookPut::default();
-        put.url = object.url;
+        put.url = how.webhook_url(object.url);
         put.cache_seconds = Some(object.cache_seconds);
         (put.policy, put.policy_name) = how.policy(&object.policy);
         let mut shown = Self::new(info, put);
