@@ -20,6 +20,7 @@ use crate::audit_sampling::AuditSampling;
 use crate::contract::Contract;
 use crate::device_secret_key::DeviceSecretKey;
 use crate::event_feeds::EventFeeds;
+use crate::fair_permits::{FairPermits, Sharing};
 use crate::mail::Mailer;
 use crate::metrics::{MailAttempts, PropagationTimes};
 use crate::oidc::OidcClient;
@@ -29,13 +30,12 @@ use crate::permits::REQUESTS_MAX;
 use crate::public_url::PublicUrl;
 use crate::push_source::StoreSource;
 use crate::request_rates::RequestRates;
-use crate::tenant_permits::TenantPermits;
 
 /// Passwords of devices that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;
 /// CSV files that are sent at once.
 pub(crate) const EXPORTS_MAX: usize = 32;
-/// Streams of events at once: of one tenant, and of all.
+/// Streams of events at once: of one tenant or of a whole organization, and of all.
 const EVENT_STREAMS_MAX: (usize, usize) = (10, 200);
 /// The same for tests of webhooks. Each holds one of the requests to nodes for as long as its webhook takes.
 const WEBHOOK_TESTS_MAX: (usize, usize) = (1, 8);
@@ -43,6 +43,12 @@ const WEBHOOK_TESTS_MAX: (usize, usize) = (1, 8);
 const TRACES_MAX: (usize, usize) = (2, 32);
 /// The same for previews of policies.
 const PREVIEWS_MAX: (usize, usize) = (1, 8);
+/// Event logs that the streams of all organizations read at once: a quarter of the requests to nodes.
+const ORGANIZATION_LOG_READS_MAX: usize = 16;
+/// The same for the streams of tenants.
+const TENANT_LOG_READS_MAX: usize = 24;
+/// Streams whose caller is checked again at once. So a slow database delays these checks, and they keep no request waiting.
+const CALLER_CHECKS_MAX: usize = 2;
 /// Streams to nodes at once.
 pub(crate) const STREAMS_MAX: usize = 1_024;
 /// Work on the database that fails for this time is logged. An outage of the whole database is noticed sooner.
@@ -82,11 +88,16 @@ pub(crate) struct App {
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
-    pub(crate) event_streams: TenantPermits,
+    /// The part of `exports` that is about one tenant or organization.
+    pub(crate) export_shares: FairPermits,
+    pub(crate) event_streams: FairPermits,
     pub(crate) event_feeds: EventFeeds,
-    pub(crate) webhook_tests: TenantPermits,
-    pub(crate) traces: TenantPermits,
-    pub(crate) previews: TenantPermits,
+    pub(crate) organization_log_reads: Semaphore,
+    pub(crate) tenant_log_reads: Semaphore,
+    pub(crate) caller_checks: Semaphore,
+    pub(crate) webhook_tests: FairPermits,
+    pub(crate) traces: FairPermits,
+    pub(crate) previews: FairPermits,
     pub(crate) password_hashing: PasswordHashing,
     /// Transactions of visitors at once: a quarter of the connections to the database.
     pub(crate) visitor_connections: Semaphore,
@@ -144,19 +155,23 @@ impl App {
             request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
-            event_streams: TenantPermits::new(
-                "event streams",
-                EVENT_STREAMS_MAX.0,
-                EVENT_STREAMS_MAX.1,
+            export_shares: FairPermits::new(
+                "exports",
+                (EXPORTS_MAX, EXPORTS_MAX),
+                Sharing::LeaveRoom,
             ),
+            event_streams: FairPermits::new("event streams", EVENT_STREAMS_MAX, Sharing::Preempt),
             event_feeds: EventFeeds::default(),
-            webhook_tests: TenantPermits::new(
+            organization_log_reads: Semaphore::new(ORGANIZATION_LOG_READS_MAX),
+            tenant_log_reads: Semaphore::new(TENANT_LOG_READS_MAX),
+            caller_checks: Semaphore::new(CALLER_CHECKS_MAX),
+            webhook_tests: FairPermits::new(
                 "tests of webhooks",
-                WEBHOOK_TESTS_MAX.0,
-                WEBHOOK_TESTS_MAX.1,
+                WEBHOOK_TESTS_MAX,
+                Sharing::LeaveRoom,
             ),
-            traces: TenantPermits::new("traces", TRACES_MAX.0, TRACES_MAX.1),
-            previews: TenantPermits::new("previews", PREVIEWS_MAX.0, PREVIEWS_MAX.1),
+            traces: FairPermits::new("traces", TRACES_MAX, Sharing::LeaveRoom),
+            previews: FairPermits::new("previews", PREVIEWS_MAX, Sharing::LeaveRoom),
             password_hashing: PasswordHashing::new(cores),
             visitor_connections: Semaphore::new((connections / 4).max(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),

@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::app::{App, EXPORTS_MAX};
 use crate::error::ApiError;
 use crate::permits::RequestPermits;
+use crate::request_log::RequestSubject;
 
 /// Rows of one file at most.
 pub(crate) const ROWS_MAX: u32 = 100_000;
@@ -90,6 +91,7 @@ pub(crate) fn check_row_count(rows: u64) -> Result<(), ApiError> {
 pub(crate) struct CsvExport {
     app: Arc<App>,
     permits: RequestPermits,
+    about: RequestSubject,
 }
 
 /// What the task of an export hands to its connection.
@@ -106,6 +108,7 @@ impl FromRequestParts<Arc<App>> for CsvExport {
         let export = permits.map(|permits| Self {
             app: app.clone(),
             permits,
+            about: parts.extensions.get().cloned().unwrap_or_default(),
         });
         std::future::ready(export.ok_or_else(ApiError::internal)).await
     }
@@ -119,7 +122,15 @@ impl CsvExport {
         columns: &[&str],
         pages: impl Stream<Item = Result<Vec<Row>, ApiError>> + Send + 'static,
     ) -> Result<Response, ApiError> {
-        let Self { app, permits } = self;
+        let Self {
+            app,
+            permits,
+            about,
+        } = self;
+        let share = about
+            .holder()
+            .map(|holder| app.export_shares.try_acquire(holder))
+            .transpose()?;
         let of_all = app.exports.clone().try_acquire_owned().map_err(|_none| {
             let detail = format!("{EXPORTS_MAX} CSV files are being sent already");
             ApiError::new(ErrorCode::Overloaded, detail)
@@ -127,14 +138,14 @@ impl CsvExport {
         let mut pages = pages.boxed().fuse().boxed();
         let mut first = vec![columns.iter().map(Cell::text).collect()];
         first.extend(pages.try_next().await?.unwrap_or_default());
-        // With it, one customer cannot take all permits for exports.
+        // An export counts as one of its caller's requests until it ends.
         let of_customer = permits.take_of_customer();
         let (sender, receiver) = mpsc::channel(1);
         let (exports, stopping) = (app.exports.clone(), app.stopping.clone());
         app.tasks.spawn(async move {
             let sending = timeout(EXPORT_LIMIT, send(first, pages, sender, exports));
             stopping.run_until_cancelled(sending).await;
-            drop((of_all, of_customer));
+            drop((of_all, of_customer, share));
         });
         let disposition = format!("attachment; filename=\"{name}.csv\"");
         let headers = [

@@ -25,7 +25,7 @@ use crate::read_events::ReadEvents;
 use crate::sse::Frame;
 
 /// How often a feed asks for new events, and how long a request that has failed waits.
-const POLL_EVERY: Duration = Duration::from_secs(1);
+pub(crate) const POLL_EVERY: Duration = Duration::from_secs(1);
 
 /// One stream.
 struct Follower {
@@ -84,10 +84,7 @@ async fn poll(
         }
         let began = Instant::now();
         due = began + POLL_EVERY;
-        match app
-            .read_events(tenant, page_after(from, EventFilter::default()))
-            .await
-        {
+        match read_in_turn(&app, tenant, page_after(from, EventFilter::default())).await {
             Ok(read) if read.next > from => {
                 if read.more {
                     due = Instant::now() + began.elapsed();
@@ -104,7 +101,17 @@ async fn poll(
     }
 }
 
-const fn page_after(from: EventCursor, filter: EventFilter) -> EventQuery {
+/// Without turns, the streams of one customer could take all requests to nodes while those are slow.
+async fn read_in_turn(
+    app: &App,
+    tenant: TenantId,
+    query: EventQuery,
+) -> Result<ReadEvents, ApiError> {
+    let _permit = app.tenant_log_reads.acquire().await;
+    app.read_events(tenant, query).await
+}
+
+pub(crate) const fn page_after(from: EventCursor, filter: EventFilter) -> EventQuery {
     EventQuery {
         from: Some(from),
         newest_first: false,
@@ -140,7 +147,7 @@ impl Follower {
             page_after(self.position, self.filter.clone()),
             Instant::now(),
         );
-        match self.app.read_events(self.tenant, query).await {
+        match read_in_turn(&self.app, self.tenant, query).await {
             Ok(read) if read.next > self.position => {
                 // So a long way back leaves the nodes to others for half of the time.
                 sleep(began.elapsed()).await;

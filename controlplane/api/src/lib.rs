@@ -7,7 +7,7 @@
 //! - `edge`: what happens to every request: its id, its bounds, and how a refusal is written.
 //! - `request_log`: the log line and the span of each request. `metrics`: the pages for Prometheus.
 //! - `permits`, `request_rates`: how many requests are handled at once, and how many a customer may make.
-//!   `tenant_permits`: how many streams and other long requests a tenant may have at once.
+//!   `fair_permits`: how many streams and other long requests a customer may have at once.
 //! - `json`, `extract`: strict bodies, parameters and paths; `contract`: what the document says of them.
 //! - `caller`: who is calling, and what it may do. `visible`: the tenant or organization that its path names.
 //!   `references`: the organization or plan that its body names.
@@ -16,7 +16,8 @@
 //! - `passwords`, `password_hashing`, `links`, `members`: what the routes of people share.
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `event_requests`: reads a tenant's event log on its nodes, and `read_events` is one page of it. `event_streams` follows
-//!   the log, through the tenant's entry in `event_feeds`.
+//!   the log, through the tenant's entry in `event_feeds`. `organization_streams` follows all logs of an organization, from
+//!   an `organization_cursor`.
 //! - `write`: one write: authority, idempotency, transaction, waiting for the nodes. `outcome` is what
 //!   it came to, `precondition` what its caller has read. `read`: one read.
 //! - `audit`: writes the entries of the audit log. `csv`: sends a table as a file. `sse`: sends a stream.
@@ -73,6 +74,7 @@ mod event_feeds;
 mod event_requests;
 mod event_streams;
 mod extract;
+mod fair_permits;
 mod filters;
 mod forwarding;
 mod handler;
@@ -87,6 +89,8 @@ mod members;
 mod metrics;
 mod node_requests;
 mod oidc;
+mod organization_cursor;
+mod organization_streams;
 mod outcome;
 mod password_hashing;
 mod passwords;
@@ -115,7 +119,6 @@ mod spend_events;
 mod spend_job;
 mod sse;
 mod stored;
-mod tenant_permits;
 mod upgrade;
 mod user_session;
 mod visible;

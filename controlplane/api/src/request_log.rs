@@ -14,6 +14,7 @@ use tracing::Span;
 use tracing::field::Empty;
 use tracing_opentelemetry::OpenTelemetrySpanExt as _;
 
+use crate::fair_permits::Holder;
 use crate::metrics::RequestTimes;
 
 /// How the paths begin that only nodes call, each about once a second.
@@ -35,6 +36,7 @@ pub(crate) struct RequestSubject(Arc<SubjectFields>);
 struct SubjectFields {
     origin: RequestOrigin,
     tenant: OnceLock<TenantId>,
+    holder: OnceLock<Holder>,
     actor: OnceLock<Actor>,
     name_in_path: OnceLock<String>,
     answered: OnceLock<Object>,
@@ -73,6 +75,16 @@ impl RequestSubject {
     /// The tenant that the path or the body names, once it was found.
     pub(crate) fn tenant(&self, id: TenantId) {
         self.0.tenant.get_or_init(|| id);
+    }
+
+    /// The tenant or organization that the path names, once the caller was admitted to it.
+    pub(crate) fn set_holder(&self, holder: Holder) {
+        self.0.holder.get_or_init(|| holder);
+    }
+
+    /// Whose share of lasting work the request takes; `None` if it is about the whole platform.
+    pub(crate) fn holder(&self) -> Option<Holder> {
+        self.0.holder.get().copied()
     }
 
     /// The key or the user that calls, once it was verified.

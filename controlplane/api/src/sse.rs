@@ -1,6 +1,6 @@
 //! Sends a stream of server-sent events (SSE).
 //!
-//! A stream outlives its route, so it holds none of the permits for requests, but a [`TenantPermit`]. A task of its own
+//! A stream outlives its route, so it holds none of the permits for requests, but a [`FairPermit`]. A task of its own
 //! writes it: so the caller is checked again, and the permit is given back, also if the reader takes nothing.
 
 use std::convert::Infallible;
@@ -17,7 +17,6 @@ use futures_util::{Stream, StreamExt as _};
 use serde::Serialize;
 use tessera_api_types::Problem;
 use tessera_domain::Scope;
-use tessera_tenancy::TenantId;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
@@ -25,14 +24,14 @@ use crate::app::App;
 use crate::caller::authenticate;
 use crate::error::ApiError;
 use crate::extract::single;
+use crate::fair_permits::{FairPermit, Holder};
 use crate::request_log::RequestSubject;
-use crate::tenant_permits::TenantPermit;
-use crate::visible::open_tenant;
+use crate::visible::{open_organization, open_tenant_uncounted};
 
 /// After this time without a frame, a comment is sent. It keeps proxies from closing the connection.
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(15);
 /// How often the caller is checked again.
-const CHECK_EVERY: Duration = Duration::from_secs(30);
+const CHECK_EVERY: Duration = Duration::from_secs(5);
 /// How long a reader may take to make room for a frame.
 const FRAME_LIMIT: Duration = Duration::from_secs(30);
 /// Frames that wait for the connection.
@@ -95,20 +94,21 @@ impl Sse {
         single(&self.request, name)
     }
 
-    /// Responds with the frames, for as long as the caller has this scope in the tenant. An error is the last frame.
+    /// Responds with the frames, for as long as the caller has this scope in the tenant or organization. An error is the
+    /// last frame. A stream whose permit is preempted just ends, so that its reader resumes it.
     pub(crate) fn respond(
         self,
-        tenant: TenantId,
+        holder: Holder,
         scope: Scope,
-        permit: TenantPermit,
+        permit: FairPermit,
         frames: BoxStream<'static, Result<Frame, ApiError>>,
     ) -> Response {
         let (sender, mut receiver) = mpsc::channel(FRAMES_QUEUED_MAX);
         let (tasks, stopping) = (self.app.tasks.clone(), self.app.stopping.clone());
         tasks.spawn(async move {
-            let refused = first_refusal(|| self.check_caller(tenant, scope));
+            let refused = first_refusal(|| self.check_caller(holder, scope));
             let sending = stopping.run_until_cancelled(send(frames, refused, &sender));
-            if let Some(Err(error)) = Box::pin(sending).await {
+            if let Some(Err(error)) = permit.run(Box::pin(sending)).await.flatten() {
                 let last = Frame::problem(&self.problem(&error));
                 let sending = sender.send_timeout(last, FRAME_LIMIT);
                 stopping.run_until_cancelled(sending).await;
@@ -125,14 +125,26 @@ impl Sse {
         (headers, body).into_response()
     }
 
-    async fn check_caller(&self, tenant: TenantId, scope: Scope) -> Result<(), ApiError> {
+    async fn check_caller(&self, holder: Holder, scope: Scope) -> Result<(), ApiError> {
+        let _permit = self.app.caller_checks.acquire().await;
         let checking = async {
             let caller = authenticate(&mut self.request.clone(), &self.app).await?;
-            let (tx, _) =
-                open_tenant(&self.app, &caller, scope.into(), &tenant.to_string()).await?;
+            let (app, scopes) = (&self.app, scope.into());
+            let tx = match holder {
+                Holder::Tenant(id, _) => {
+                    open_tenant_uncounted(app, &caller, scopes, &id.to_string())
+                        .await?
+                        .0
+                }
+                Holder::Organization(id) => {
+                    open_organization(app, &caller, scopes, &id.to_string())
+                        .await?
+                        .0
+                }
+            };
             Ok(tx.commit().await?)
         };
-        let checked = timeout(self.app.database_limit, checking).await;
+        let checked = timeout(self.app.database_limit, Box::pin(checking)).await;
         checked.unwrap_or_else(|_| Err(ApiError::unavailable()))
     }
 
@@ -203,12 +215,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_silent_stream_has_heartbeats_until_its_caller_is_refused() {
         let deleted = ApiError::unauthenticated("the key was deleted");
-        let checks = RefCell::new([Ok(()), Err(ApiError::unavailable()), Err(deleted)].into_iter());
+        let passed = std::iter::repeat_n(Ok(()), 16);
+        let checks = RefCell::new(passed.chain([Err(ApiError::unavailable()), Err(deleted)]));
         let refused = first_refusal(|| ready(checks.borrow_mut().next().unwrap()));
         let ((sender, mut receiver), began) = (mpsc::channel(FRAMES_QUEUED_MAX), Instant::now());
         let error = send(stream::pending(), refused, &sender).await.unwrap_err();
         assert_eq!(error.refusal().code, ErrorCode::Unauthenticated);
-        assert_eq!(began.elapsed(), 3 * CHECK_EVERY);
+        assert_eq!(began.elapsed(), 18 * CHECK_EVERY);
         for _ in 0..5 {
             assert_eq!(receiver.try_recv(), Ok(Frame::heartbeat()));
         }

@@ -9,9 +9,26 @@ use tessera_tenancy::{OrganizationId, TenantSlug};
 use crate::app::App;
 use crate::caller::Caller;
 use crate::error::ApiError;
+use crate::fair_permits::Holder;
 
 /// Begins a transaction that sees only the tenant of this name, in which the caller has all these scopes.
 pub(crate) async fn open_tenant(
+    app: &App,
+    caller: &Caller,
+    scopes: Scopes,
+    name: &str,
+) -> Result<(Tx, TenantRow), ApiError> {
+    let (mut tx, tenant) = open_tenant_uncounted(app, caller, scopes, name).await?;
+    // A key of the tenant was counted when it was admitted.
+    if matches!(caller.reach, Reach::Organizations(_)) {
+        let head = app.hub.head().newest;
+        tx = app.request_rates.count_in(tx, head, tenant.id).await?;
+    }
+    Ok((tx, tenant))
+}
+
+/// The same for a check that the server makes by itself, which does not count for the tenant's rate of requests.
+pub(crate) async fn open_tenant_uncounted(
     app: &App,
     caller: &Caller,
     scopes: Scopes,
@@ -27,12 +44,8 @@ pub(crate) async fn open_tenant(
     caller.about.tenant(tenant.id);
     refuse_if_withheld(caller, tenant.organization)?;
     caller.require_in_tenant(&tenant, scopes)?;
+    caller.about.set_holder(Holder::from(&tenant));
     tx.set_view(View::Tenant(tenant.id)).await?;
-    // A key of the tenant was counted when it was admitted.
-    if matches!(caller.reach, Reach::Organizations(_)) {
-        let head = app.hub.head().newest;
-        tx = app.request_rates.count_in(tx, head, tenant.id).await?;
-    }
     Ok((tx, tenant))
 }
 
@@ -51,6 +64,9 @@ pub(crate) async fn open_organization(
     let organization = found.ok_or_else(|| caller.does_not_see("organization", name))?;
     refuse_if_withheld(caller, Some(organization.id))?;
     caller.require_in_organization(organization.id, scopes)?;
+    caller
+        .about
+        .set_holder(Holder::Organization(organization.id));
     tx.set_view(View::organization(organization.id)).await?;
     Ok((tx, organization))
 }

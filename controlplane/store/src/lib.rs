@@ -66,6 +66,7 @@ pub mod credential_writes;
 pub mod credentials;
 pub mod deletions;
 pub mod error;
+mod event_logs;
 pub mod forwarded;
 pub mod idempotency;
 pub mod identity_providers;

@@ -22,6 +22,7 @@ use tessera_tenancy::object::LOG_EVENT_TYPES;
 use tessera_tenancy::{ApiKeyId, CLIENT_ID_LEN_MAX, UserId};
 
 use super::schemas::event_cursor_schema;
+use crate::organization_cursor;
 use crate::resource::{named_schema, text_schema};
 
 /// The tags of operations that nodes do.
@@ -115,12 +116,22 @@ fn complete_parameters(method: &str, operation: &mut Value, path_parts: &BTreeMa
             continue;
         }
         let name = parameter["name"].as_str().unwrap_or_default();
-        let elsewhere = schema_of(name).filter(|_| parameter["in"] != "path");
+        let elsewhere = match (operation["operationId"].as_str(), name) {
+            (Some("stream_organization_events"), "after" | "Last-Event-ID") => {
+                Some(organization_cursor_schema())
+            }
+            _ => schema_of(name),
+        };
+        let elsewhere = elsewhere.filter(|_| parameter["in"] != "path");
         if let Some(schema) = elsewhere.or_else(|| path_parts.get(name).cloned()) {
             parameter["schema"] = schema;
         }
     }
     operation["parameters"] = parameters.into();
+}
+
+fn organization_cursor_schema() -> Value {
+    json!({"type": "string", "pattern": "^[0-9A-Za-z_-]+$", "maxLength": organization_cursor::TEXT_LEN_MAX})
 }
 
 /// The schema of a parameter that stands in no path. The same name means the same in every operation.

@@ -19,6 +19,7 @@ use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::event_requests::{parse_cursor, time_of, unexpected_response};
 use crate::extract::{At, Body, NoBody};
+use crate::fair_permits::Holder;
 use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
@@ -104,7 +105,7 @@ async fn test_event_webhook(
 ) -> Result<Response, ApiError> {
     idempotency_key(&parts)?;
     let (tenant, webhook) = find_webhook(&read, EventWebhook::WRITE, &tenant, &name).await?;
-    let permit = read.app.webhook_tests.try_acquire(tenant.id)?;
+    let permit = read.app.webhook_tests.try_acquire(Holder::from(&tenant))?;
     read.record_order(audit_of(&tenant, &name)).await?;
     // A caller that hangs up does not end the test on the node, so it must not free the permit.
     let app = read.app.clone();

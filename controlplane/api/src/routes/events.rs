@@ -1,4 +1,5 @@
-//! `/v1/tenants/{tenant}/events`: the tenant's event log, as a list and as a stream.
+//! `/v1/tenants/{tenant}/events`: the tenant's event log, as a list and as a stream. `/v1/organizations/{organization}/events`:
+//! the logs of all its tenants, as one stream.
 
 use axum::http::HeaderName;
 use axum::response::{IntoResponse, Json, Response};
@@ -15,8 +16,11 @@ use crate::error::ApiError;
 use crate::event_requests::{foreign_cursor, parse_cursor};
 use crate::event_streams::follow;
 use crate::extract::{At, Params};
+use crate::fair_permits::Holder;
 use crate::handler::routes;
 use crate::list::{ListParams, Paging};
+use crate::organization_cursor::OrganizationCursor;
+use crate::organization_streams::{OrganizationFollower, followed_tenants};
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::sse::Sse;
@@ -26,7 +30,8 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_events))
-        .routes(routes!(stream_events));
+        .routes(routes!(stream_events))
+        .routes(routes!(stream_organization_events));
     Resource::new(operations)
 }
 
@@ -117,7 +122,7 @@ async fn list_events(
 ///
 /// The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have left the
 /// log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in an event named
-/// `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already.
+/// `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its organization has its share.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/events/stream", tag = "events",
     params(("tenant" = String, Path, description = "Its id or slug"), EventStreamParams,
         ("Last-Event-ID" = Option<String>, Header, description = "The last `id` that was received. It overrides `after`")),
@@ -128,14 +133,13 @@ async fn stream_events(
     At(tenant): At<String>,
     Params(params): Params<EventStreamParams>,
 ) -> Result<Response, ApiError> {
-    let tenant = find_tenant(&read, Scope::EventsRead, &tenant).await?;
+    let (tx, row) = read.begin_tenant(Scope::EventsRead, &tenant).await?;
+    tx.commit().await?;
+    let (tenant, holder) = (row.id, Holder::from(&row));
     let filter = check_filter(params.event_type, params.client_id)?;
-    let (name, given) = match sse.header(&LAST_EVENT_ID)? {
-        Some(id) if !id.is_empty() => ("Last-Event-ID", Some(id)),
-        Some(_) | None => ("after", params.after.as_deref()),
-    };
+    let (name, given) = resumed_after(&sse, params.after.as_deref())?;
     let given = given.map(|text| parse_cursor(name, text)).transpose()?;
-    let permit = read.app.event_streams.try_acquire(tenant)?;
+    let permit = read.app.event_streams.try_acquire(holder)?;
     let end = read
         .app
         .read_events(tenant, EventQuery::default())
@@ -147,7 +151,57 @@ async fn stream_events(
         return Err(foreign_cursor(name));
     }
     let frames = follow(&read.app, tenant, filter, position, end);
-    Ok(sse.respond(tenant, Scope::EventsRead, permit, frames))
+    Ok(sse.respond(holder, Scope::EventsRead, permit, frames))
+}
+
+/// Follows the event logs of all tenants of an organization, as server-sent events.
+///
+/// It is resumed like the stream of a tenant, but has cursors of its own, which grow by 19 characters with each tenant. The
+/// `source` of an event names its tenant. Tenants without a log are left out, and one that gets a log later is followed from
+/// its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the organization has 10 such streams
+/// already, or its share of all streams.
+#[utoipa::path(get, path = "/v1/organizations/{organization}/events/stream", tag = "events",
+    params(("organization" = String, Path, description = "Its id or slug"), EventStreamParams,
+        ("Last-Event-ID" = Option<String>, Header, description = "The last `id` that was received. It overrides `after`")),
+    responses((status = 200, content_type = "text/event-stream", body = Event, description = "The events")))]
+async fn stream_organization_events(
+    read: Read,
+    sse: Sse,
+    At(organization): At<String>,
+    Params(params): Params<EventStreamParams>,
+) -> Result<Response, ApiError> {
+    let (tx, row) = read
+        .begin_organization(Scope::EventsRead, &organization)
+        .await?;
+    let tenants = followed_tenants(tx, row.id).await?;
+    let filter = check_filter(params.event_type, params.client_id)?;
+    let (name, given) = resumed_after(&sse, params.after.as_deref())?;
+    let foreign = || {
+        let detail =
+            format!("`{name}` is not a whole `cursor` from the stream of this organization");
+        ApiError::new(ErrorCode::InvalidCursor, detail)
+    };
+    let after = given
+        .map(|text| OrganizationCursor::parse(row.id, text).ok_or_else(foreign))
+        .transpose()?;
+    read.app.require_upgraded_nodes("a stream of events")?;
+    let holder = Holder::Organization(row.id);
+    let permit = read.app.event_streams.try_acquire(holder)?;
+    let frames = OrganizationFollower::new(read.app, row.id, &tenants, filter, after)
+        .open()
+        .await?;
+    Ok(sse.respond(holder, Scope::EventsRead, permit, frames))
+}
+
+/// The name under which the caller gives the cursor that a stream begins after, and its text.
+fn resumed_after<'a>(
+    sse: &'a Sse,
+    after: Option<&'a str>,
+) -> Result<(&'static str, Option<&'a str>), ApiError> {
+    Ok(match sse.header(&LAST_EVENT_ID)? {
+        Some(id) if !id.is_empty() => ("Last-Event-ID", Some(id)),
+        Some(_) | None => ("after", after),
+    })
 }
 
 fn check_filter(

@@ -4,14 +4,16 @@ use axum::http::request::Parts;
 use axum::response::Json;
 use tessera_api_types::{AffectedConnection, PolicyPreview, PolicyPut, SharedPolicy};
 use tessera_domain::{Scope, policy};
+use tessera_store::TenantRow;
 use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse, Preview, PreviewExample};
-use tessera_tenancy::{ObjectId, Statement, TenantId};
+use tessera_tenancy::{ObjectId, Statement};
 use tokio::time::timeout_at;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::found;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
+use crate::fair_permits::Holder;
 use crate::handler::routes;
 use crate::node_requests::{CollectedResponses, ONE_NODE_LIMIT};
 use crate::read::Read;
@@ -49,7 +51,10 @@ async fn preview_policy(
     let statements = body.value.statements.into_iter().map(Statement::from);
     let statements = policy::check_statements("/statements", statements.collect())?;
     read.app.require_upgraded_nodes("a preview")?;
-    let (permit, app) = (read.app.previews.try_acquire(tenant)?, read.app.clone());
+    let (permit, app) = (
+        read.app.previews.try_acquire(Holder::from(&tenant))?,
+        read.app.clone(),
+    );
     // A caller that hangs up does not end the work of the nodes, so it must not free the permit.
     let previewing = read.app.tasks.spawn(async move {
         let _permit = permit;
@@ -57,7 +62,7 @@ async fn preview_policy(
             DiagnosisRequest::Preview { policy, statements },
             ONE_NODE_LIMIT,
         );
-        app.request_diagnosis(tenant, request, preview_of).await
+        app.request_diagnosis(tenant.id, request, preview_of).await
     });
     let collected = previewing.await.map_err(|_| ApiError::internal())??;
     Ok(Json(shape(collected)))
@@ -67,11 +72,11 @@ async fn find_policy(
     read: &Read,
     tenant: &str,
     name: &str,
-) -> Result<(TenantId, ObjectId), ApiError> {
+) -> Result<(TenantRow, ObjectId), ApiError> {
     let (mut tx, tenant) = read.begin_tenant(Scope::CredentialsRead, tenant).await?;
     let policy = found::<SharedPolicy>(&mut tx, tenant.id, name).await?;
     tx.commit().await?;
-    Ok((tenant.id, policy.id))
+    Ok((tenant, policy.id))
 }
 
 fn preview_of(response: DiagnosisResponse) -> Option<Preview> {

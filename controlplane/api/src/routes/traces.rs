@@ -19,11 +19,11 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
 
-use super::clients::find_tenant;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::event_requests::time_of;
 use crate::extract::{At, Params};
+use crate::fair_permits::Holder;
 use crate::handler::routes;
 use crate::node_requests::{ALL_NODES_LIMIT, CollectedResponses};
 use crate::random::random_bytes;
@@ -68,12 +68,14 @@ async fn stream_trace(
     At(tenant): At<String>,
     Params(params): Params<TraceParams>,
 ) -> Result<Response, ApiError> {
-    let tenant = find_tenant(&read, Scope::MessagesRead, &tenant).await?;
+    let (tx, row) = read.begin_tenant(Scope::MessagesRead, &tenant).await?;
+    tx.commit().await?;
+    let (tenant, holder) = (row.id, Holder::from(&row));
     let seconds = params.seconds.unwrap_or(SECONDS_MAX);
     let subject = trace::check(params.client_id, params.filter, seconds)
         .map_err(|fault| ApiError::new(ErrorCode::InvalidParameter, fault))?;
     read.app.require_upgraded_nodes("a trace")?;
-    let permit = read.app.traces.try_acquire(tenant)?;
+    let permit = read.app.traces.try_acquire(holder)?;
     let (trace, now) = (NodeRequestId::from_bytes(random_bytes()?), Instant::now());
     let mut running = RunningTrace {
         app: read.app,
@@ -88,7 +90,7 @@ async fn stream_trace(
         .chain(stream::unfold(running, RunningTrace::next_frames))
         .flat_map(stream::iter)
         .chain(stream::iter([Frame::end()]));
-    Ok(sse.respond(tenant, Scope::MessagesRead, permit, frames.map(Ok).boxed()))
+    Ok(sse.respond(holder, Scope::MessagesRead, permit, frames.map(Ok).boxed()))
 }
 
 struct RunningTrace {

@@ -1,6 +1,7 @@
 //! Events, presence and the deliveries of webhooks, with nodes that have a log in memory.
 
 mod deliveries;
+mod organizations;
 
 use std::sync::{Arc, Mutex, MutexGuard};
 

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use anyhow::Context as _;
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
 use tessera_api_types::{Event, EventData};
-use tessera_sdk::rest::Client;
+use tessera_sdk::rest::{Client, EventStream};
 use tessera_tenancy::EventCursor;
 use tessera_tenancy::object::LOG_EVENT_TYPES;
 
@@ -26,6 +26,8 @@ pub(crate) struct EventsArgs {
 enum Action {
     /// Lists the last events, or the next ones after a cursor. The oldest is printed first.
     List {
+        /// The tenant's id or slug.
+        tenant: String,
         #[command(flatten)]
         wanted: Wanted,
         /// The most events that are shown.
@@ -34,6 +36,12 @@ enum Action {
     },
     /// Prints events as they happen, one on each line. If the connection breaks, it resumes and misses nothing.
     Follow {
+        /// The tenant's id or slug.
+        #[arg(required_unless_present = "organization")]
+        tenant: Option<String>,
+        /// Follows all tenants of the organization with this id or slug. Each line then begins with the id of its tenant.
+        #[arg(long, conflicts_with = "tenant")]
+        organization: Option<String>,
         #[command(flatten)]
         wanted: Wanted,
         /// Begins with the oldest event that the log has.
@@ -47,8 +55,6 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Wanted {
-    /// The tenant's id or slug.
-    tenant: String,
     /// Only those after the event with this cursor. `-o json` shows cursors.
     #[arg(long, value_name = "CURSOR")]
     after: Option<String>,
@@ -76,8 +82,14 @@ impl EventsArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
-            Action::List { wanted, limit } => list(&client, format, &wanted, limit).await,
+            Action::List {
+                tenant,
+                wanted,
+                limit,
+            } => list(&client, format, &tenant, &wanted, limit).await,
             Action::Follow {
+                tenant,
+                organization,
                 mut wanted,
                 all,
                 count,
@@ -85,19 +97,31 @@ impl EventsArgs {
                 if all {
                     wanted.after = Some(EventCursor::START.to_string());
                 }
-                follow(&client, format, &wanted, count).await
+                if let Some(name) = organization {
+                    let stream = filtered!(client.api().stream_organization_events(&name), wanted);
+                    return follow(stream, &name, format, count, line_with_tenant).await;
+                }
+                let name = tenant.context("name a tenant, or give --organization")?;
+                let stream = filtered!(client.api().stream_events(&name), wanted);
+                follow(stream, &name, format, count, line).await
             }
         }
     }
 }
 
-async fn list(client: &Client, format: Format, wanted: &Wanted, limit: u32) -> anyhow::Result<()> {
+async fn list(
+    client: &Client,
+    format: Format,
+    tenant: &str,
+    wanted: &Wanted,
+    limit: u32,
+) -> anyhow::Result<()> {
     let is_last = wanted.after.is_none();
-    let listing = filtered!(client.api().list_events(&wanted.tenant), wanted)
+    let listing = filtered!(client.api().list_events(tenant), wanted)
         .order(if is_last { "newest" } else { "oldest" })
         .page_limit(limit.min(PAGE_LIMIT_MAX));
     let events = listing.collect(limit as usize).await;
-    let mut events = events.with_context(|| format!("listing events of {}", wanted.tenant))?;
+    let mut events = events.with_context(|| format!("listing events of {tenant}"))?;
     if is_last {
         events.reverse();
     }
@@ -110,14 +134,14 @@ async fn list(client: &Client, format: Format, wanted: &Wanted, limit: u32) -> a
     })
 }
 
-async fn follow(
-    client: &Client,
+async fn follow<O>(
+    mut stream: EventStream<Event, O>,
+    name: &str,
     format: Format,
-    wanted: &Wanted,
     count: Option<u64>,
+    line_of: fn(&Event) -> String,
 ) -> anyhow::Result<()> {
-    let doing = || format!("following events of {}", wanted.tenant);
-    let mut stream = filtered!(client.api().stream_events(&wanted.tenant), wanted);
+    let doing = || format!("following events of {name}");
     stream.open().await.with_context(doing)?;
     note(&doing());
     for _ in 0..count.unwrap_or(u64::MAX) {
@@ -128,11 +152,20 @@ async fn follow(
         let Some(event) = next else { break };
         let line = match format {
             Format::Json => json_line(&event)?,
-            Format::Table => escape(&cells(&event).join("  ")),
+            Format::Table => escape(&line_of(&event)),
         };
         writeln!(io::stdout(), "{line}")?;
     }
     Ok(())
+}
+
+fn line(event: &Event) -> String {
+    cells(event).join("  ")
+}
+
+fn line_with_tenant(event: &Event) -> String {
+    let tenant = event.source.trim_start_matches("/tenants/");
+    format!("{tenant}  {}", line(event))
 }
 
 fn cells(event: &Event) -> [String; 4] {
