@@ -111,8 +111,10 @@ impl Auditor {
     /// For the request of a caller.
     pub(crate) fn of(caller: &Caller) -> Self {
         let mut auditor = Self::of_request(&caller.about, caller.actor, &caller.name);
-        auditor.origin.is_staff = caller.reach.is_platform();
-        auditor.memberships = caller.reach.memberships();
+        if caller.about.sponsor().is_none() {
+            auditor.origin.is_staff = caller.reach.is_platform();
+            auditor.memberships = caller.reach.memberships();
+        }
         auditor
     }
 
@@ -125,13 +127,18 @@ impl Auditor {
         }
     }
 
-    fn of_request(about: &RequestSubject, actor: Actor, name: &str) -> Self {
+    /// What staff do in the account of a user is theirs, and not the user's.
+    pub(crate) fn of_request(about: &RequestSubject, actor: Actor, name: &str) -> Self {
         let request = about.origin();
+        let (actor, name) = match about.sponsor() {
+            Some(sponsor) => (sponsor.actor, format!("{} as {name}", sponsor.name)),
+            None => (actor, name.to_owned()),
+        };
         Self {
             origin: AuditOrigin {
                 actor: Some(actor),
-                actor_name: Some(name.to_owned()),
-                is_staff: false,
+                actor_name: Some(name),
+                is_staff: about.sponsor().is_some(),
                 address: request.address.map(|address| address.to_string()),
                 request_id: Some(request.id),
             },
@@ -192,7 +199,7 @@ pub(crate) async fn record_for_user(
 ) -> Result<(), ApiError> {
     let mut auditor = Auditor::of_request(about, Actor::User(user.id), user.email.as_str());
     // In an organization, such a request only ever acts as a member.
-    auditor.origin.is_staff = user.platform_role.is_some() && audit.logs.is_none();
+    auditor.origin.is_staff |= user.platform_role.is_some() && audit.logs.is_none();
     let charge = Charge {
         owner: user
             .platform_role

@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use futures_util::FutureExt as _;
 use tessera_api_types::{ErrorCode, UnmetRequirement};
 use tessera_domain::{Actor, KeyOwner, Reach, Scope, Scopes};
-use tessera_store::{TenantRow, View};
+use tessera_store::{LinkCreator, TenantRow, View};
 use tessera_tenancy::{GeneratedSecret, OrganizationId, SecretKind, UserId};
 use time::OffsetDateTime;
 
@@ -68,6 +68,25 @@ impl Caller {
                 ErrorCode::Forbidden,
                 "this needs a user who has signed in; GET /v1/whoami describes an API key",
             )),
+        }
+    }
+
+    /// Who answers for the request: the sponsor of its session, or else the caller itself.
+    pub(crate) fn accountable(&self) -> Actor {
+        self.about
+            .sponsor()
+            .map_or(self.actor, |sponsor| sponsor.actor)
+    }
+
+    /// The caller as the creator of a link. `is_platform`: a role of the platform allows that.
+    pub(crate) fn link_creator(&self, is_platform: bool) -> LinkCreator {
+        let user = self.user().ok();
+        let is_plain_member = user.is_some() && !is_platform && self.about.sponsor().is_none();
+        LinkCreator {
+            user,
+            is_platform,
+            sponsor: (!is_plain_member).then(|| self.accountable()),
+            expires_at: self.expires_at,
         }
     }
 
@@ -239,6 +258,7 @@ pub(crate) async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller,
         let user = &signed_in.user;
         let mut caller = Caller::of_user(parts, user.id, user.email.to_string(), signed_in.reach());
         caller.unmet.clone_from(&signed_in.unmet);
+        caller.about.set_sponsor(signed_in.sponsor.as_ref());
         parts.extensions.insert(signed_in);
         return Ok(caller);
     }

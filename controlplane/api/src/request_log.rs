@@ -38,6 +38,7 @@ struct SubjectFields {
     tenant: OnceLock<TenantId>,
     holder: OnceLock<Holder>,
     actor: OnceLock<Actor>,
+    sponsor: OnceLock<Sponsor>,
     name_in_path: OnceLock<String>,
     answered: OnceLock<Object>,
 }
@@ -49,6 +50,13 @@ pub(crate) struct RequestOrigin {
     /// Its `operationId`; empty if the API document does not have it.
     pub(crate) operation: String,
     pub(crate) address: Option<IpAddr>,
+}
+
+/// The API key or the user of the platform whose sign-in link has opened a session of somebody else.
+#[derive(Debug, Clone)]
+pub(crate) struct Sponsor {
+    pub(crate) actor: Actor,
+    pub(crate) name: String,
 }
 
 /// What names the resource in an answer.
@@ -85,6 +93,17 @@ impl RequestSubject {
     /// Whose share of lasting work the request takes; `None` if it is about the whole platform.
     pub(crate) fn holder(&self) -> Option<Holder> {
         self.0.holder.get().copied()
+    }
+
+    /// Notes the sponsor of the session in which the request acts, if that has one.
+    pub(crate) fn set_sponsor(&self, sponsor: Option<&Sponsor>) {
+        if let Some(sponsor) = sponsor {
+            self.0.sponsor.get_or_init(|| sponsor.clone());
+        }
+    }
+
+    pub(crate) fn sponsor(&self) -> Option<&Sponsor> {
+        self.0.sponsor.get()
     }
 
     /// The key or the user that calls, once it was verified.

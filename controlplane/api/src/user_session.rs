@@ -13,6 +13,7 @@ use tessera_tenancy::{GeneratedSecret, SecretKind, ServerKey, UserSessionId};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::public_url::PublicUrl;
+use crate::request_log::Sponsor;
 use crate::sign_in_requirements::unmet_in;
 
 /// The name of the cookie, without its prefix.
@@ -26,6 +27,8 @@ pub(crate) struct SignedIn {
     pub(crate) session: UserSessionId,
     pub(crate) user: UserRow,
     pub(crate) facts: SessionFacts,
+    /// The sponsor of `facts`, with its name.
+    pub(crate) sponsor: Option<Sponsor>,
     /// Those that the session reaches.
     pub(crate) memberships: Vec<MembershipRow>,
     /// Why it lacks further roles of the user. One without an organization withholds the role of the platform.
@@ -113,10 +116,18 @@ impl SignedIn {
                 .iter()
                 .all(|unmet| unmet.organization != Some(one.organization))
         });
+        let sponsor = match facts.sponsor {
+            Some(actor) => Some(Sponsor {
+                actor,
+                name: tx.sponsor_name(actor).await?,
+            }),
+            None => None,
+        };
         Ok(Self {
             session,
             user,
             facts,
+            sponsor,
             memberships,
             unmet,
         })

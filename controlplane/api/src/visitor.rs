@@ -19,7 +19,7 @@ use tessera_tenancy::{SecretKind, UserId, UserSessionId};
 use tokio::time::timeout;
 
 use crate::app::App;
-use crate::audit::{Audit, record_for_user};
+use crate::audit::{Audit, Auditor, record_for_user};
 use crate::client_address::ClientAddress;
 use crate::error::ApiError;
 use crate::permits::RequestPermits;
@@ -143,13 +143,18 @@ impl Visitor {
             user_agent: self.user_agent(),
         };
         tx.create_user_session(&user, &new).await?;
+        let signed_in = SignedIn::read(tx, new.id, user.clone(), new.facts).await?;
+        self.about.set_sponsor(signed_in.sponsor.as_ref());
         self.record(tx, &user, Audit::of("sessions", new.id))
             .await?;
+        if signed_in.sponsor.is_some() {
+            self.record_staff_access(tx, &user).await?;
+        }
         let cookie = self
             .public_url
             .set_cookie(COOKIE, secret.expose(), user.session_age_max());
         Ok(OpenedSession {
-            signed_in: SignedIn::read(tx, new.id, user, new.facts).await?,
+            signed_in,
             cookie: Some(cookie),
         })
     }
@@ -163,6 +168,17 @@ impl Visitor {
     ) -> Result<(), ApiError> {
         self.about.actor(Actor::User(user.id));
         record_for_user(tx, &self.about, user, audit).await
+    }
+
+    /// Tells each organization of the user that staff have signed in. Otherwise staff who only read would leave no trace there.
+    async fn record_staff_access(&self, tx: &mut Tx, user: &UserRow) -> Result<(), ApiError> {
+        let auditor = Auditor::of_request(&self.about, Actor::User(user.id), user.email.as_str())
+            .for_operation("sign_in_as_member");
+        for membership in tx.memberships(user.id).await? {
+            let audit = Audit::of("members", &user.email).in_organization(membership.organization);
+            auditor.record(tx, audit).await?;
+        }
+        Ok(())
     }
 
     fn user_agent(&self) -> String {

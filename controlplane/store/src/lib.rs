@@ -92,6 +92,7 @@ pub mod reserved_slugs;
 pub mod restores;
 pub mod sign_up;
 pub mod snapshot;
+mod sponsors;
 pub mod store;
 pub mod tenants;
 pub mod unknown_tenants;

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use tessera_domain::user::{ACCOUNT_LINK_LIFETIME, INVITATION_LIFETIME, SIGN_UP_LINK_LIFETIME};
-use tessera_domain::{EmailAddress, MemberRole, Role};
+use tessera_domain::{Actor, EmailAddress, MemberRole, Role};
 use tessera_tenancy::{KeyId, LinkId, OrganizationId, SecretDigest, UserId};
 use time::OffsetDateTime;
 
 use crate::convert::{digest_bytes, id_bytes, parsed, unsigned};
 use crate::error::StoreError;
+use crate::sponsors;
 use crate::store::{STEP_ROWS_MAX, Tx};
 
 /// The advisory lock of the platform's roles and invitations, which have no common row to lock. It spells `invites`.
@@ -46,6 +47,10 @@ pub struct LinkCreator {
     pub user: Option<UserId>,
     /// Whether a role of the platform allows it.
     pub is_platform: bool,
+    /// The API key or the user of the platform that the link ends with.
+    pub sponsor: Option<Actor>,
+    /// When that key expires.
+    pub expires_at: Option<OffsetDateTime>,
 }
 
 /// What a new link is for.
@@ -76,6 +81,8 @@ pub struct LinkRow {
     pub is_mailed: bool,
     /// Whether somebody with a role of the platform made it.
     pub is_from_platform: bool,
+    /// The API key or the user of the platform that it ends with.
+    pub sponsor: Option<Actor>,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -98,6 +105,8 @@ struct Row {
     revision: i64,
     created_at: OffsetDateTime,
     expires_at: OffsetDateTime,
+    sponsor_key_id: Option<Vec<u8>>,
+    sponsor_user_id: Option<Vec<u8>>,
 }
 
 impl LinkPurpose {
@@ -116,6 +125,17 @@ impl LinkPurpose {
             Self::Invitation(role) => Some(*role),
             Self::PasswordReset(_) | Self::SignIn(_) | Self::SignUp { .. } => None,
         }
+    }
+}
+
+impl LinkRow {
+    /// The sponsor of the session that it opens. Only a sign-in link for somebody else passes its sponsor on: whoever uses
+    /// another link has the account's password.
+    pub fn session_sponsor(&self) -> Option<Actor> {
+        let LinkPurpose::SignIn(user) = self.purpose else {
+            return None;
+        };
+        self.sponsor.filter(|sponsor| *sponsor != Actor::User(user))
     }
 }
 
@@ -157,13 +177,15 @@ impl Tx {
         let role = request.purpose.invited_role();
         let organization = role.and_then(InvitedRole::organization);
         let created_by = request.created_by.and_then(|creator| creator.user);
+        let sponsor = request.created_by.and_then(|creator| creator.sponsor);
+        let (sponsor_key, sponsor_user) = sponsors::to_columns(sponsor.as_ref());
         let row = sqlx::query_as!(
             Row,
             r#"insert into links (link_id, key_id, digest, purpose, email, is_mailed, user_id, organization_id, role,
-                organization_name, created_by, is_from_platform, expires_at)
-            values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, now() + make_interval(secs => $13))
+                organization_name, created_by, is_from_platform, expires_at, sponsor_key_id, sponsor_user_id)
+            values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, least(now() + make_interval(secs => $13), $14), $15, $16)
             returning link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
-                is_from_platform, revision, created_at, expires_at"#,
+                is_from_platform, sponsor_key_id, sponsor_user_id, revision, created_at, expires_at"#,
             id.as_bytes(),
             key_id.as_str(),
             digest.as_bytes(),
@@ -176,7 +198,10 @@ impl Tx {
             organization_name,
             created_by.as_ref().map(|id| id.as_bytes().as_slice()),
             request.created_by.is_some_and(|creator| creator.is_platform),
-            request.purpose.lifetime().as_secs_f64()
+            request.purpose.lifetime().as_secs_f64(),
+            request.created_by.and_then(|creator| creator.expires_at),
+            sponsor_key,
+            sponsor_user
         )
         .fetch_one(&mut *self.sql)
         .await?;
@@ -188,7 +213,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
-                is_from_platform, revision, created_at, expires_at
+                is_from_platform, sponsor_key_id, sponsor_user_id, revision, created_at, expires_at
             from links where key_id = $1 and expires_at > now()"#,
             key_id.as_str()
         )
@@ -206,7 +231,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select link_id, digest, purpose, email, user_id, organization_id, role, organization_name, is_mailed,
-                is_from_platform, revision, created_at, expires_at
+                is_from_platform, sponsor_key_id, sponsor_user_id, revision, created_at, expires_at
             from links where (organization_id = $1 or ($1 is null and organization_id is null))
                 and purpose = 'invitation' and expires_at > now()
             order by email"#,
@@ -311,6 +336,7 @@ impl TryFrom<Row> for LinkRow {
             purpose,
             is_mailed: row.is_mailed,
             is_from_platform: row.is_from_platform,
+            sponsor: sponsors::from_columns(row.sponsor_key_id, row.sponsor_user_id)?,
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
             expires_at: row.expires_at,

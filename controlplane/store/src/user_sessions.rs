@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tessera_domain::Actor;
 use tessera_domain::user::{
     PLATFORM_SESSION_AGE_MAX, SESSION_AGE_MAX, SESSION_IDLE_MAX, SESSIONS_MAX,
 };
@@ -10,6 +11,7 @@ use time::OffsetDateTime;
 
 use crate::convert::{digest_bytes, id_bytes, signed};
 use crate::error::StoreError;
+use crate::sponsors;
 use crate::store::{STEP_ROWS_MAX, Tx};
 use crate::users::UserRow;
 
@@ -19,6 +21,8 @@ const USE_NOTED_EVERY: Duration = Duration::from_secs(60);
 /// How the user of a session has signed in. A session that another one approves gets a copy of all of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SessionFacts {
+    /// If set, the session is the staff's: this API key or user of the platform has made its sign-in link.
+    pub sponsor: Option<Actor>,
     /// If set, the identity provider of this organization has opened the session. It vouches for nothing else.
     pub only_organization: Option<OrganizationId>,
     /// The organizations at whose providers the user has signed in since the session began.
@@ -76,6 +80,8 @@ struct Row {
     created_at: OffsetDateTime,
     last_used_at: OffsetDateTime,
     expires_at: OffsetDateTime,
+    sponsor_key_id: Option<Vec<u8>>,
+    sponsor_user_id: Option<Vec<u8>>,
 }
 
 impl SessionFacts {
@@ -119,12 +125,13 @@ impl Tx {
             i64::from(SESSIONS_MAX - 1)
         ))
         .await?;
+        let (sponsor_key, sponsor_user) = sponsors::to_columns(new.facts.sponsor.as_ref());
         let provider_organization_ids = new.facts.provider_organization_ids();
         let statement = sqlx::query!(
             r#"insert into user_sessions
                 (user_session_id, user_id, key_id, digest, only_organization_id, address, user_agent, expires_at,
-                provider_organization_ids)
-            values ($1, $2, $3, $4, $5, $6, $7, now() + make_interval(secs => $8), $9)"#,
+                provider_organization_ids, sponsor_key_id, sponsor_user_id)
+            values ($1, $2, $3, $4, $5, $6, $7, now() + make_interval(secs => $8), $9, $10, $11)"#,
             new.id.as_bytes(),
             user.id.as_bytes(),
             new.key_id.as_str(),
@@ -136,7 +143,9 @@ impl Tx {
             new.address,
             new.user_agent,
             SESSION_IDLE_MAX.min(user.session_age_max()).as_secs_f64(),
-            &provider_organization_ids
+            &provider_organization_ids,
+            sponsor_key,
+            sponsor_user
         );
         self.run(statement).await.map(drop)
     }
@@ -149,7 +158,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select user_session_id, user_id, digest, only_organization_id, address, user_agent, created_at, last_used_at,
-                expires_at, provider_organization_ids
+                expires_at, sponsor_key_id, sponsor_user_id, provider_organization_ids
             from user_sessions where key_id = $1 and expires_at > now()"#,
             key_id.as_str()
         )
@@ -163,7 +172,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select user_session_id, user_id, digest, only_organization_id, address, user_agent, created_at, last_used_at,
-                expires_at, provider_organization_ids
+                expires_at, sponsor_key_id, sponsor_user_id, provider_organization_ids
             from user_sessions where user_id = $1 and expires_at > now() order by user_session_id"#,
             user.as_bytes()
         )
@@ -256,6 +265,7 @@ impl TryFrom<Row> for UserSessionRow {
             user: UserId::from_bytes(id_bytes(&row.user_id)?),
             digest: SecretDigest::from_bytes(digest_bytes(&row.digest)?),
             facts: SessionFacts {
+                sponsor: sponsors::from_columns(row.sponsor_key_id, row.sponsor_user_id)?,
                 only_organization: only_organization
                     .transpose()?
                     .map(OrganizationId::from_bytes),

@@ -251,6 +251,7 @@ async fn delete_organization_api_key(
 
 /// Deletes an API key of the platform: requests with it are refused from then on.
 ///
+/// Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created stay.
 /// The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 #[utoipa::path(delete, path = "/v1/platform/api-keys/{api_key}", tag = "api keys",
     params(("api_key" = String, Path, description = "Its id"), WriteParams,
@@ -306,7 +307,7 @@ impl KeyRequest {
             terms,
             key_id: secret.key_id(),
             digest: self.server_key.digest(secret.expose().as_bytes()),
-            created_by: Some(self.creator.actor),
+            created_by: Some(self.creator.accountable()),
         };
         let eviction = make_room(tx, owner).await?;
         let row = tx.create_api_key(&new).await?;

@@ -6,9 +6,7 @@ use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{ErrorCode, Invitation, InvitationCreate, Page, PlatformInvitationCreate};
 use tessera_domain::user::{INVITATION_MAILS, INVITATIONS_MAX, check_email};
 use tessera_domain::{EmailAddress, Scope};
-use tessera_store::{
-    InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow, OrganizationRow, Tx,
-};
+use tessera_store::{InvitedRole, LinkPurpose, LinkRequest, LinkRow, OrganizationRow, Tx};
 use tessera_tenancy::{LinkId, OrganizationId};
 use utoipa_axum::router::OpenApiRouter;
 
@@ -256,10 +254,7 @@ impl Inviter {
             email: self.email.clone(),
             purpose: LinkPurpose::Invitation(role),
             is_mailed: self.app.mailer.is_on() && !self.wants_link,
-            created_by: Some(LinkCreator {
-                user: self.caller.user().ok(),
-                is_platform: self.is_platform(role),
-            }),
+            created_by: Some(self.caller.link_creator(self.is_platform(role))),
         };
         let link = links::issue(tx, &self.app.server_key, request).await?;
         let mut invitation = shape::invitation(&link.row);

@@ -196,10 +196,13 @@ async fn count_and_find(
     finding.await
 }
 
-/// A session that reaches only one organization must not add a way to reach the whole account.
+/// A session that reaches only one organization must not add a way to reach the whole account. Nor must one of the staff:
+/// that way would outlast its sponsor, and hide them in the audit log.
 async fn signed_in_to_account(visitor: &Visitor) -> Result<Option<SignedIn>, ApiError> {
     let signed_in = visitor.signed_in().await?;
-    Ok(signed_in.filter(|signed_in| signed_in.facts.only_organization.is_none()))
+    Ok(signed_in.filter(|signed_in| {
+        signed_in.facts.only_organization.is_none() && signed_in.sponsor.is_none()
+    }))
 }
 
 fn begin_again(cause: &str) -> ApiError {

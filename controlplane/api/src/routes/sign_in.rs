@@ -64,6 +64,7 @@ async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, 
     responses((status = 204, description = "Signed out, now or before", headers(("Set-Cookie")))))]
 async fn sign_out(visitor: Visitor, _body: NoBody) -> Result<Response, ApiError> {
     if let Some(signed_in) = visitor.signed_in().await? {
+        visitor.about.set_sponsor(signed_in.sponsor.as_ref());
         let auditor = visitor.clone();
         let ending = visitor.transaction(|tx| {
             Box::pin(async move {

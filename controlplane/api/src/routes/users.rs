@@ -5,7 +5,7 @@ use serde_json::json;
 use tessera_api_types::{ErrorCode, Link, Page, User, UserPatch};
 use tessera_domain::user::{EMAIL_LEN_MAX, SESSIONS_MAX};
 use tessera_domain::{Actor, Role, Scope};
-use tessera_store::{LinkCreator, LinkPurpose, LinkRequest, Tx, UserRow};
+use tessera_store::{LinkPurpose, LinkRequest, Tx, UserRow};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -60,7 +60,7 @@ async fn get_user(read: Read, At(name): At<String>) -> Result<Response, ApiError
 
 /// Blocks or unblocks a user, or changes the user's role in the platform.
 ///
-/// A user who loses a role also loses the links that they have made with it.
+/// A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in links have opened.
 #[utoipa::path(patch, path = "/v1/platform/users/{user}", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -120,7 +120,7 @@ async fn create_password_reset_link(
 /// Creates a link that signs a user in without a password, and shows it here only.
 ///
 /// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one replaces the
-/// oldest.
+/// oldest. The audit log shows what the session does as done by the caller, and the session ends with the caller's key or role.
 #[utoipa::path(post, path = "/v1/platform/users/{user}/sign-in-link", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
     responses((status = 200, body = Link, description = "The link")))]
@@ -155,10 +155,7 @@ async fn create_account_link(
                     email: user.email,
                     purpose: purpose(user.id),
                     is_mailed: false,
-                    created_by: Some(LinkCreator {
-                        user: caller.user().ok(),
-                        is_platform: true,
-                    }),
+                    created_by: Some(caller.link_creator(true)),
                 };
                 let link = links::issue(tx, &app.server_key, request).await?;
                 let config = tx.config_revision().await?;
@@ -201,6 +198,9 @@ async fn revoke_what_is_lost(
 ) -> Result<(), ApiError> {
     if before.platform_role.is_some() && user.platform_role != before.platform_role {
         links::withdraw_invitation_of(tx, &user.email, None).await?;
+    }
+    if user.is_blocked || user.platform_role != before.platform_role {
+        tx.delete_sponsored_by(user.id).await?;
     }
     if user.is_blocked {
         tx.delete_user_sessions(user.id, None).await?;

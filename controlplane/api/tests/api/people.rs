@@ -4,6 +4,7 @@ mod account;
 mod links;
 mod members;
 mod sessions;
+mod sponsors;
 
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -189,6 +189,7 @@ async fn prove_account(
     body: &LinkUse,
 ) -> Result<Proof, ApiError> {
     if let Some(signed_in) = session_of(visitor, account).await? {
+        visitor.about.set_sponsor(signed_in.sponsor.as_ref());
         return Ok(Proof::Session(signed_in));
     }
     let password = body.password.as_ref().ok_or_else(account_exists)?;
@@ -261,9 +262,11 @@ async fn apply(
             SignedIn::read(tx, session, user, facts).await?,
         )),
         None => {
-            visitor
-                .open_session(tx, user.id, SessionFacts::default())
-                .await
+            let facts = SessionFacts {
+                sponsor: link.session_sponsor(),
+                ..SessionFacts::default()
+            };
+            visitor.open_session(tx, user.id, facts).await
         }
     }
 }
