@@ -79,7 +79,7 @@ pub struct NewApiKey {
     /// the platform.
     pub role: Role,
     /// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
-    /// also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    /// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scopes: Option<Vec<String>>,
     /// A time in the future from which it is refused.

@@ -6,7 +6,7 @@
 //! - [`page`]: [`Page`], a list with its cursor, and [`Applied`], how many nodes have applied a write.
 //! - [`tenant_details`]: tenants. [`reserved_slugs`]: the slugs of deleted ones.
 //! - [`organization_details`]: organizations. [`api_key_details`]: API keys, and who the caller is.
-//! - [`quota_details`]: quotas and plans.
+//! - [`quota_details`]: quotas and plans. [`plan_previews`]: what another plan would mean.
 //! - [`logins`]: the credentials of devices.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
 //! - [`clients`]: devices that are connected or have a stored session.
@@ -84,6 +84,7 @@ pub mod objects;
 pub mod operations;
 pub mod organization_details;
 pub mod page;
+pub mod plan_previews;
 pub mod platform;
 pub mod policies;
 pub mod policy_previews;
@@ -151,10 +152,11 @@ pub use objects::{
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{
     OrganizationDetails, OrganizationLimits, OrganizationLimitsPut, OrganizationPatch,
-    TenantOrganizationPut,
+    OrganizationSuspend, TenantOrganizationPut,
 };
 pub use organizations::{Organization, OrganizationCreate};
 pub use page::{Applied, Page, WriteAccepted};
+pub use plan_previews::{LoweredQuota, PlanPreview};
 pub use plans::{Plan, PlanLimit};
 pub use platform::{
     ConfigHead, ConfigStatus, Node, NodeData, NodeStatus, OlderSecrets, UnknownTenant,

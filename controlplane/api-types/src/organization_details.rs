@@ -5,7 +5,7 @@ use tessera_tenancy::{OrganizationId, PlanSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{DisplayName, OrganizationName, PlanName, PostalAddress, Slug};
+use crate::named::{DisplayName, OrganizationName, PlanName, PostalAddress, Reason, Slug};
 use crate::nulls::not_null;
 
 /// An organization.
@@ -27,13 +27,16 @@ pub struct OrganizationDetails {
     /// Its postal address for bills.
     #[serde(default)]
     pub billing_address: Option<String>,
+    /// Why the operator has suspended it; absent while it is active.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suspension_reason: Option<String>,
     /// The number in its `ETag`.
     pub revision: u64,
     /// When it was created.
     #[serde(with = "time::serde::rfc3339")]
     pub created_at: OffsetDateTime,
     /// In the answer to a write: the newest configuration revision. Nodes are not told of
-    /// organizations, so there is nothing to wait for.
+    /// organizations, so only a suspension and its end have something to wait for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_revision: Option<u64>,
 }
@@ -70,7 +73,7 @@ pub struct OrganizationLimits {
     pub tenants: Option<u64>,
     /// Members at most; null is unlimited.
     pub members: Option<u64>,
-    /// The plans that a new tenant may have.
+    /// The plans that it may choose for its tenants.
     #[schema(value_type = Vec<String>)]
     pub plans: Vec<PlanSlug>,
     /// The number in its `ETag`, which is that of the organization.
@@ -103,7 +106,7 @@ pub struct OrganizationLimitsPut {
     )]
     #[schema(value_type = Option<u64>)]
     pub members: Option<Option<u64>>,
-    /// The plans that a new tenant may have: only `free` unless given.
+    /// The plans that it may choose for its tenants: only `free` unless given.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -111,6 +114,17 @@ pub struct OrganizationLimitsPut {
     )]
     #[schema(value_type = Vec<PlanName>, required = false)]
     pub plans: Option<Vec<String>>,
+}
+
+/// `POST /v1/platform/organizations/{organization}/suspend`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"reason": "The invoice for March is overdue."})))]
+#[non_exhaustive]
+pub struct OrganizationSuspend {
+    /// Why, in words for the customer. 1 to 256 characters.
+    #[schema(value_type = Reason)]
+    pub reason: String,
 }
 
 /// `PUT /v1/platform/tenants/{tenant}/organization`

@@ -110,6 +110,8 @@ error_codes! {
         "The operator has not opened sign-up, or not to this domain. Ask for an invitation.";
     QuotaExceeded = "quota_exceeded", 403, "Quota exceeded",
         "The limit is reached. Delete some, or ask for a higher limit.";
+    Suspended = "suspended", 403, "Suspended",
+        "The operator has suspended the organization or the tenant. Ask the operator to resume it.";
     NotFound = "not_found", 404, "Not found",
         "Nothing that the caller may see has that name.";
     MethodNotAllowed = "method_not_allowed", 405, "Method not allowed",

@@ -158,7 +158,7 @@ pub struct PlanVersion {
     pub version: u64,
     /// What it grants: one row for every quota.
     pub limits: Vec<PlanLimit>,
-    /// Its prices, if it has any. Only the routes under `/v1/platform` show them.
+    /// Its prices, if it has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prices: Option<Prices>,
 }

@@ -73,6 +73,8 @@ pub struct TenantDetails {
 pub enum SuspensionCause {
     /// An operator has suspended it, or is restoring it.
     Operator,
+    /// An operator has suspended its organization, whose `suspension_reason` says why.
+    OrganizationSuspended,
     /// It has reached its own spend limit.
     SpendLimit,
     /// Its organization has reached its spend limit.

@@ -119,6 +119,7 @@ mod spend_events;
 mod spend_job;
 mod sse;
 mod stored;
+mod suspension;
 mod upgrade;
 mod user_session;
 mod visible;

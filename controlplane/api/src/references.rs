@@ -23,6 +23,7 @@ pub(crate) fn unknown_organization(name: &str) -> Violation {
     Violation::new("/organization", "unknown_organization", detail)
 }
 
+/// Only for the platform: the refusal names every plan.
 pub(crate) async fn known_plan(
     tx: &mut Tx,
     pointer: &str,

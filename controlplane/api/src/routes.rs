@@ -35,6 +35,7 @@ pub(crate) mod objects;
 pub(crate) mod oidc;
 pub(crate) mod operations;
 pub(crate) mod organization_limits;
+pub(crate) mod organization_suspensions;
 pub(crate) mod organizations;
 pub(crate) mod plans;
 pub(crate) mod platform;
@@ -68,6 +69,7 @@ pub(crate) fn resources() -> Vec<Resource> {
     vec![
         organizations::resource(),
         organization_limits::resource(),
+        organization_suspensions::resource(),
         members::resource(),
         invitations::resource(),
         users::resource(),

@@ -28,6 +28,7 @@ pub(crate) fn organization(
         created_at: row.created_at,
         config_revision: config.map(|revision| revision.0),
     });
+    organization.suspension_reason = row.suspension_reason;
     organization.billing_address = row.billing_address;
     organization
 }
@@ -81,6 +82,9 @@ pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
     tenant.deletion_protection = row.deletion_protection;
     tenant.suspended_for = match (row.status, row.stop) {
         (TenantStatus::Suspended, _) => Some(shape::SuspensionCause::Operator),
+        (_, Some(SpendStop::OrganizationSuspended)) => {
+            Some(shape::SuspensionCause::OrganizationSuspended)
+        }
         (_, Some(SpendStop::OwnLimit)) => Some(shape::SuspensionCause::SpendLimit),
         (_, Some(SpendStop::OrganizationLimit)) => {
             Some(shape::SuspensionCause::OrganizationSpendLimit)

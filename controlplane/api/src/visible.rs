@@ -100,3 +100,16 @@ fn tenant_ref(name: &str) -> Option<TenantRef> {
     let id = name.parse().map(TenantRef::Id);
     id.or_else(|_| name.parse().map(TenantRef::Slug)).ok()
 }
+
+/// The organization through which a customer has reached a tenant. The transaction has the view of that tenant before and after.
+pub(crate) async fn organization_of(
+    tx: &mut Tx,
+    tenant: &TenantRow,
+) -> Result<OrganizationRow, ApiError> {
+    let gone = || ApiError::no_such("tenant", tenant.slug.as_str());
+    let id = tenant.organization.ok_or_else(gone)?;
+    tx.set_view(View::organization(id)).await?;
+    let found = tx.organization(&OrganizationRef::Id(id)).await?;
+    tx.set_view(View::Tenant(tenant.id)).await?;
+    found.ok_or_else(gone)
+}

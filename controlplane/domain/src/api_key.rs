@@ -18,6 +18,7 @@ const OF_ORGANIZATION_IF_NAMED: Scopes = Scopes::of(&[
     Scope::TenantsDelete,
     Scope::BillingRead,
     Scope::BillingWrite,
+    Scope::PlansAssign,
 ]);
 /// What `tenants:manage` includes.
 const PART_OF_MANAGING: Scopes = Scopes::of(&[Scope::TenantsCreate, Scope::TenantsDelete]);

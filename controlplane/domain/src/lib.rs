@@ -3,7 +3,7 @@
 //! # Contents
 //! - [`actor`]: who makes a request; [`reach`]: what it may see, and with which scopes; [`scope`], [`role`]: what it may do.
 //! - [`api_key`]: the owner, scopes and expiry of a key. [`organization`]: the limits of an organization.
-//! - [`quota`]: plans, overrides, and the effective limits that nodes are told.
+//! - [`quota`]: plans, overrides, and the effective limits that nodes are told. [`plan_change`]: what another plan lowers.
 //! - [`setting`], [`policy`], [`login`], [`object`]: what a body may say of settings, of policies, of logins, and of
 //!   token issuers and webhooks. [`object_counts`]: how many of these a tenant may have. [`webhook_headers`]: which headers a webhook may have.
 //! - [`explain`]: what a policy decides, for people; [`possession`]: whom a certificate authority belongs to.
@@ -56,6 +56,7 @@ pub mod login;
 pub mod object;
 pub mod object_counts;
 pub mod organization;
+pub mod plan_change;
 pub mod policy;
 pub mod possession;
 pub mod precondition;

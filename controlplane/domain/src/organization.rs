@@ -18,7 +18,7 @@ pub struct OrganizationLimits {
     pub tenants: Option<u32>,
     /// Members at most; `None` is unlimited.
     pub members: Option<u32>,
-    /// The plans that a new tenant may have.
+    /// The plans that it may choose for its tenants.
     pub plans: Vec<PlanSlug>,
 }
 

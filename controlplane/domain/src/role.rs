@@ -26,7 +26,7 @@ pub enum MemberRole {
     Developer,
     /// Creates and deletes tenants, manages members and API keys, and reads invoices.
     Admin,
-    /// Sets spend limits, appoints owners, and changes or deletes the organization.
+    /// Changes plans, sets spend limits, appoints owners, and changes or deletes the organization.
     Owner,
 }
 
@@ -76,6 +76,7 @@ const ADMIN: Scopes = DEVELOPER.union(Scopes::of(&[
 const OWNER: Scopes = ADMIN.union(Scopes::of(&[
     Scope::OrganizationsWrite,
     Scope::BillingWrite,
+    Scope::PlansAssign,
 ]));
 
 impl Role {
@@ -192,7 +193,6 @@ mod tests {
     #[test]
     fn no_customer_has_a_scope_of_the_platform() {
         let of_platform = Scopes::of(&[
-            Scope::PlansAssign,
             Scope::TenantsManage,
             Scope::QuotasWrite,
             Scope::PlatformRead,

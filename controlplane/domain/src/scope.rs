@@ -30,13 +30,14 @@ scopes! {
     OrganizationsWrite = "organizations:write";
     /// Reads plans.
     PlansRead = "plans:read";
-    /// Puts a tenant on another plan.
+    /// Puts a tenant on another plan. A customer has the choice that its organization has.
     PlansAssign = "plans:assign";
     /// Reads tenants.
     TenantsRead = "tenants:read";
     /// Changes a tenant's labels and settings.
     TenantsWrite = "tenants:write";
-    /// Suspends, resumes and moves tenants, makes and restores backups, and gives orders to the cluster. No customer has it.
+    /// Suspends and resumes tenants and organizations, moves tenants, makes and restores backups, and gives orders to the
+    /// cluster. No customer has it.
     TenantsManage = "tenants:manage";
     /// Reads credentials.
     CredentialsRead = "credentials:read";

@@ -81,6 +81,7 @@ pub mod migrate;
 pub mod nodes;
 pub mod objects;
 pub mod older_secrets;
+mod organization_suspensions;
 pub mod organizations;
 pub mod plans;
 mod prune;

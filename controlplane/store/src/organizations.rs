@@ -21,6 +21,8 @@ pub struct OrganizationRow {
     pub billing_address: Option<String>,
     /// What the platform allows it.
     pub limits: OrganizationLimits,
+    /// Why the operator has suspended it; `None` if it is active.
+    pub suspension_reason: Option<String>,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -68,6 +70,7 @@ struct Row {
     tenants_max: Option<i32>,
     members_max: Option<i32>,
     plans: Vec<String>,
+    suspension_reason: Option<String>,
     revision: i64,
     created_at: OffsetDateTime,
 }
@@ -82,7 +85,8 @@ impl Tx {
             Row,
             r#"insert into organizations (organization_id, slug, name, tenants_max, members_max, plans)
             values ($1, $2, $3, $4::bigint, $5::bigint, $6) on conflict (slug) do nothing
-            returning organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at"#,
+            returning organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
+                suspension_reason"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.name,
@@ -108,7 +112,8 @@ impl Tx {
         };
         let row = sqlx::query_as!(
             Row,
-            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
+                suspension_reason
             from organizations where organization_id = $1 or slug = $2"#,
             id,
             slug
@@ -125,7 +130,8 @@ impl Tx {
     ) -> Result<Option<OrganizationRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
+                suspension_reason
             from organizations where organization_id = $1 for no key update"#,
             id.as_bytes()
         )
@@ -147,7 +153,8 @@ impl Tx {
         let among = among.map(id_list);
         let rows = sqlx::query_as!(
             Row,
-            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at
+            r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
+                suspension_reason
             from organizations where slug > $1 and ($3::bytea[] is null or organization_id = any($3))
                 and (strpos(slug, lower($4)) > 0 or strpos(lower(name), lower($4)) > 0)
             order by slug limit $2"#,
@@ -235,6 +242,7 @@ impl TryFrom<Row> for OrganizationRow {
                 members: row.members_max.map(i32::unsigned_abs),
                 plans: plans.collect::<Result<_, _>>()?,
             },
+            suspension_reason: row.suspension_reason,
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
         })

@@ -72,7 +72,33 @@ impl Tx {
         Ok(())
     }
 
-    /// Every plan, by slug.
+    /// At most `limit` plans whose slug comes after `after`, by slug, of those that the caller may know.
+    pub async fn offered_plans(
+        &mut self,
+        after: &str,
+        limit: u32,
+    ) -> Result<Vec<PlanRow>, StoreError> {
+        let rows = sqlx::query_as!(
+            Row,
+            "select slug, version, limits from plans where slug > $1 and tessera_is_plan_offered(slug) order by slug limit $2",
+            after,
+            i64::from(limit)
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter().map(PlanRow::try_from).collect()
+    }
+
+    /// Whether this transaction is the platform's, or sees a tenant that has the plan or an organization that may choose it.
+    pub async fn is_plan_offered(&mut self, plan: &PlanSlug) -> Result<bool, StoreError> {
+        let is_offered = sqlx::query_scalar!(
+            r#"select tessera_is_plan_offered($1) as "is_offered!""#,
+            plan.as_str()
+        );
+        Ok(is_offered.fetch_one(&mut *self.sql).await?)
+    }
+
+    /// Every plan, by slug. Only the platform may learn of them all.
     pub async fn plans(&mut self) -> Result<Vec<PlanRow>, StoreError> {
         let rows = sqlx::query_as!(Row, "select slug, version, limits from plans order by slug")
             .fetch_all(&mut *self.sql)

@@ -28,7 +28,7 @@ pub struct TenantRow {
     pub slug: TenantSlug,
     /// What the operator lets it do. Nodes and callers get [`effective_status`](Self::effective_status).
     pub status: TenantStatus,
-    /// The spend limit that stops it, if one does.
+    /// What stops it apart from `status`, if anything does.
     pub stop: Option<SpendStop>,
     /// Its plan.
     pub plan: PlanSlug,
@@ -158,6 +158,7 @@ struct Row {
     status: String,
     stopped_by_own_limit: bool,
     stopped_by_organization: bool,
+    stopped_by_suspension: bool,
     plan: String,
     organization_id: Option<Vec<u8>>,
     labels: serde_json::Value,
@@ -178,7 +179,7 @@ impl Tx {
         };
         let row = sqlx::query_as!(
             Row,
-            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
+            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
             from tenants where tenant_id = $1 or slug = $2"#,
             id,
@@ -193,7 +194,7 @@ impl Tx {
     pub async fn lock_tenant(&mut self, id: TenantId) -> Result<Option<TenantRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
+            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
             from tenants where tenant_id = $1 for update"#,
             id.as_bytes()
@@ -214,7 +215,7 @@ impl Tx {
         let organizations = filter.organizations.as_deref().map(id_list);
         let rows = sqlx::query_as!(
             Row,
-            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision,
+            r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
             from tenants where slug > $1 and ($3::text is null
                     or $3 = case when stopped_by_own_limit or stopped_by_organization then 'suspended' else status end)
@@ -401,6 +402,7 @@ impl TryFrom<Row> for TenantRow {
             slug: parsed(&row.slug, "slug")?,
             status: status_of(&row.status)?,
             stop: match (row.stopped_by_own_limit, row.stopped_by_organization) {
+                (_, true) if row.stopped_by_suspension => Some(SpendStop::OrganizationSuspended),
                 (true, _) => Some(SpendStop::OwnLimit),
                 (false, true) => Some(SpendStop::OrganizationLimit),
                 (false, false) => None,

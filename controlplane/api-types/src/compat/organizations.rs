@@ -41,6 +41,7 @@ impl From<Organization> for OrganizationDetails {
             slug: organization.slug,
             name: organization.name,
             billing_address: None,
+            suspension_reason: None,
             revision: organization.revision,
             created_at: organization.created_at,
             config_revision: organization.config_revision,

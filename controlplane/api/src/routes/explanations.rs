@@ -9,6 +9,7 @@ use tessera_api_types::{
     CheckResult, DeliveryCheck, DeliveryExplanation, DeliveryQuestion, DeliveryVerdict, RecentDrop,
 };
 use tessera_domain::Scope;
+use tessera_domain::billing::SpendStop;
 use tessera_domain::delivery::{
     self, Check, Evidence, Explanation, Publisher, Question, RefusedLogin, Standing,
     TenantEvidence, Usage, Verdict,
@@ -130,6 +131,9 @@ async fn tenant_evidence(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantEviden
         slug: tenant.slug.clone(),
         standing: match (tenant.status, &tenant.stop) {
             (TenantStatus::Suspended, _) => Standing::Suspended,
+            (TenantStatus::Active, Some(SpendStop::OrganizationSuspended)) => {
+                Standing::OrganizationSuspended
+            }
             (TenantStatus::Active, Some(_)) => Standing::Stopped,
             (TenantStatus::Active, None) => Standing::Active,
         },

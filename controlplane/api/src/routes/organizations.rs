@@ -21,6 +21,7 @@ use crate::read::{Read, with_etag};
 use crate::resource::{Resource, named_schema};
 use crate::routes::collect;
 use crate::shape;
+use crate::suspension::refuse_suspended_organization;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -134,7 +135,7 @@ async fn patch_organization(
 
 /// Deletes an organization with its API keys, memberships and invitations.
 ///
-/// 409 `organization_not_empty` while it has tenants.
+/// 409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended.
 #[utoipa::path(delete, path = "/v1/organizations/{organization}", tag = "organizations",
     params(("organization" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -145,6 +146,7 @@ async fn delete_organization(
     body: NoBody,
 ) -> Result<Response, ApiError> {
     let precondition = write.precondition();
+    let is_operator = write.caller.has_on_platform(Scope::OrganizationsWrite);
     write
         .in_organization(
             &[Scope::OrganizationsWrite],
@@ -153,6 +155,9 @@ async fn delete_organization(
             |tx, old| {
                 Box::pin(async move {
                     precondition.check(old.revision)?;
+                    if !is_operator {
+                        refuse_suspended_organization(&old)?;
+                    }
                     if tx.has_tenants(old.id, 1).await? {
                         let detail = format!("organization {} still has tenants", old.slug);
                         return Err(ApiError::new(ErrorCode::OrganizationNotEmpty, detail));

@@ -32,7 +32,9 @@ pub(crate) fn resource() -> Resource {
     Resource::new(operations).with_path_part("plan", named_schema("PlanName"))
 }
 
-/// Lists plans, by slug.
+/// Lists plans with their prices, by slug.
+///
+/// A customer sees only the plans that its tenants have, and those that its organization may choose.
 #[utoipa::path(get, path = "/v1/plans", tag = "plans", params(ListParams),
     responses((status = 200, body = Page<PlanVersion>, description = "A page")))]
 async fn list_plans(
@@ -42,10 +44,10 @@ async fn list_plans(
 ) -> Result<Response, ApiError> {
     let mut tx = read.begin_visible(Scope::PlansRead).await?;
     let paging = Paging::new(&app, "plans".into(), params)?;
-    let mut rows = tx.plans().await?;
+    let rows = tx.offered_plans(&paging.after, paging.rows()).await?;
+    let plans = with_prices(&mut tx, rows).await?;
     tx.commit().await?;
-    rows.retain(|row| row.slug.as_str() > paging.after.as_str());
-    let page = paging.page(rows, |row| row.slug.to_string(), shape::plan);
+    let page = paging.page(plans, |plan| plan.slug.to_string(), |plan| plan);
     Ok(Json(page).into_response())
 }
 
@@ -55,11 +57,10 @@ async fn list_plans(
     responses((status = 200, body = PlanVersion, description = "The plan")))]
 async fn get_plan(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
     let mut tx = read.begin_visible(Scope::PlansRead).await?;
-    let no_such = || ApiError::no_such("plan", &name);
-    let slug = name.parse().map_err(|_| no_such())?;
-    let row = tx.plan(&slug).await?.ok_or_else(no_such)?;
+    let row = prices::offered_plan(&mut tx, &name).await?;
+    let plan = with_prices(&mut tx, vec![row]).await?.pop();
     tx.commit().await?;
-    Ok(Json(shape::plan(row)).into_response())
+    Ok(Json(plan).into_response())
 }
 
 /// Lists the versions of a plan, the oldest first.
@@ -89,7 +90,7 @@ async fn list_plan_versions(
 /// Adds a version to a plan, or creates the plan.
 ///
 /// Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is as in
-/// the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices have
+/// the plan `dev`. Customers see it once they have it or may choose it. 409 `currency_mismatch` if earlier prices have
 /// another currency.
 #[utoipa::path(post, path = "/v1/platform/plans/{plan}/versions", tag = "plans",
     params(("plan" = String, Path, description = "Its slug")), request_body = NewPlanVersion,
@@ -128,7 +129,6 @@ async fn create_plan_version(
         .await
 }
 
-/// Versions as the platform sees them.
 async fn with_prices(tx: &mut Tx, rows: Vec<PlanRow>) -> Result<Vec<PlanVersion>, ApiError> {
     let key = |row: &PlanRow| (row.slug.clone(), row.version);
     let all = tx.prices_of(&rows.iter().map(key).collect()).await?;

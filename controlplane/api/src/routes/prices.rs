@@ -54,7 +54,7 @@ async fn get_plan_prices(
     Ok(Json(PlanPrices::new(plan.slug, version, prices)).into_response())
 }
 
-/// The newest version of a plan whose prices the transaction's caller may know.
+/// The newest version of a plan that the transaction's caller may know.
 pub(super) async fn offered_plan(tx: &mut Tx, name: &str) -> Result<PlanRow, ApiError> {
     let no_such = || ApiError::no_such("plan", name);
     let slug = name.parse().map_err(|_| no_such())?;

@@ -2,6 +2,7 @@
 
 pub(super) mod create;
 mod outcomes;
+mod plan_change;
 mod search;
 
 use std::collections::BTreeMap;
@@ -32,12 +33,15 @@ use crate::resource::{Resource, text_schema};
 use crate::restoring::refuse_while_restoring;
 use crate::routes::{collect, operations};
 use crate::shape;
+use crate::suspension::refuse_suspended_tenant;
+use crate::visible::organization_of;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .merge(create::operations())
         .merge(search::operations())
+        .merge(plan_change::operations())
         .routes(routes!(get_tenant, patch_tenant, delete_tenant))
         .routes(routes!(suspend_tenant))
         .routes(routes!(resume_tenant))
@@ -97,6 +101,7 @@ async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiErr
 ///
 /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets
 /// the value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
+/// A customer chooses among the plans of its organization, at most 10 times in 24 hours.
 /// A changed setting applies to the next message of connected devices.
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
@@ -118,6 +123,7 @@ async fn patch_tenant(
     } = body.value;
     let plan = plan.map(|plan| check_plan("/plan", &plan)).transpose()?;
     let (app, precondition) = (write.app.clone(), write.precondition());
+    let is_operator = write.caller.has_on_platform(Scope::PlansAssign);
     write
         .in_tenant(&scopes, &name, &body.bytes, |tx, old| {
             Box::pin(async move {
@@ -133,7 +139,8 @@ async fn patch_tenant(
                     app.require_upgraded_nodes("the event log")?;
                 }
                 let plan = match plan {
-                    Some(plan) => known_plan(tx, "/plan", plan).await?,
+                    Some(plan) if is_operator => known_plan(tx, "/plan", plan).await?,
+                    Some(plan) => plan_change::admitted_plan(tx, &old, plan).await?,
                     None => old.plan.clone(),
                 };
                 let update = TenantUpdate {
@@ -155,6 +162,7 @@ async fn patch_tenant(
 /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
 /// remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
 /// nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
+/// A customer gets 403 `suspended` while the operator has suspended the tenant or its organization.
 /// If devices could ever log in, its slug stays reserved for its organization.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
@@ -171,10 +179,14 @@ async fn delete_tenant(
     let precondition = write.precondition();
     let (operation, location) = operations::begin()?;
     let nodes = expected_nodes(&write.app);
+    let is_operator = write.caller.has_on_platform(Scope::TenantsDelete);
     write
         .in_tenant(&[Scope::TenantsDelete], &name, &body.bytes, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
+                if !is_operator {
+                    refuse_suspended_tenant(&old, &organization_of(tx, &old).await?)?;
+                }
                 if old.deletion_protection {
                     let detail = format!(
                         "tenant {} has `deletion_protection`: set it to false first",

@@ -1,11 +1,14 @@
 //! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
 
 mod deletions;
+mod detours;
 mod invoices;
+mod own_plans;
 mod plan_changes;
 mod prices;
 pub(crate) mod restores;
 mod spend_limits;
+mod suspensions;
 mod upgrade;
 mod wrong_dates;
 

@@ -92,7 +92,7 @@ async fn a_customer_creates_tenants_only_in_its_organization_and_on_its_plans() 
 
     let patch = |body: Value| own(Method::PATCH, "/v1/tenants/one").json(&body);
     let upgrade = patch(json!({"plan": "enterprise"}));
-    upgrade.refused(403, "forbidden").await;
+    upgrade.refused(422, "validation_failed").await;
     patch(json!({"deletion_protection": true}))
         .expect(200)
         .await;

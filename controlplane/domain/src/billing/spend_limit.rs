@@ -23,9 +23,11 @@ pub enum SpendAction {
     Stop,
 }
 
-/// Whose limit has stopped a tenant.
+/// What has stopped a tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SpendStop {
+    /// The operator has suspended its organization, which stops it as a limit does.
+    OrganizationSuspended,
     /// The tenant's own.
     OwnLimit,
     /// That of its organization.

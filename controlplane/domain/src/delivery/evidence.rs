@@ -93,6 +93,8 @@ pub enum Standing {
     Active,
     /// An operator has suspended it.
     Suspended,
+    /// An operator has suspended its organization.
+    OrganizationSuspended,
     /// A spend limit has stopped it.
     Stopped,
 }

@@ -34,6 +34,11 @@ pub(super) fn tenant(case: &Case<'_>) -> Finding {
             .advising(format!(
                 "An operator resumes it with `tessera tenant resume {slug}`."
             )),
+        Standing::OrganizationSuspended => Weight::Blocks
+            .because("The tenant's organization is suspended, so no device can connect.")
+            .advising(
+                "`tessera organization list` shows the reason. Only an operator can resume it.",
+            ),
         Standing::Stopped => Weight::Blocks
             .because("A spend limit has stopped the tenant, so no device can connect.")
             .advising("Raise or remove the spend limit of the tenant or its organization."),

@@ -27,20 +27,6 @@ impl Tx {
         currency.ok_or(StoreError::Corrupt("currency that this transaction wrote"))
     }
 
-    /// Whether this transaction is the platform's, or sees a tenant that has the plan or an organization that may choose it.
-    pub async fn is_plan_offered(&mut self, plan: &PlanSlug) -> Result<bool, StoreError> {
-        let is_offered = sqlx::query_scalar!(
-            r#"select tessera_is_platform()
-                or exists (select from tenants where tenant_id = (select tessera_tenant()) and plan = $1)
-                or exists (select from organizations o where organization_id = any ((select tessera_organizations())::bytea[])
-                    and ($1 = any (plans)
-                        or exists (select from tenants t where t.organization_id = o.organization_id and plan = $1)))
-                as "is_offered!""#,
-            plan.as_str()
-        );
-        Ok(is_offered.fetch_one(&mut *self.sql).await?)
-    }
-
     /// The prices of a version of a plan, if it has any.
     pub async fn prices(
         &mut self,

@@ -1,4 +1,4 @@
-//! Stops and resumes tenants, so that they agree with their own spend limit and with that of their organization.
+//! Stops and resumes tenants, so that they agree with their own spend limit and with the limit and the suspension of their organization.
 
 use sqlx::postgres::PgArguments;
 use sqlx::query::Query;
@@ -37,12 +37,28 @@ impl Tx {
                 return Ok(true);
             }
         }
-        self.queue_stops(&subject).await?;
-        for tenant in self.lock_some(&outdated).await? {
+        self.apply_some_stops(&subject, &outdated).await?;
+        Ok(true)
+    }
+
+    /// Takes the first step for a subject at once, and leaves the rest to the job.
+    pub(crate) async fn begin_stops(&mut self, subject_id: &[u8]) -> Result<(), StoreError> {
+        self.prefer_index_scans().await?;
+        let outdated = self.outdated_tenants(subject_id).await?;
+        self.apply_some_stops(subject_id, &outdated).await
+    }
+
+    async fn apply_some_stops(
+        &mut self,
+        subject_id: &[u8],
+        outdated: &[Vec<u8>],
+    ) -> Result<(), StoreError> {
+        self.queue_stops(subject_id).await?;
+        for tenant in self.lock_some(outdated).await? {
             self.apply_stops(TenantId::from_bytes(id_bytes(&tenant)?))
                 .await?;
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Stops or resumes a tenant that this transaction has locked, and records the change for the nodes if there is one.
@@ -58,9 +74,10 @@ impl Tx {
         let changed = self.run(sqlx::query!(
             r#"update tenants set stopped_by_own_limit = tessera_is_stopping(tenant_id),
                 stopped_by_organization = tessera_is_stopping(organization_id),
+                stopped_by_suspension = tessera_is_suspended(organization_id),
                 revision = nextval('resource_revisions'), updated_at = now()
-            where tenant_id = $1 and (stopped_by_own_limit, stopped_by_organization)
-                <> (tessera_is_stopping(tenant_id), tessera_is_stopping(organization_id))"#,
+            where tenant_id = $1 and (stopped_by_own_limit, stopped_by_organization, stopped_by_suspension)
+                <> (tessera_is_stopping(tenant_id), tessera_is_stopping(organization_id), tessera_is_suspended(organization_id))"#,
             tenant.as_bytes()
         ));
         Ok(changed.await? > 0)
@@ -82,6 +99,8 @@ impl Tx {
             where tenant_id = $1 and stopped_by_own_limit <> (select tessera_is_stopping($1))
             union all select tenant_id from tenants
             where organization_id = $1 and stopped_by_organization = (select not tessera_is_stopping($1))
+            union all select tenant_id from tenants
+            where organization_id = $1 and stopped_by_suspension = (select not tessera_is_suspended($1))
             limit $2"#,
             subject_id,
             STOPS_PER_STEP

@@ -23,6 +23,7 @@ use crate::precondition::Precondition;
 use crate::random::random_bytes;
 use crate::references::{known_organization, known_plan, unknown_organization};
 use crate::routes::collect;
+use crate::suspension::refuse_suspended_organization;
 use crate::write::{Write, WriteParams};
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
@@ -67,6 +68,7 @@ impl CheckedTenant {
 ///
 /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as many
 /// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
+/// 403 `suspended` while the organization is suspended.
 #[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
     request_body = NewTenant, responses((status = 201, body = TenantDetails, description = "Created"),
     (status = 202, body = TenantDetails, description = "Created; some node has not applied it yet")))]
@@ -181,6 +183,7 @@ async fn create_or_find(
     let created = match limited_by {
         None => tx.create_tenant(new).await,
         Some(organization) => {
+            refuse_suspended_organization(organization)?;
             check_limits(tx, organization, &new.plan).await?;
             check_reserved_slugs(tx, organization, &new.slug).await?;
             // A new tenant has rows inside it, which the view of an organization cannot write.
@@ -273,10 +276,14 @@ async fn tenant_with_id(
     plan: PlanSlug,
 ) -> Result<Response, ApiError> {
     let precondition = write.precondition();
+    let is_operator = write.caller.has_on_platform(Scope::TenantsCreate);
     write
         .in_tenant(&[Scope::TenantsCreate], id, body, |tx, row| {
             Box::pin(async move {
-                known_plan(tx, "/plan", plan).await?;
+                // A customer must not learn which plans exist.
+                if is_operator {
+                    known_plan(tx, "/plan", plan).await?;
+                }
                 precondition.check(row.revision)?;
                 Ok(unchanged(row))
             })

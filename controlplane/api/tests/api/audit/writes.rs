@@ -72,6 +72,8 @@ async fn organization_and_tenant(t: &mut Trial<'_>) {
     t.write("ensure_tenant", "/v1/tenants/other", json!({"plan": "free"}), &["T +tenants/other"]).await;
     t.write("ensure_tenant", T, json!({"plan": "free"}), &["TO ~tenants/acme"]).await;
     t.write("patch_tenant", T, json!({"labels": {"secret": "only a label"}}), &["TO ~tenants/acme"]).await;
+    t.write("suspend_organization", &format!("{P}/organizations/corp/suspend"), json!({"reason": "unpaid"}), &["O ~organizations/corp"]).await;
+    t.write("resume_organization", &format!("{P}/organizations/corp/resume"), NONE, &["O ~organizations/corp"]).await;
     t.write("suspend_tenant", &format!("{T}/suspend"), NONE, &["TO ~tenants/acme"]).await;
     t.write("resume_tenant", &format!("{T}/resume"), NONE, &["TO ~tenants/acme"]).await;
 }

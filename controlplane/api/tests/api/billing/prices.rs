@@ -99,5 +99,5 @@ async fn a_customer_sees_the_prices_of_plans_that_it_has_or_may_choose() {
         }
     }
     let plans = read("/v1/plans".into(), &corp.key).expect(200).await;
-    assert!(!plans.text.contains("prices"));
+    assert!(plans.text.contains("bespoke") && !plans.text.contains("of-others"));
 }
