@@ -25,6 +25,8 @@ pub(crate) mod organization;
 mod owner;
 mod path_or_query;
 pub(crate) mod plan;
+mod plan_preview;
+mod plan_prices;
 pub(crate) mod platform;
 pub(crate) mod policy;
 mod policy_args;

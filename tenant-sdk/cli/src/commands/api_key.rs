@@ -58,7 +58,7 @@ struct CreateArgs {
     #[arg(long, value_enum)]
     role: Option<RoleName>,
     /// Gives the key only this scope, such as credentials:write. May be given several times. A key of an organization
-    /// may also get tenants:create, tenants:delete, billing:read and billing:write.
+    /// may also get tenants:create, tenants:delete, plans:assign, billing:read and billing:write.
     #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
     scopes: Vec<String>,
     /// When the key expires: after a duration such as 90d, at a date, or at a time such as 2027-01-01T12:00:00Z.

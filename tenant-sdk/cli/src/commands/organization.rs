@@ -1,7 +1,7 @@
 //! `tessera organization`: customers that own tenants.
 
 use anyhow::Context as _;
-use tessera_api_types::{OrganizationCreate, OrganizationDetails};
+use tessera_api_types::{OrganizationCreate, OrganizationDetails, OrganizationSuspend};
 
 use crate::access::ApiArgs;
 use crate::output::{Table, print};
@@ -34,6 +34,19 @@ enum Action {
         #[arg(long)]
         name: Option<String>,
     },
+    /// Suspends an organization with all its tenants. Stored data is kept. Needs a platform key.
+    Suspend {
+        /// The organization's id or slug.
+        organization: String,
+        /// Why. Its members see this text.
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Ends an organization's suspension. Needs a platform key.
+    Resume {
+        /// The organization's id or slug.
+        organization: String,
+    },
 }
 
 impl OrganizationArgs {
@@ -64,6 +77,28 @@ impl OrganizationArgs {
                     .value;
                 print(format, &made, || table(std::slice::from_ref(&made)))
             }
+            Action::Suspend {
+                organization,
+                reason,
+            } => {
+                let mut suspend = OrganizationSuspend::default();
+                suspend.reason = reason;
+                let done = client
+                    .api()
+                    .suspend_organization(&organization, &suspend)
+                    .await;
+                let done = done
+                    .with_context(|| format!("suspending organization {organization}"))?
+                    .value;
+                print(format, &done, || table(std::slice::from_ref(&done)))
+            }
+            Action::Resume { organization } => {
+                let done = client.api().resume_organization(&organization).await;
+                let done = done
+                    .with_context(|| format!("resuming organization {organization}"))?
+                    .value;
+                print(format, &done, || table(std::slice::from_ref(&done)))
+            }
         }
     }
 }
@@ -73,6 +108,9 @@ fn table(organizations: &[OrganizationDetails]) -> Table {
     for organization in organizations {
         let (slug, name) = (organization.slug.clone(), organization.name.clone());
         table.row([slug, name, organization.id.to_string()]);
+        if let Some(reason) = &organization.suspension_reason {
+            table.details(&[format!("suspended: {reason}")]);
+        }
     }
     table
 }

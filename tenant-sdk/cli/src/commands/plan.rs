@@ -5,6 +5,7 @@ use tessera_api_types::{NewPlanVersion, PlanLimit, PlanMove, PlanVersion, QuotaO
 use tessera_sdk::rest::Client;
 use tessera_tenancy::LIMITS;
 
+use super::plan_prices::{note_prices_of, note_version_prices};
 use super::quota::{UNLIMITED, quota_value, quotas_help, show};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
@@ -23,7 +24,7 @@ pub(crate) struct PlanArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists all plans with their quotas.
+    /// Lists the plans that you may see, with their quotas and prices.
     List,
     /// Shows one plan.
     Get {
@@ -78,18 +79,24 @@ impl PlanArgs {
             Action::List => {
                 let listing = client.api().list_plans().collect(PLANS_MAX).await;
                 let found = listing.context("listing plans")?;
-                print(format, &found, || table(&found))
+                print(format, &found, || table(&found))?;
+                note_prices_of(format, &found);
+                Ok(())
             }
             Action::Get { plan } => {
                 let found = client.api().get_plan(&plan).await;
                 let found = found.with_context(|| format!("reading plan {plan}"))?;
-                print(format, &found, || table(std::slice::from_ref(&found)))
+                print(format, &found, || table(std::slice::from_ref(&found)))?;
+                note_prices_of(format, &[found]);
+                Ok(())
             }
             Action::Versions { plan } => {
                 let listing = client.api().list_plan_versions(&plan);
                 let found = listing.collect(PLANS_MAX).await;
                 let found = found.with_context(|| format!("listing versions of plan {plan}"))?;
-                print(format, &found, || versions_table(&found))
+                print(format, &found, || versions_table(&found))?;
+                note_prices_of(format, &found);
+                Ok(())
             }
             Action::Set { plan, quotas, like } => {
                 let mut others = Vec::new();
@@ -120,6 +127,7 @@ impl PlanArgs {
                 let moved = call.wait(wait.wait()).await;
                 let quotas = moved.with_context(|| format!("moving {tenant}"))?.value;
                 show(format, &quotas)?;
+                note_version_prices(&client, quotas.plan.as_str(), to.version).await;
                 note_applied("moved", quotas.applied);
                 Ok(())
             }

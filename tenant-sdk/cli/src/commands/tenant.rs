@@ -3,13 +3,16 @@
 use anyhow::Context as _;
 use std::collections::BTreeMap;
 
-use tessera_api_types::{NewTenant, TenantChange, TenantDetails, TenantSettings, TenantStatus};
+use tessera_api_types::{
+    NewTenant, SuspensionCause, TenantChange, TenantDetails, TenantSettings, TenantStatus,
+};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{SETTINGS, SettingRow};
 
 use super::operation::deleted;
 use super::owner::{Identity, Owner, with_options};
-use super::{WaitArgs, note_applied};
+use super::plan_prices::note_version_prices;
+use super::{WaitArgs, note_applied, plan_preview};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
@@ -60,15 +63,8 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Moves a tenant to another plan.
-    Plan {
-        /// The tenant's id or slug.
-        tenant: String,
-        /// The plan's slug.
-        plan: String,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
+    /// Moves a tenant to another plan. First shows its prices, and the quotas that the tenant would exceed.
+    Plan(PlanArgs),
     /// Changes the settings of a tenant. They apply to connected devices from their next message on.
     #[command(after_long_help = settings_help())]
     Set {
@@ -143,7 +139,7 @@ struct ListArgs {
 struct CreateArgs {
     /// The short name that user names begin with: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
     slug: String,
-    /// The plan, which sets the tenant's quotas.
+    /// The plan, which sets the tenant's quotas and prices. `tessera plan list` shows them.
     #[arg(long, default_value = "free")]
     plan: String,
     /// The organization that owns the tenant: its id or slug. Default: the one that you belong to, if you are a customer.
@@ -161,6 +157,22 @@ struct CreateArgs {
     /// If a tenant with this slug exists, shows it and changes nothing.
     #[arg(long)]
     if_missing: bool,
+    #[command(flatten)]
+    wait: WaitArgs,
+}
+
+#[derive(Debug, clap::Args)]
+struct PlanArgs {
+    /// The tenant's id or slug.
+    tenant: String,
+    /// The plan's slug.
+    plan: String,
+    /// Shows the prices and all quotas that would be lower, and changes nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Does not ask at a terminal, even if there is a warning.
+    #[arg(long)]
+    yes: bool,
     #[command(flatten)]
     wait: WaitArgs,
 }
@@ -184,11 +196,7 @@ impl TenantArgs {
                 let patch = label_patch(labels, remove);
                 update(&client, format, &tenant, &patch, wait).await
             }
-            Action::Plan { tenant, plan, wait } => {
-                let mut patch = TenantChange::default();
-                patch.plan = Some(plan);
-                update(&client, format, &tenant, &patch, wait).await
-            }
+            Action::Plan(args) => change_plan(&client, format, args).await,
             Action::Set {
                 tenant,
                 settings,
@@ -205,7 +213,9 @@ impl TenantArgs {
             Action::Resume { tenant, wait } => {
                 let done = client.api().resume_tenant(&tenant).wait(wait.wait()).await;
                 let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
-                if done.value.status == TenantStatus::Suspended {
+                if done.value.suspended_for == Some(SuspensionCause::OrganizationSuspended) {
+                    note("its organization is suspended: see `tessera organization resume`");
+                } else if done.value.status == TenantStatus::Suspended {
                     note("a spend limit keeps the tenant suspended: raise or remove that limit");
                 }
                 changed(format, "resumed", &done.value)
@@ -295,7 +305,7 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
             Owner::Platform | Owner::Tenant(_) => None,
         },
     };
-    let mut new = NewTenant::new(&args.slug, args.plan);
+    let mut new = NewTenant::new(&args.slug, &args.plan);
     new.organization = organization;
     new.labels = args.labels.into_iter().collect();
     new.deletion_protection = args.deletion_protection;
@@ -308,7 +318,18 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
         api.create_tenant(&new).wait(wait).await
     };
     let made = made.with_context(|| format!("creating tenant {}", args.slug))?;
+    note_version_prices(client, &args.plan, None).await;
     changed(format, "created", &made.value)
+}
+
+async fn change_plan(client: &Client, format: Format, args: PlanArgs) -> anyhow::Result<()> {
+    if args.dry_run {
+        return plan_preview::show(client, format, &args.tenant, &args.plan).await;
+    }
+    plan_preview::confirm(client, &args.tenant, &args.plan, args.yes).await?;
+    let mut patch = TenantChange::default();
+    patch.plan = Some(args.plan);
+    update(client, format, &args.tenant, &patch, args.wait).await
 }
 
 async fn list(client: &Client, format: Format, args: ListArgs) -> anyhow::Result<()> {

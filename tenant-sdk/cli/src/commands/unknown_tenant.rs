@@ -5,6 +5,7 @@ use tessera_api_types::{UnknownTenant, UnknownTenantAdopt};
 
 use super::WaitArgs;
 use super::operation::deleted;
+use super::plan_prices::note_version_prices;
 use super::tenant::changed;
 use crate::access::ApiArgs;
 use crate::output::{Table, print};
@@ -82,6 +83,7 @@ impl UnknownTenantArgs {
                 let made = api.adopt_unknown_tenant(&tenant, &adopt).wait(wait.wait());
                 let made = made.await;
                 let made = made.with_context(|| format!("adopting unknown tenant {tenant}"))?;
+                note_version_prices(&client, &adopt.plan, None).await;
                 changed(format, "adopted", &made.value)
             }
         }

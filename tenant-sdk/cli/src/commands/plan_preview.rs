@@ -1,0 +1,98 @@
+//! What `tessera tenant plan` shows before it changes a plan.
+
+use std::io::{self, IsTerminal as _};
+
+use anyhow::{Context as _, ensure};
+use tessera_api_types::{ErrorCode, PlanPreview};
+use tessera_sdk::rest::Client;
+
+use super::plan_prices::note_prices;
+use super::quota::UNLIMITED;
+use super::units::count_text;
+use crate::output::{Format, Table, note, print};
+
+/// Prints all that the change would mean.
+pub(super) async fn show(
+    client: &Client,
+    format: Format,
+    tenant: &str,
+    plan: &str,
+) -> anyhow::Result<()> {
+    let preview = client.api().preview_plan_change(tenant, plan).await;
+    let preview = preview.with_context(|| format!("previewing plan {plan} for tenant {tenant}"))?;
+    print(format, &preview, || table(&preview))?;
+    note_consequences(&preview);
+    Ok(())
+}
+
+/// Tells the prices and the warnings. If there is a warning, a person at a terminal must agree; a script is not asked.
+pub(super) async fn confirm(
+    client: &Client,
+    tenant: &str,
+    plan: &str,
+    is_confirmed: bool,
+) -> anyhow::Result<()> {
+    let preview = match client.api().preview_plan_change(tenant, plan).await {
+        // An older server has no previews. Otherwise the change is refused too, and names the plans to choose from.
+        Err(error) if error.code() == Some(ErrorCode::NotFound) => return Ok(()),
+        result => result.with_context(|| format!("changing tenant {tenant}"))?,
+    };
+    note_consequences(&preview);
+    let can_ask =
+        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
+    if can_ask && !is_confirmed && !warnings(&preview).is_empty() {
+        note("Change the plan? [y/N]");
+        let mut answer = String::new();
+        io::stdin()
+            .read_line(&mut answer)
+            .context("reading the answer")?;
+        ensure!(
+            matches!(answer.trim(), "y" | "Y" | "yes"),
+            "the plan was not changed"
+        );
+    }
+    Ok(())
+}
+
+fn note_consequences(preview: &PlanPreview) {
+    note_prices(&preview.plan, preview.version, preview.prices.as_ref());
+    for warning in warnings(preview) {
+        note(&format!("warning: {warning}"));
+    }
+}
+
+fn warnings(preview: &PlanPreview) -> Vec<String> {
+    let exceeded = preview
+        .lowered_quotas
+        .iter()
+        .filter(|quota| quota.would_exceed);
+    let exceeded = exceeded.map(|quota| {
+        let (usage, limit) = (
+            count_text(quota.usage.unwrap_or_default()),
+            count_text(quota.new_limit),
+        );
+        format!(
+            "{}: the tenant uses {usage}, and plan {} allows {limit}",
+            quota.name, preview.plan
+        )
+    });
+    let one_way = "the tenant's present plan, or its version, is not offered: only the operator could change it back";
+    exceeded
+        .chain((!preview.reversible).then(|| one_way.to_owned()))
+        .collect()
+}
+
+fn table(preview: &PlanPreview) -> Table {
+    let mut table =
+        Table::new(&["lowered quota", "limit", "new limit", "usage", "peak"]).with_numbers_from(1);
+    for quota in &preview.lowered_quotas {
+        table.row([
+            quota.name.clone(),
+            quota.limit.map_or_else(|| UNLIMITED.to_owned(), count_text),
+            count_text(quota.new_limit),
+            quota.usage.map(count_text).unwrap_or_default(),
+            quota.peak.map(count_text).unwrap_or_default(),
+        ]);
+    }
+    table
+}
