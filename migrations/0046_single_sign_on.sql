@@ -1,6 +1,10 @@
--- Organizations that require their identity provider, and what a session has proved.
+-- Single sign-on: providers that organizations require, the claims of Entra and Google, and sign-ins through a browser.
 
-alter table organizations add column requires_identity_provider boolean not null default false;
+alter table organizations
+    add column requires_identity_provider boolean not null default false,
+    add column single_sign_on_revision bigint not null default nextval('resource_revisions');
+
+grant update (requires_identity_provider, single_sign_on_revision) on organizations to tessera_app;
 
 -- A membership that the organization's provider has given needs that provider, whatever the organization requires.
 alter table members add column is_from_provider boolean not null default false;
@@ -14,3 +18,18 @@ where u.user_id = m.user_id and u.password_hash is null and not u.is_email_verif
 
 -- The organizations at whose providers the user has signed in since the session began.
 alter table user_sessions add column provider_organization_ids bytea[] not null default '{}';
+
+alter table identity_providers
+    add column hosted_domains text[] not null default '{}',
+    add column trusts_email boolean not null default false;
+
+alter table user_identities
+    -- Entra's `tid` and `oid`. Unlike its `sub`, they are the same for every client.
+    add column object_id text collate "C",
+    -- If set, only the providers of this organization open the account with it.
+    add column only_organization_id bytea;
+
+create unique index user_identities_by_object on user_identities (issuer, object_id) where object_id is not null;
+create index invitations_by_email on links (email, created_at) where purpose = 'invitation';
+
+grant update on user_identities to tessera_app;

@@ -5,6 +5,8 @@
 //
 // `GET /browser?account=NAME&url=URL` opens an authorization URL, signs in, and returns the address to which it is sent back.
 // An account NAME has the address NAME@example.com. Some names have a fault: see FORGED and `claimsOf`.
+// A NAME that is a JSON object gives the claims of the ID token instead.
+// Below `/DIRECTORY/v2.0`, it announces the issuers of Microsoft Entra.
 
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
@@ -78,8 +80,9 @@ function claimsOf(account) {
 function forge(token) {
   const [header, payload] = token.split(".");
   const claims = JSON.parse(Buffer.from(payload, "base64url").toString());
-  if (!(claims.sub in FORGED)) return token;
-  const signed = `${header}.${Buffer.from(JSON.stringify({ ...claims, ...FORGED[claims.sub] })).toString("base64url")}`;
+  const replaced = claims.sub.startsWith("{") ? JSON.parse(claims.sub) : FORGED[claims.sub];
+  if (!replaced) return token;
+  const signed = `${header}.${Buffer.from(JSON.stringify({ ...claims, ...replaced })).toString("base64url")}`;
   const signature = sign("sha256", Buffer.from(signed), { key: privateKey, dsaEncoding: "ieee-p1363" });
   return `${signed}.${signature.toString("base64url")}`;
 }
@@ -92,7 +95,21 @@ async function handle(request, response) {
   const { pathname, searchParams } = new URL(request.url, issuer);
   if (pathname === "/browser") response.end(await browse(searchParams.get("url"), searchParams.get("account")));
   else if (pathname.startsWith("/interaction/")) await signIn(request, response);
+  else if (pathname.includes("/v2.0/")) response.end(JSON.stringify(discoveryOfEntra(pathname.split("/")[1])));
   else await serveProvider(request, response);
+}
+
+/**
+ * @param {string} directory
+ * @returns {object}
+ */
+function discoveryOfEntra(directory) {
+  return {
+    issuer: `${issuer}/${directory === "common" ? "{tenantid}" : directory}/v2.0`,
+    authorization_endpoint: `${issuer}/auth`,
+    token_endpoint: `${issuer}/token`,
+    jwks_uri: `${issuer}/jwks`,
+  };
 }
 
 /**

@@ -5,7 +5,7 @@ use tessera_tenancy::OrganizationId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{DisplayName, OrganizationName, TokenText};
+use crate::named::{DisplayName, MailDomain, OrganizationName, TokenText};
 use crate::secret::Secret;
 
 /// An identity provider. Its secret is never shown.
@@ -23,6 +23,12 @@ pub struct IdentityProvider {
     /// The organization to which it is bound, if any.
     #[schema(value_type = Option<String>)]
     pub organization: Option<OrganizationId>,
+    /// The domains of Google Workspace that it admits. If there is none, it admits all.
+    #[serde(default)]
+    pub hosted_domains: Vec<String>,
+    /// Whether its addresses count as verified, whatever it says of them.
+    #[serde(default)]
+    pub trust_email: bool,
     /// Where the provider must send people back to. Null without `--public-url`.
     pub redirect_uri: Option<String>,
     /// The number in its `ETag`.
@@ -59,6 +65,40 @@ pub struct IdentityProviderPut {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
+    /// Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<MailDomain>, max_items = 100)]
+    pub hosted_domains: Vec<String>,
+    /// Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot choose
+    /// their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trust_email: bool,
+}
+
+/// How the members of an organization sign in.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SingleSignOn {
+    /// Whether a session has rights in the organization only if it came through one of `providers`. It has no effect while
+    /// there is none.
+    pub required: bool,
+    /// The first 50 providers that are bound to the organization, by name.
+    pub providers: Vec<OfferedProvider>,
+    /// The number in its `ETag`.
+    pub revision: u64,
+    /// In the response to a write: the newest configuration revision. Nodes are not told of this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub config_revision: Option<u64>,
+}
+
+/// `PUT /v1/organizations/{organization}/single-sign-on`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"required": false})))]
+#[non_exhaustive]
+pub struct SingleSignOnPut {
+    /// Whether a session has rights in the organization only if it came through its identity provider.
+    pub required: bool,
 }
 
 /// What a page for signing in can offer.
@@ -149,6 +189,8 @@ impl IdentityProvider {
             issuer,
             client_id,
             organization: None,
+            hosted_domains: Vec::new(),
+            trust_email: false,
             redirect_uri: None,
             revision,
             created_at,
@@ -166,6 +208,8 @@ impl IdentityProviderPut {
             client_secret,
             display_name: None,
             organization: None,
+            hosted_domains: Vec::new(),
+            trust_email: false,
         }
     }
 }

@@ -130,7 +130,7 @@ pub use explanations::{
 pub use health::{Health, HealthStatus};
 pub use identity_providers::{
     Identity, IdentityProvider, IdentityProviderPut, OfferedProvider, OidcBegin, OidcFinish,
-    OidcRedirect, SignInOptions,
+    OidcRedirect, SignInOptions, SingleSignOn, SingleSignOnPut,
 };
 pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
 pub use invoices::{Invoice, InvoiceLine, InvoiceStatus};

@@ -252,7 +252,7 @@ impl FromRequestParts<Arc<App>> for Caller {
 
 /// A request with an API key is that key's, whatever cookie a browser has added.
 pub(crate) async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller, ApiError> {
-    if !parts.headers.contains_key(header::AUTHORIZATION)
+    if !has_api_key(parts)
         && let Some(signed_in) = user_session::authenticate(parts, app).await?
     {
         let user = &signed_in.user;
@@ -263,6 +263,16 @@ pub(crate) async fn authenticate(parts: &mut Parts, app: &App) -> Result<Caller,
         return Ok(caller);
     }
     by_api_key(parts, app).await
+}
+
+/// A proxy with a login of its own passes on its `Authorization`, with a password or its own token. That is not meant for us.
+fn has_api_key(parts: &Parts) -> bool {
+    let value = parts.headers.get(header::AUTHORIZATION);
+    let text = value
+        .and_then(|value| value.to_str().ok())
+        .unwrap_or_default();
+    text.split(' ')
+        .any(|word| word.starts_with(SecretKind::ApiKey.prefix()))
 }
 
 async fn by_api_key(parts: &Parts, app: &App) -> Result<Caller, ApiError> {

@@ -7,21 +7,24 @@
 //! Between the two requests nothing is stored: the browser keeps the [`pending`] sign-in in a cookie. The provider's
 //! endpoints and keys are read for each sign-in, so a change of them needs no cache to expire.
 
+mod entra;
 pub(crate) mod pending;
+pub(crate) mod person;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use tessera_api_types::ErrorCode;
 use tessera_egress::{
     AllowedNetworks, AuthoritiesError, Destination, HttpsClient, OutboundProxy, ProxyTarget,
     Response, SystemResolver,
 };
-use tessera_login_methods::token::id_token::{self, Expected, IdTokenError, Identity, Profile};
+use tessera_login_methods::token::id_token::{self, Expected, IdTokenError};
 use tessera_store::ProviderSettings;
 use tessera_tenancy::ObjectName;
 use tessera_tenancy::encoding::to_utf8;
@@ -33,9 +36,12 @@ use crate::error::ApiError;
 use crate::public_url::PublicUrl;
 use crate::quote::shortened;
 use pending::PendingSignIn;
+use person::{EmailTrust, Person};
 
 /// Requests that wait for one provider at once. So a slow provider keeps only its own users out.
 const WAITING_MAX: usize = 16;
+/// Characters of a provider's `error_description` that the log gets.
+const DESCRIPTION_LEN_MAX: usize = 500;
 const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
 
 /// Sends the requests to all identity providers.
@@ -71,6 +77,10 @@ pub(crate) enum OidcError {
         "the identity provider refuses the code: it was used already, is too old, or is of another sign-in"
     )]
     CodeRefused,
+    #[error(
+        "this account belongs to no domain that the identity provider admits (`hd`); use the account of your company"
+    )]
+    HostedDomain,
     #[error(transparent)]
     Token(#[from] IdTokenError),
 }
@@ -96,6 +106,7 @@ struct Tokens {
 #[derive(Deserialize)]
 struct TokenRefusal {
     error: String,
+    error_description: Option<String>,
 }
 
 impl OidcClient {
@@ -121,12 +132,7 @@ impl OidcClient {
             provider.issuer.trim_end_matches('/')
         );
         let metadata: Metadata = read_json("the discovery document", &get(https, &url).await?)?;
-        if metadata.issuer != provider.issuer {
-            let named = shortened(&metadata.issuer);
-            return Err(OidcError::Unusable(format!(
-                "the discovery document names another issuer: {named:?}"
-            )));
-        }
+        metadata.check_issuer(provider)?;
         Ok(Discovered {
             https,
             provider,
@@ -198,27 +204,33 @@ impl Discovered<'_> {
         code: &str,
         redirect_uri: &str,
         now: u64,
-    ) -> Result<Identity, OidcError> {
+    ) -> Result<Person, OidcError> {
         let tokens = self
             .redeem(code, &pending.code_verifier, redirect_uri)
             .await?;
         let keys = get(self.https, &self.metadata.jwks_uri).await?;
         let keys = to_utf8(successful("the key set", &keys)?);
         let keys = String::from_utf8_lossy(&keys);
+        let claims = unverified_claims(&tokens.id_token).unwrap_or_default();
+        let issuer = entra::expected_issuer(&self.metadata.issuer, &claims);
         let expected = Expected {
-            issuer: &self.provider.issuer,
+            issuer: &issuer,
             client_id: &self.provider.client_id,
             nonce: &pending.nonce,
         };
-        let mut identity = id_token::verify(&tokens.id_token, &keys, expected, now)?;
+        let subject = id_token::verify(&tokens.id_token, &keys, expected, now)?.subject;
+        let person = Person::read(self.provider, &subject, &claims, &claims);
+        if !person.has_admitted_domain(self.provider) {
+            return Err(OidcError::HostedDomain);
+        }
         // Some providers name the address only at their `UserInfo` endpoint. A user who is known needs none.
-        if identity.profile.verified_email.is_none() {
-            match self.user_info(&identity, &tokens).await {
-                Ok(profile) => identity.profile = profile,
+        if !claims["email"].is_string() || person.email_trust == EmailTrust::Unverified {
+            match self.user_info(&subject, &tokens).await {
+                Ok(profile) => return Ok(Person::read(self.provider, &subject, &claims, &profile)),
                 Err(error) => tracing::debug!(?error, "an identity provider gives no UserInfo"),
             }
         }
-        Ok(identity)
+        Ok(person)
     }
 
     async fn redeem(
@@ -252,16 +264,12 @@ impl Discovered<'_> {
             .await
             .map_err(unusable)?;
         match serde_json::from_slice(&to_utf8(&response.body)) {
-            Ok(TokenRefusal { error }) if error == "invalid_grant" => Err(OidcError::CodeRefused),
-            Ok(TokenRefusal { error }) => Err(unusable(format!(
-                "the token endpoint refuses with {:?}",
-                shortened(&error)
-            ))),
+            Ok(refusal) => Err(TokenRefusal::into_error(refusal, client_secret)),
             Err(_) => read_json("the token endpoint", &response),
         }
     }
 
-    async fn user_info(&self, identity: &Identity, tokens: &Tokens) -> Result<Profile, OidcError> {
+    async fn user_info(&self, subject: &str, tokens: &Tokens) -> Result<Value, OidcError> {
         let both = self
             .metadata
             .userinfo_endpoint
@@ -279,12 +287,49 @@ impl Discovered<'_> {
             .post(&endpoint, &headers, Vec::new().into())
             .await
             .map_err(unusable)?;
-        let profile = identity.profile_in(successful("the endpoint", &response)?);
-        profile.ok_or_else(|| unusable("the response is not JSON about this subject"))
+        let profile: Value = read_json("the endpoint", &response)?;
+        if profile["sub"].as_str() != Some(subject) || !profile["email"].is_string() {
+            return Err(unusable("the response has no address of this subject"));
+        }
+        Ok(profile)
+    }
+}
+
+impl TokenRefusal {
+    fn into_error(self, client_secret: &str) -> OidcError {
+        if self.error == "invalid_grant" {
+            return OidcError::CodeRefused;
+        }
+        // Only the description tells an expired secret from a wrong one. It may quote what was sent.
+        let description = self
+            .error_description
+            .unwrap_or_default()
+            .replace(client_secret, "[redacted]");
+        let description: String = description.chars().take(DESCRIPTION_LEN_MAX).collect();
+        let error = shortened(&self.error);
+        unusable(format!(
+            "the token endpoint refuses with {error:?}: {description:?}"
+        ))
     }
 }
 
 impl Metadata {
+    fn check_issuer(&self, provider: &ProviderSettings) -> Result<(), OidcError> {
+        let is_template = entra::is_template_of(&self.issuer, &provider.issuer);
+        if is_template && provider.organization.is_some() {
+            return Err(unusable(
+                "all directories of Entra would join its organization; enter the issuer of the customer's own",
+            ));
+        }
+        if is_template || self.issuer == provider.issuer {
+            return Ok(());
+        }
+        let named = shortened(&self.issuer);
+        Err(unusable(format!(
+            "the discovery document names another issuer: {named:?}"
+        )))
+    }
+
     /// That is the default, if a provider names no method.
     fn takes_basic_authentication(&self) -> bool {
         let methods = self.token_endpoint_auth_methods_supported.as_ref();
@@ -300,7 +345,7 @@ impl OidcError {
             Self::Unusable(error) => {
                 tracing::warn!(%provider, error, "an identity provider cannot be used");
             }
-            Self::CodeRefused | Self::Token(_) => {}
+            Self::CodeRefused | Self::HostedDomain | Self::Token(_) => {}
         }
         ApiError::unauthenticated(self.to_string())
     }
@@ -314,6 +359,14 @@ pub(crate) fn redirect_uri(public_url: &PublicUrl, provider: &ObjectName) -> Str
 
 pub(crate) fn no_such_provider(name: &str) -> ApiError {
     ApiError::no_such("identity provider", name)
+}
+
+/// All claims of an ID token. Until the token is verified, they may only choose the directory in the expected issuer.
+fn unverified_claims(token: &str) -> Option<Value> {
+    let json = BASE64_URL_SAFE_NO_PAD
+        .decode(token.split('.').nth(1)?)
+        .ok()?;
+    serde_json::from_slice(&json).ok()
 }
 
 /// Both parts are encoded as in a form first (RFC 6749, 2.3.1).

@@ -52,6 +52,7 @@ pub(crate) mod reserved_slugs;
 pub(crate) mod retained;
 pub(crate) mod sign_in;
 pub(crate) mod sign_up;
+pub(crate) mod single_sign_on;
 pub(crate) mod spend_limits;
 pub(crate) mod tenants;
 pub(crate) mod tokens;
@@ -121,6 +122,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         oidc::resource(),
         identities::resource(),
         identity_providers::resource(),
+        single_sign_on::resource(),
         sign_up::resource(),
         meta::resource(),
     ]

@@ -22,6 +22,10 @@ pub struct ProviderSettings {
     pub client_secret: String,
     /// The only organization that its sign-ins reach, if it is bound to one.
     pub organization: Option<OrganizationId>,
+    /// If there are any, the claim `hd` must name one of them.
+    pub hosted_domains: Vec<String>,
+    /// Whether its addresses count as verified, whatever it says of them.
+    pub trusts_email: bool,
 }
 
 /// An identity provider.
@@ -46,6 +50,15 @@ pub struct IdentityRow {
     pub created_at: OffsetDateTime,
 }
 
+/// Whose account an identity opens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct IdentityOwner {
+    /// The user.
+    pub user: UserId,
+    /// If set, it does so only through the providers of this organization.
+    pub only_organization: Option<OrganizationId>,
+}
+
 struct Row {
     name: String,
     display_name: String,
@@ -53,6 +66,8 @@ struct Row {
     client_id: String,
     client_secret: String,
     organization_id: Option<Vec<u8>>,
+    hosted_domains: Vec<String>,
+    trusts_email: bool,
     revision: i64,
     created_at: OffsetDateTime,
 }
@@ -65,17 +80,21 @@ impl Tx {
     ) -> Result<ProviderRow, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"insert into identity_providers (name, display_name, issuer, client_id, client_secret, organization_id)
-            values ($1, $2, $3, $4, $5, $6)
+            r#"insert into identity_providers (name, display_name, issuer, client_id, client_secret, organization_id,
+                hosted_domains, trusts_email)
+            values ($1, $2, $3, $4, $5, $6, $7, $8)
             on conflict (name) do update set display_name = $2, issuer = $3, client_id = $4, client_secret = $5,
-                organization_id = $6, revision = excluded.revision
-            returning name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at"#,
+                organization_id = $6, hosted_domains = $7, trusts_email = $8, revision = excluded.revision
+            returning name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at,
+                hosted_domains, trusts_email"#,
             new.name.as_str(),
             new.display_name,
             new.issuer,
             new.client_id,
             new.client_secret,
-            new.organization.as_ref().map(|id| id.as_bytes().as_slice())
+            new.organization.as_ref().map(|id| id.as_bytes().as_slice()),
+            &new.hosted_domains,
+            new.trusts_email
         )
         .fetch_one(&mut *self.sql)
         .await?;
@@ -89,7 +108,8 @@ impl Tx {
     ) -> Result<Option<ProviderRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at
+            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at,
+                hosted_domains, trusts_email
             from identity_providers where name = $1"#,
             name.as_str()
         )
@@ -125,7 +145,8 @@ impl Tx {
     ) -> Result<Vec<ProviderRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at
+            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at,
+                hosted_domains, trusts_email
             from identity_providers where name > $1 order by name limit $2"#,
             after,
             i64::from(limit)
@@ -142,7 +163,8 @@ impl Tx {
     ) -> Result<Vec<ProviderRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at
+            r#"select name, display_name, issuer, client_id, client_secret, organization_id, revision, created_at,
+                hosted_domains, trusts_email
             from identity_providers where organization_id is null order by name limit $1"#,
             i64::from(limit)
         )
@@ -160,21 +182,59 @@ impl Tx {
         self.run(statement).await.map(drop)
     }
 
-    /// The user whom this issuer knows by this subject.
-    pub async fn user_of_identity(
+    /// The user whom this issuer knows by this subject or object id.
+    pub async fn owner_of_identity(
         &mut self,
         issuer: &str,
         subject: &str,
-    ) -> Result<Option<UserId>, StoreError> {
-        let id = sqlx::query_scalar!(
-            "select user_id from user_identities where issuer = $1 and subject = $2",
+        object_id: Option<&str>,
+    ) -> Result<Option<IdentityOwner>, StoreError> {
+        let row = sqlx::query!(
+            r#"select user_id, only_organization_id from user_identities
+            where issuer = $1 and (subject = $2 or object_id = $3) order by subject = $2 desc limit 1"#,
             issuer,
-            subject
+            subject,
+            object_id
         )
         .fetch_optional(&mut *self.sql)
         .await?;
-        id.map(|id| id_bytes(&id).map(UserId::from_bytes))
-            .transpose()
+        let Some(row) = row else {
+            return Ok(None);
+        };
+        let only_organization = row
+            .only_organization_id
+            .as_deref()
+            .map(id_bytes)
+            .transpose()?;
+        Ok(Some(IdentityOwner {
+            user: UserId::from_bytes(id_bytes(&row.user_id)?),
+            only_organization: only_organization.map(OrganizationId::from_bytes),
+        }))
+    }
+
+    /// Stores what an issuer calls a user now, and how far that identity reaches. An object id stays with its first user.
+    pub async fn update_identity(
+        &mut self,
+        owner: IdentityOwner,
+        issuer: &str,
+        subject: &str,
+        object_id: Option<&str>,
+    ) -> Result<(), StoreError> {
+        let statement = sqlx::query!(
+            r#"update user_identities set subject = $3, only_organization_id = $5,
+                object_id = coalesce(object_id,
+                    (select $4::text where not exists (select from user_identities where issuer = $2 and object_id = $4)))
+            where user_id = $1 and issuer = $2"#,
+            owner.user.as_bytes(),
+            issuer,
+            subject,
+            object_id,
+            owner
+                .only_organization
+                .as_ref()
+                .map(|id| id.as_bytes().as_slice())
+        );
+        self.run(statement).await.map(drop)
     }
 
     /// Joins an identity to a user, and returns the time. `None` if it has a user, or the user has one at this issuer.
@@ -230,10 +290,18 @@ impl Tx {
         Ok(statement.fetch_optional(&mut *self.sql).await?)
     }
 
-    /// Deletes all identities of a user.
-    pub async fn delete_identities(&mut self, user: UserId) -> Result<(), StoreError> {
+    /// Leaves a user only the identities at providers of the user's organizations, each for that organization alone.
+    pub async fn confine_identities(&mut self, user: UserId) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            r#"update user_identities i set only_organization_id = (
+                select m.organization_id from members m join identity_providers p using (organization_id)
+                where m.user_id = i.user_id and p.issuer = i.issuer order by m.created_at limit 1)
+            where i.user_id = $1 and i.only_organization_id is null"#,
+            user.as_bytes()
+        ))
+        .await?;
         let statement = sqlx::query!(
-            "delete from user_identities where user_id = $1",
+            "delete from user_identities where user_id = $1 and only_organization_id is null",
             user.as_bytes()
         );
         self.run(statement).await.map(drop)
@@ -253,6 +321,8 @@ impl TryFrom<Row> for ProviderRow {
                 client_id: row.client_id,
                 client_secret: row.client_secret,
                 organization: organization.map(OrganizationId::from_bytes),
+                hosted_domains: row.hosted_domains,
+                trusts_email: row.trusts_email,
             },
             revision: unsigned(row.revision)?,
             created_at: row.created_at,

@@ -18,6 +18,7 @@
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`branding`]: the product's name and links.
 //! - [`older_secrets`]: how many may need a former server key.
+//! - [`single_sign_on`]: who needs the provider of an organization.
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
 //! - [`billing`]: prices, invoices and spend limits.
 //! - [`audit`]: adds entries to the audit log; [`audit_pages`] reads it.
@@ -92,6 +93,7 @@ pub mod reports;
 pub mod reserved_slugs;
 pub mod restores;
 pub mod sign_up;
+pub mod single_sign_on;
 pub mod snapshot;
 mod sponsors;
 pub mod store;
@@ -125,7 +127,7 @@ pub use deletions::{DeletionRow, ErasureRow};
 pub use error::StoreError;
 pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
-pub use identity_providers::{IdentityRow, ProviderRow, ProviderSettings};
+pub use identity_providers::{IdentityOwner, IdentityRow, ProviderRow, ProviderSettings};
 pub use jobs::ClaimedJob;
 pub use links::{InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow};
 pub use listen::{News, NewsListener};

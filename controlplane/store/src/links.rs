@@ -242,6 +242,25 @@ impl Tx {
         rows.into_iter().map(LinkRow::try_from).collect()
     }
 
+    /// The newest invitation of this address, if it can be used.
+    pub async fn newest_invitation_of(
+        &mut self,
+        email: &EmailAddress,
+    ) -> Result<Option<LinkRow>, StoreError> {
+        let key_id = sqlx::query_scalar!(
+            r#"select key_id from links where purpose = 'invitation' and email = $1 and expires_at > now()
+            order by created_at desc limit 1"#,
+            email.as_str()
+        )
+        .fetch_optional(&mut *self.sql)
+        .await?;
+        let Some(key_id) = key_id else {
+            return Ok(None);
+        };
+        let key_id: KeyId = parsed(&key_id, "key id")?;
+        self.link_by_key_id(key_id).await
+    }
+
     /// Keeps others from changing the platform's roles, and from inviting to one, until the transaction ends.
     pub async fn lock_platform_roles(&mut self) -> Result<(), StoreError> {
         let statement = sqlx::query!("select from pg_advisory_xact_lock($1)", PLATFORM_ROLES_LOCK);

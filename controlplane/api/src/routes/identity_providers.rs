@@ -2,6 +2,7 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{IdentityProvider, IdentityProviderPut, Page};
+use tessera_domain::sign_up::MAIL_DOMAINS_MAX;
 use tessera_domain::text_rule::SLUG;
 use tessera_domain::{Role, Scope, Violation};
 use tessera_store::{ProviderRow, ProviderSettings};
@@ -16,6 +17,7 @@ use crate::extract::{At, Body, NoBody, Params};
 use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::logins::check_url;
+use crate::oidc::person::GOOGLE_ISSUER;
 use crate::oidc::{no_such_provider, redirect_uri};
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
@@ -112,6 +114,7 @@ async fn put_identity_provider(
                     None => {}
                 }
                 check_issuer(&app, &given.issuer)?;
+                check_hosted_domains(&given)?;
                 let settings = ProviderSettings {
                     organization: known_organization(tx, given.organization.as_deref()).await?,
                     display_name: given.display_name.unwrap_or_else(|| name.to_string()),
@@ -119,6 +122,8 @@ async fn put_identity_provider(
                     issuer: given.issuer,
                     client_id: given.client_id,
                     client_secret: given.client_secret.expose().to_owned(),
+                    hosted_domains: given.hosted_domains,
+                    trusts_email: given.trust_email,
                 };
                 let mut after = shown(&app, tx.put_identity_provider(&settings).await?);
                 let audit = Audit::of("identity-providers", &after.name).after(&after);
@@ -180,6 +185,19 @@ fn check_issuer(app: &App, issuer: &str) -> Result<(), Violation> {
     check_url(app, "/issuer", issuer)
 }
 
+fn check_hosted_domains(given: &IdentityProviderPut) -> Result<(), Violation> {
+    let count = given.hosted_domains.len();
+    if count > MAIL_DOMAINS_MAX {
+        let detail = format!("must have at most {MAIL_DOMAINS_MAX} domains, has {count}");
+        return Err(Violation::new("/hosted_domains", "too_many", detail));
+    }
+    if count == 0 && given.organization.is_some() && given.issuer == GOOGLE_ISSUER {
+        let detail = "is required to bind Google to an organization: otherwise the accounts of other companies would join it";
+        return Err(Violation::new("/hosted_domains", "missing", detail));
+    }
+    Ok(())
+}
+
 fn shown(app: &App, row: ProviderRow) -> IdentityProvider {
     let settings = row.settings;
     let mut shown = IdentityProvider::new(
@@ -191,6 +209,8 @@ fn shown(app: &App, row: ProviderRow) -> IdentityProvider {
     );
     shown.display_name = settings.display_name;
     shown.organization = settings.organization;
+    shown.hosted_domains = settings.hosted_domains;
+    shown.trust_email = settings.trusts_email;
     shown.redirect_uri = app
         .public_url
         .as_ref()

@@ -1,6 +1,7 @@
 //! `/v1/login/options` and `/v1/login/oidc`: signing in at an identity provider. `account` finds or creates the user.
 
 mod account;
+mod newcomer;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -108,8 +109,9 @@ async fn begin_oidc_sign_in(visitor: Visitor, body: Body<OidcBegin>) -> Result<R
 
 /// Finishes a sign-in at an identity provider, and sets the cookie of the new session.
 ///
-/// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open or the
-/// provider is bound to an organization. If another user has the newcomer's address, the response is 409: that user can sign
+/// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open, the
+/// newcomer is invited, or the provider is bound to an organization.
+/// If another user has the newcomer's address, the response is 409: that user can sign
 /// in first, and then join the two. Every fault of the sign-in itself is 401.
 #[utoipa::path(post, path = "/v1/login/oidc/finish", tag = "sign-in", security(()), request_body = OidcFinish,
     extensions(("x-repeatable" = json!(false))),
@@ -136,7 +138,7 @@ async fn finish_oidc_sign_in(
             )
             .await
     };
-    let identity = identifying
+    let person = identifying
         .await
         .map_err(|error| error.into_refusal(&provider.name))?;
     let signed_in = signed_in_to_account(&visitor).await?;
@@ -148,7 +150,7 @@ async fn finish_oidc_sign_in(
     let vouched = Vouched {
         visitor: visitor.clone(),
         provider,
-        identity,
+        person,
         organization_name: pending.organization_name,
     };
     let session = visitor

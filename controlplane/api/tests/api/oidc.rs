@@ -1,5 +1,8 @@
 //! Signing in at a real identity provider: the npm package `oidc-provider`, which `tests/servers` starts on loopback.
 
+mod claims;
+mod required;
+
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 use tessera_api::ControlOptions;
@@ -228,11 +231,18 @@ async fn check_taking_an_address_back(setup: &Setup, mailbox: &mut Mailbox, cook
     .expect(200)
     .await;
     get(rig, "/v1/me", cookie).expect(401).await;
+    // The provider goes on opening its organization. It opens nothing else, not even under another name.
+    let narrow = setup.sign_in("acme-sso", "ada", "").await.expect(200).await;
+    get(rig, "/v1/me/identities", &narrow.cookie())
+        .expect(403)
+        .await;
+    setup.put("sso", &json!({})).expect(201).await;
     setup
-        .sign_in("acme-sso", "ada", "")
+        .sign_in("sso", "ada", "")
         .await
         .refused(409, "email_taken")
         .await;
+    rig.delete(&format!("{PROVIDERS}/sso")).expect(204).await;
 }
 
 #[tokio::test]

@@ -5,12 +5,15 @@
 use tessera_api_types::ErrorCode;
 use tessera_domain::text::{NAME_LEN_MAX, check_display};
 use tessera_domain::{EmailAddress, MemberRole};
-use tessera_login_methods::token::id_token::Identity;
-use tessera_store::{ProviderSettings, SessionFacts, Tx, UserNew, UserRow};
-use tessera_tenancy::UserId;
+use tessera_store::{
+    IdentityOwner, ProviderSettings, SessionFacts, StoreError, Tx, UserNew, UserRow,
+};
+use tessera_tenancy::{OrganizationId, UserId};
 
+use super::newcomer;
 use crate::audit::Audit;
 use crate::error::ApiError;
+use crate::oidc::person::{EmailTrust, Person};
 use crate::random::random_bytes;
 use crate::shape::people as shape;
 use crate::sign_up;
@@ -21,7 +24,7 @@ use crate::visitor::{OpenedSession, Visitor};
 pub(super) struct Vouched {
     pub(super) visitor: Visitor,
     pub(super) provider: ProviderSettings,
-    pub(super) identity: Identity,
+    pub(super) person: Person,
     /// The name of the new organization, if the visitor signs up.
     pub(super) organization_name: Option<String>,
 }
@@ -31,24 +34,16 @@ impl Vouched {
     pub(super) async fn open_session(
         &self,
         tx: &mut Tx,
-        signed_in: Option<SignedIn>,
+        mut signed_in: Option<SignedIn>,
     ) -> Result<OpenedSession, ApiError> {
-        let known = tx
-            .user_of_identity(&self.provider.issuer, &self.identity.subject)
-            .await?;
-        let user = match (&signed_in, known) {
-            (None, None) => self.create_account(tx).await?,
-            (None, Some(known)) => self.lock_known_user(tx, known).await?,
-            (Some(joining), known) => {
-                let user = lock_signed_in_user(tx, joining).await?;
-                if known != Some(user.id) {
-                    self.add_identity(tx, &user).await?;
-                }
-                user
-            }
-        };
+        let user = self.find_or_create_user(tx, signed_in.as_ref()).await?;
         if let Some(organization) = self.provider.organization {
-            sign_up::join(tx, &self.visitor, organization, &user, MemberRole::Viewer).await?;
+            self.join(tx, organization, &user).await?;
+            if let Some(signed_in) = &mut signed_in {
+                tx.note_sign_in_at_provider(signed_in.session, organization)
+                    .await?;
+                signed_in.facts.provider_organizations.push(organization);
+            }
         }
         match signed_in {
             Some(signed_in) => Ok(OpenedSession::existing(
@@ -64,50 +59,114 @@ impl Vouched {
         }
     }
 
-    /// A password reset may remove the identity while this waits for the lock.
-    async fn lock_known_user(&self, tx: &mut Tx, known: UserId) -> Result<UserRow, ApiError> {
-        let user = tx.lock_user(known).await?;
-        let owner = tx
-            .user_of_identity(&self.provider.issuer, &self.identity.subject)
+    /// The locked user who has the identity from now on.
+    async fn find_or_create_user(
+        &self,
+        tx: &mut Tx,
+        signed_in: Option<&SignedIn>,
+    ) -> Result<UserRow, ApiError> {
+        let (user, only_organization) = match (signed_in, self.owner(tx).await?) {
+            (None, None) => {
+                // An unbound provider may have the same issuer, and would not have taken this address.
+                let is_doubtful = self.person.email_trust == EmailTrust::Unverified;
+                (
+                    self.create_account(tx).await?,
+                    self.provider.organization.filter(|_| is_doubtful),
+                )
+            }
+            (None, Some(known)) => (
+                self.lock_known_user(tx, known).await?,
+                known.only_organization,
+            ),
+            (Some(joining), known) => {
+                let user = lock_signed_in_user(tx, joining).await?;
+                if known.is_none_or(|known| known.user != user.id) {
+                    self.add_identity(tx, &user, known).await?;
+                }
+                (user, None)
+            }
+        };
+        let owner = IdentityOwner {
+            user: user.id,
+            only_organization,
+        };
+        let (issuer, person) = (&self.provider.issuer, &self.person);
+        tx.update_identity(owner, issuer, &person.subject, person.object_id.as_deref())
             .await?;
+        Ok(user)
+    }
+
+    async fn owner(&self, tx: &mut Tx) -> Result<Option<IdentityOwner>, StoreError> {
+        let (issuer, person) = (&self.provider.issuer, &self.person);
+        tx.owner_of_identity(issuer, &person.subject, person.object_id.as_deref())
+            .await
+    }
+
+    /// A password reset may remove or confine the identity while this waits for the lock.
+    async fn lock_known_user(
+        &self,
+        tx: &mut Tx,
+        known: IdentityOwner,
+    ) -> Result<UserRow, ApiError> {
+        if known.only_organization.is_some()
+            && known.only_organization != self.provider.organization
+        {
+            return Err(email_taken());
+        }
+        let user = tx.lock_user(known.user).await?;
+        let owner = self.owner(tx).await?;
         user.filter(|_| owner == Some(known))
             .ok_or_else(session_ended)
     }
 
+    /// Makes a locked user a member. Who gets in through the provider must not stay in without it.
+    async fn join(
+        &self,
+        tx: &mut Tx,
+        organization: OrganizationId,
+        user: &UserRow,
+    ) -> Result<(), ApiError> {
+        if tx.member(organization, user.id).await?.is_none() {
+            sign_up::join(tx, &self.visitor, organization, user, MemberRole::Viewer).await?;
+            tx.mark_member_from_provider(organization, user.id).await?;
+        }
+        Ok(())
+    }
+
     async fn create_account(&self, tx: &mut Tx) -> Result<UserRow, ApiError> {
-        let user = tx.create_user(&self.new_user()?).await?.ok_or_else(|| {
-            let detail = "an account with this address exists: sign in to it first, and then at this provider, to join the two";
-            ApiError::new(ErrorCode::EmailTaken, detail)
-        })?;
+        let user = tx
+            .create_user(&self.new_user()?)
+            .await?
+            .ok_or_else(email_taken)?;
         let audit = Audit::of("users", &user.email).after(&shape::user(&user));
         self.visitor.record(tx, &user, audit).await?;
-        self.add_identity(tx, &user).await?;
+        self.add_identity(tx, &user, None).await?;
         if self.provider.organization.is_none() {
-            let rules = sign_up::admit(tx, &user.email).await?;
-            sign_up::count_for_address(tx, &self.visitor).await?;
-            sign_up::count_for_installation(tx, &rules).await?;
             let name = self
                 .organization_name
                 .as_deref()
                 .unwrap_or_else(|| user.email.local_part());
-            sign_up::create_organization(tx, &self.visitor, rules, &user, name).await?;
+            newcomer::admit(tx, &self.visitor, &self.person, &user, name).await?;
         }
         Ok(user)
     }
 
     fn new_user(&self) -> Result<UserNew, ApiError> {
-        let profile = &self.identity.profile;
-        let email = profile.verified_email.as_deref().ok_or_else(|| {
-            ApiError::unauthenticated(
-                "the identity provider names no verified mail address (`email`, `email_verified`)",
-            )
+        let (person, is_bound) = (&self.person, self.provider.organization.is_some());
+        let email = person.email.as_deref().ok_or_else(|| {
+            ApiError::unauthenticated("the identity provider names no mail address (`email`)")
         })?;
+        if !is_bound && person.email_trust == EmailTrust::Unverified {
+            return Err(ApiError::unauthenticated(
+                "the identity provider names no verified mail address (`email_verified`, or `xms_edov` of Microsoft Entra)",
+            ));
+        }
         let email: EmailAddress = email.parse().map_err(|error| {
             ApiError::unauthenticated(format!(
                 "the claim `email` of the identity provider {error}"
             ))
         })?;
-        let name = profile
+        let name = person
             .name
             .as_deref()
             .filter(|name| check_display("", name, NAME_LEN_MAX).is_ok());
@@ -117,14 +176,23 @@ impl Vouched {
             email,
             // A customer's provider vouches for nothing outside of its organization. So the true owner of the address can
             // take the account over by a password reset.
-            is_email_verified: self.provider.organization.is_none(),
+            is_email_verified: !is_bound && person.email_trust >= EmailTrust::OnceVerified,
             password: None,
         })
     }
 
-    async fn add_identity(&self, tx: &mut Tx, user: &UserRow) -> Result<(), ApiError> {
-        let (provider, subject) = (&self.provider, &self.identity.subject);
-        let created_at = tx.add_identity(user.id, &provider.issuer, subject).await?.ok_or_else(|| {
+    async fn add_identity(
+        &self,
+        tx: &mut Tx,
+        user: &UserRow,
+        other_owner: Option<IdentityOwner>,
+    ) -> Result<(), ApiError> {
+        let (provider, subject) = (&self.provider, &self.person.subject);
+        let added = match other_owner {
+            Some(_) => None,
+            None => tx.add_identity(user.id, &provider.issuer, subject).await?,
+        };
+        let created_at = added.ok_or_else(|| {
             let detail = "this account at the provider belongs to another user, or you have joined another one there";
             ApiError::new(ErrorCode::IdentityTaken, detail)
         })?;
@@ -144,4 +212,10 @@ async fn lock_signed_in_user(tx: &mut Tx, signed_in: &SignedIn) -> Result<UserRo
     let sessions = tx.user_sessions(signed_in.user.id).await?;
     let is_open = sessions.iter().any(|row| row.id == signed_in.session);
     user.filter(|_| is_open).ok_or_else(session_ended)
+}
+
+fn email_taken() -> ApiError {
+    let detail = "an account with this address exists: sign in to it first, and then at this provider, to join the two; \
+        if it has no password, reset the password";
+    ApiError::new(ErrorCode::EmailTaken, detail)
 }

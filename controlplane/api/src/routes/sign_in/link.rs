@@ -53,10 +53,12 @@ async fn describe_link(
         (LinkPurpose::SignUp { .. }, None) => (LinkKind::SignUp, LinkNeed::NewPassword),
         (LinkPurpose::SignUp { .. }, Some(_)) => (LinkKind::SignUp, LinkNeed::Nothing),
         (LinkPurpose::Invitation(_), None) => (LinkKind::Invitation, LinkNeed::NewPassword),
-        (LinkPurpose::Invitation(_), Some(account)) => match session_of(&visitor, account).await? {
-            Some(_) => (LinkKind::Invitation, LinkNeed::Nothing),
-            None => (LinkKind::Invitation, LinkNeed::CurrentPassword),
-        },
+        (LinkPurpose::Invitation(_), Some(account)) => {
+            match session_of(&visitor, &link, account).await? {
+                Some(_) => (LinkKind::Invitation, LinkNeed::Nothing),
+                None => (LinkKind::Invitation, LinkNeed::CurrentPassword),
+            }
+        }
     };
     let mut shown = LinkDescription::new(kind, link.email.to_string(), needs, link.expires_at);
     shown.organization_name = organization_name(&visitor, &link.purpose).await?;
@@ -85,7 +87,7 @@ async fn use_link(visitor: Visitor, body: Body<LinkUse>) -> Result<OpenedSession
             Proof::Reset(*user, new_password(&visitor, &body).await?)
         }
         (LinkPurpose::Invitation(_), Some(account)) => {
-            prove_account(&visitor, &account, &body).await?
+            prove_account(&visitor, &link, &account, &body).await?
         }
         (LinkPurpose::SignUp { .. }, Some(_)) => return Err(email_taken()),
         (LinkPurpose::Invitation(_) | LinkPurpose::SignUp { .. }, None) => {
@@ -163,10 +165,22 @@ async fn organization_name(
     Ok(Some(found.await?.ok_or_else(expired)?.name))
 }
 
-/// The visitor's session, if it is one of this account and may act for all of it.
-async fn session_of(visitor: &Visitor, account: &UserRow) -> Result<Option<SignedIn>, ApiError> {
+/// The visitor's session, if it is one of this account and reaches what the link invites to.
+async fn session_of(
+    visitor: &Visitor,
+    link: &LinkRow,
+    account: &UserRow,
+) -> Result<Option<SignedIn>, ApiError> {
+    let invited_to = link
+        .purpose
+        .invited_role()
+        .and_then(InvitedRole::organization);
     let is_its_own = |session: &SignedIn| {
-        session.user.id == account.id && session.facts.only_organization.is_none()
+        session.user.id == account.id
+            && session
+                .facts
+                .only_organization
+                .is_none_or(|only| Some(only) == invited_to)
     };
     Ok(visitor.signed_in().await?.filter(is_its_own))
 }
@@ -185,10 +199,11 @@ async fn new_password(visitor: &Visitor, body: &LinkUse) -> Result<PasswordHash,
 
 async fn prove_account(
     visitor: &Visitor,
+    link: &LinkRow,
     account: &UserRow,
     body: &LinkUse,
 ) -> Result<Proof, ApiError> {
-    if let Some(signed_in) = session_of(visitor, account).await? {
+    if let Some(signed_in) = session_of(visitor, link, account).await? {
         visitor.about.set_sponsor(signed_in.sponsor.as_ref());
         return Ok(Proof::Session(signed_in));
     }
@@ -233,9 +248,10 @@ async fn apply(
             let rules = sign_up::admit(tx, &user.email).await?;
             sign_up::create_organization(tx, visitor, rules, &user, organization_name).await?;
         }
-        // Somebody else may have made an account with this address, and must not keep a way into it.
+        // Somebody else may have made an account with this address, and must not keep a way into it. The provider of an
+        // organization goes on opening that organization, and nothing else.
         LinkPurpose::PasswordReset(_) if !before.is_email_verified => {
-            tx.delete_identities(user.id).await?;
+            tx.confine_identities(user.id).await?;
         }
         LinkPurpose::PasswordReset(_) | LinkPurpose::SignIn(_) => {}
     }

@@ -220,6 +220,7 @@ async fn sign_in_at_a_provider(t: &mut Trial<'_>, setup: &Setup) {
     t.write("put_identity_provider", &path, put, &["P +identity-providers/other"]).await;
     t.write("delete_identity_provider", &path, NONE, &["P -identity-providers/other"]).await;
     t.write("put_branding", &format!("{P}/branding"), json!({"product_name": "Acme"}), &["P ~branding"]).await;
+    t.write("put_single_sign_on", &format!("{O}/single-sign-on"), json!({"required": false}), &["O ~single-sign-on"]).await;
     t.write("put_sign_up_settings", &format!("{P}/sign-up"), json!({"enabled": true}), &["P ~sign-up"]).await;
     let entries = ["P +users/cy", "P +identities/sso", "O +organizations/new-corp", "O +members/cy", "P =sessions/"];
     t.caller = t.check("finish_oidc_sign_in", setup.sign_in("sso", "cy", "").await, &entries).await.cookie();

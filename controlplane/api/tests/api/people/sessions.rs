@@ -408,3 +408,17 @@ async fn no_secret_is_logged_or_stored_and_what_has_expired_is_pruned() {
         }
     }
 }
+
+#[tokio::test]
+async fn the_login_of_a_proxy_does_not_hide_the_cookie() {
+    let rig = Rig::start().await;
+    let ada = rig.user("ada@example.com").await;
+    for (value, status) in [
+        ("Basic YTpi", 200),
+        ("Bearer e30.e30.c2ln", 200),
+        ("Bearer tsk_mistyped", 401),
+    ] {
+        let me = rig.call(Method::GET, "/v1/me").by(&ada.cookie);
+        me.header("authorization", value).expect(status).await;
+    }
+}
