@@ -33,3 +33,24 @@ create unique index user_identities_by_object on user_identities (issuer, object
 create index invitations_by_email on links (email, created_at) where purpose = 'invitation';
 
 grant update on user_identities to tessera_app;
+
+-- A program that waits for a user to approve its sign-in in a browser.
+create table browser_sign_ins (
+    user_code text collate "C" primary key,
+    -- Of the secret that only the program has.
+    digest bytea not null unique check (octet_length(digest) = 32),
+    address text not null,
+    user_agent text not null,
+    -- Who has approved it, and in which session. If that session ends first, the program gets none.
+    user_id bytea,
+    user_session_id bytea,
+    expires_at timestamptz not null,
+    check ((user_id is null) = (user_session_id is null))
+);
+
+create index browser_sign_ins_by_expiry on browser_sign_ins (expires_at);
+
+alter table browser_sign_ins enable row level security;
+create policy platform_only on browser_sign_ins using ((select tessera_is_platform()));
+
+grant select, insert, update, delete on browser_sign_ins to tessera_app;

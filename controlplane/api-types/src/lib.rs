@@ -17,6 +17,7 @@
 //! - [`branding`]: the product's name and links.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
+//! - [`browser_sign_ins`]: how the command line signs in through a browser.
 //! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
 //! - [`sign_in_requirements`]: what a session must have proved.
 //! - [`usage`]: what tenants have used.
@@ -59,6 +60,7 @@ extern crate tessera_no_schema as utoipa;
 pub mod api_key_details;
 pub mod audit;
 pub mod branding;
+pub mod browser_sign_ins;
 pub mod clients;
 pub mod cluster;
 mod compat;
@@ -110,6 +112,7 @@ pub use api_key_details::{
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use audit::{AuditActor, AuditEntry};
 pub use branding::{Branding, BrandingPut};
+pub use browser_sign_ins::{BrowserSignIn, BrowserSignInCodes, BrowserSignInFinish};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,

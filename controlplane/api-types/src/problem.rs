@@ -141,6 +141,8 @@ error_codes! {
         "An account or a member has this mail address already; the detail says what to do.";
     IdentityTaken = "identity_taken", 409, "Identity taken",
         "An account at an identity provider belongs to one user, and a user has one there. Remove the other one first.";
+    ApprovalPending = "approval_pending", 409, "Approval pending",
+        "The user has not approved this sign-in in the browser yet. Repeat the request after `interval_seconds`.";
     MailOrProviderNeeded = "mail_or_provider_needed", 409, "Mail or provider needed",
         "Nobody could prove a mail address. Start the control plane with `--smtp-url`, or add an identity provider.";
     PublicUrlNeeded = "public_url_needed", 409, "Public URL needed",

@@ -7,6 +7,7 @@ pub(crate) mod api_keys;
 pub(crate) mod audit_log;
 pub(crate) mod backups;
 pub(crate) mod branding;
+pub(crate) mod browser_sign_ins;
 pub(crate) mod check_ins;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
@@ -120,6 +121,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         unknown_tenants::resource(),
         reserved_slugs::resource(),
         oidc::resource(),
+        browser_sign_ins::resource(),
         identities::resource(),
         identity_providers::resource(),
         single_sign_on::resource(),

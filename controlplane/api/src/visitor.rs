@@ -181,7 +181,8 @@ impl Visitor {
         Ok(())
     }
 
-    fn user_agent(&self) -> String {
+    /// What the browser or program calls itself.
+    pub(crate) fn user_agent(&self) -> String {
         let text = self
             .headers
             .get(header::USER_AGENT)
@@ -194,6 +195,10 @@ impl Visitor {
 }
 
 impl OpenedSession {
+    pub(crate) const fn id(&self) -> UserSessionId {
+        self.signed_in.session
+    }
+
     /// Shows a session whose cookie the user has already.
     pub(crate) const fn existing(signed_in: SignedIn) -> Self {
         Self {

@@ -12,6 +12,7 @@
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
+//! - [`browser_sign_in`]: the code and the bounds of a sign-in that a user approves in a browser.
 //! - [`sign_up`]: who may sign up and how often, and what the new organization is called.
 //! - [`branding`]: the product's name and links.
 //! - [`precondition`]: `If-Match` against a resource's revision.
@@ -45,6 +46,7 @@ pub mod backup_call;
 pub mod ban;
 pub mod billing;
 pub mod branding;
+pub mod browser_sign_in;
 pub mod clients;
 pub mod cursor;
 pub mod custom_domain;

@@ -18,7 +18,7 @@
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`branding`]: the product's name and links.
 //! - [`older_secrets`]: how many may need a former server key.
-//! - [`single_sign_on`]: who needs the provider of an organization.
+//! - [`single_sign_on`]: who needs the provider of an organization. [`browser_sign_ins`]: programs that wait for an approval.
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
 //! - [`billing`]: prices, invoices and spend limits.
 //! - [`audit`]: adds entries to the audit log; [`audit_pages`] reads it.
@@ -56,6 +56,7 @@ pub mod audit_pages;
 mod backups;
 pub mod billing;
 pub mod branding;
+pub mod browser_sign_ins;
 pub mod changes;
 pub mod check_ins;
 mod connect_error;
@@ -114,6 +115,7 @@ pub use attempts::Attempt;
 pub use audit::{AuditLogs, AuditOrigin, AuditRecord};
 pub use audit_pages::{ActorFilter, AuditId, AuditLog, AuditPage, AuditQuery, AuditRow};
 pub use branding::BrandingRow;
+pub use browser_sign_ins::BrowserSignInRow;
 pub use changes::ConfigHeadRow;
 pub use check_ins::{CheckInRow, CheckedIn};
 pub use credential_imports::CredentialToImport;

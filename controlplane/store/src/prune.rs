@@ -18,6 +18,7 @@ impl Tx {
             self.prune_user_sessions().await?,
             self.prune_links().await?,
             self.prune_attempts().await?,
+            self.prune_browser_sign_ins().await?,
             self.prune_budgets().await?,
         ];
         let has_more_changes = self.prune_changes().await?;

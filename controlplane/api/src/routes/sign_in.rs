@@ -1,5 +1,6 @@
 //! `/v1/login` and `/v1/logout`: where users sign in and out. `link` has `/v1/login/link`.
 
+mod browser;
 mod link;
 
 use std::time::Duration;
@@ -28,6 +29,7 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(sign_in))
         .routes(routes!(sign_out))
         .routes(routes!(request_password_reset))
+        .merge(browser::operations())
         .merge(link::operations());
     Resource::new(operations)
 }

@@ -16,6 +16,7 @@ mod authority;
 mod bans;
 mod billing;
 mod branding;
+mod browser_sign_in;
 mod change_batches;
 mod check_ins;
 mod clients;

@@ -445,6 +445,7 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into credential_passwords select tenant_id, credential_id, 1, '$' from credentials",
         "insert into credential_certificates select tenant_id, decode(repeat('03', 32), 'hex'), credential_id
             from credentials",
+        "insert into browser_sign_ins values ('BCDF-GHJK', sha256(''), '', '', null, null, now() + interval '1 hour')",
         "insert into waiting_mail (sealed, expires_at) values ('', now())",
         "insert into identity_providers select slug, name, 'https://sso.example.com', 'c', 's', organization_id
             from organizations",

@@ -10,6 +10,7 @@ use tessera_tenancy::event_request::{EventRequest, EventResponse, WebhookAttempt
 use tessera_tenancy::{BackupId, NodeId, NodeRequest, NodeRequestKind, NodeResponse, TenantId};
 
 use super::trial::Trial;
+use crate::browser_sign_in::Program;
 use crate::clients::{AnsweringNode, answer_from, connected};
 use crate::deletions::{report, unknown};
 use crate::objects::authority;
@@ -17,12 +18,16 @@ use crate::oidc::{CLIENT_SECRET, Setup};
 use crate::people_rig::PASSWORD;
 
 /// The operations that are no GET and write no entry, each with the reason.
-const EXEMPT: [(&str, &str); 8] = [
+const EXEMPT: [(&str, &str); 9] = [
     ("explain_delivery", "changes nothing"),
     ("preview_policy", "changes nothing"),
     ("test_policy", "changes nothing"),
     ("describe_link", "changes nothing"),
     ("create_verification_code", "changes nothing"),
+    (
+        "begin_browser_sign_in",
+        "nobody is known before it is approved",
+    ),
     (
         "begin_oidc_sign_in",
         "nobody is known before it is finished",
@@ -224,8 +229,17 @@ async fn sign_in_at_a_provider(t: &mut Trial<'_>, setup: &Setup) {
     t.write("put_sign_up_settings", &format!("{P}/sign-up"), json!({"enabled": true}), &["P ~sign-up"]).await;
     let entries = ["P +users/cy", "P +identities/sso", "O +organizations/new-corp", "O +members/cy", "P =sessions/"];
     t.caller = t.check("finish_oidc_sign_in", setup.sign_in("sso", "cy", "").await, &entries).await.cookie();
+    sign_in_through_a_browser(t).await;
     t.write("delete_identity", "/v1/me/identities/sso", NONE, &["P -identities/sso"]).await;
     t.caller.clone_from(&t.rig.admin);
+}
+
+#[rustfmt::skip]
+async fn sign_in_through_a_browser(t: &mut Trial<'_>) {
+    let (denied, approved) = (Program::begin(t.rig).await, Program::begin(t.rig).await);
+    t.write("deny_browser_sign_in", &denied.path, NONE, &["P -browser-sign-ins/"]).await;
+    t.write("approve_browser_sign_in", &format!("{}/approve", approved.path), NONE, &["P +browser-sign-ins/"]).await;
+    t.check("finish_browser_sign_in", approved.finish(), &["P =sessions/"]).await;
 }
 
 #[rustfmt::skip]

@@ -4,6 +4,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::{PROVIDERS, Setup, get};
+use crate::browser_sign_in::Program;
 use crate::mail::send_to;
 use crate::mailbox::Mailbox;
 use crate::people_rig::PASSWORD;
@@ -59,6 +60,20 @@ async fn an_organization_requires_its_provider_and_the_operator_undoes_that() {
         get(rig, path, &stranger.cookie).expect(404).await;
         get(rig, path, &owner.cookie).expect(200).await;
         get(rig, path, &acme.key).expect(200).await;
+    }
+    let narrow = setup
+        .sign_in("acme-sso", "ada", "")
+        .await
+        .expect(200)
+        .await
+        .cookie();
+    for approver in [&at_home, &owner.cookie, &narrow] {
+        let program = Program::approved_by(rig, approver).await;
+        let rights = get(rig, "/v1/me", approver).expect(200).await.json();
+        assert_eq!(
+            get(rig, "/v1/me", &program).expect(200).await.json(),
+            rights
+        );
     }
     let tenants = get(rig, "/v1/tenants", &at_home).expect(200).await;
     assert_eq!(tenants.json()["data"], json!([]));
