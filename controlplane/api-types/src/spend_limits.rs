@@ -22,6 +22,7 @@ pub struct SpendLimit {
     /// Whether `spent` has reached `amount`.
     pub reached: bool,
     /// With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when the limit was set.
+    /// What a downgrade charges back for included units comes on top.
     pub cap: Option<u64>,
     /// The number in its `ETag`. Usage does not change it.
     pub revision: u64,

@@ -64,5 +64,6 @@ fn charges(base: i64, usage: i64, waived: i64) -> Result<Charges, StoreError> {
         base: money(base)?,
         usage: money(usage)?,
         waived: money(waived)?,
+        ..Charges::default()
     })
 }

@@ -1,5 +1,6 @@
 //! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
 
+mod charged_back;
 mod deletions;
 mod detours;
 mod invoices;

@@ -11,6 +11,9 @@ pub struct Charges {
     pub usage: Money,
     /// The part of `usage` that is not charged, because it lies above a cap.
     pub waived: Money,
+    /// The part of `usage` that a change of plan has charged back, for included units that were used in advance. No cap waives
+    /// it: no stop could have prevented that usage, so it would be free without a bound.
+    pub charged_back: Money,
 }
 
 impl Charges {
@@ -34,13 +37,14 @@ impl Charges {
             base: self.base.plus(other.base),
             usage: self.usage.plus(other.usage),
             waived: self.waived.plus(other.waived),
+            charged_back: self.charged_back.plus(other.charged_back),
         }
     }
 
     /// The same, with all charges for usage above `cap` waived.
     #[must_use]
     pub fn capped(self, cap: Option<Money>) -> Self {
-        let above = cap.map_or(Money::ZERO, |cap| self.spent().minus(cap));
+        let above = cap.map_or(Money::ZERO, |cap| self.under_cap().minus(cap));
         Self {
             waived: self.waived.plus(above),
             ..self
@@ -56,6 +60,11 @@ impl Charges {
     /// What is charged for usage. Spend limits count this.
     pub const fn spent(self) -> Money {
         self.usage.minus(self.waived)
+    }
+
+    /// The part of [`spent`](Self::spent) that a cap bounds.
+    pub const fn under_cap(self) -> Money {
+        self.spent().minus(self.charged_back)
     }
 
     /// What is to be paid.

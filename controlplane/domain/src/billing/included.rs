@@ -13,6 +13,24 @@ use super::{Item, saturated};
 
 /// How many units of an item are free in each part.
 pub(super) fn included_units(parts: &[Part], item: Item) -> Vec<u64> {
+    divide_units(parts, item, AdvanceBound::EarnedLater)
+}
+
+/// How many were free in each part while it lasted, before any later change of plan.
+pub(super) fn promised_units(parts: &[Part], item: Item) -> Vec<u64> {
+    divide_units(parts, item, AdvanceBound::OwnPlan)
+}
+
+/// How far a part may use units in advance.
+#[derive(Clone, Copy)]
+enum AdvanceBound {
+    /// As far as its plan includes them in the rest of the month.
+    OwnPlan,
+    /// Also no further than later parts repay them.
+    EarnedLater,
+}
+
+fn divide_units(parts: &[Part], item: Item, bound: AdvanceBound) -> Vec<u64> {
     let monthly = |part: &Part| u128::from(part.period.prices.included(item));
     let earned = |part: &Part| monthly(part) * u128::from(part.seconds());
     let seconds: u128 = parts.iter().map(|part| u128::from(part.seconds())).sum();
@@ -34,9 +52,11 @@ pub(super) fn included_units(parts: &[Part], item: Item) -> Vec<u64> {
         advanced -= repaid;
 
         let own = earned(part) - repaid + unused_by_plan.remove(plan).unwrap_or(0);
-        let advance_max = earned_later
-            .min(monthly(part) * seconds_left)
-            .saturating_sub(advanced);
+        let to_come = match bound {
+            AdvanceBound::OwnPlan => monthly(part) * seconds_left,
+            AdvanceBound::EarnedLater => earned_later.min(monthly(part) * seconds_left),
+        };
+        let advance_max = to_come.saturating_sub(advanced);
         let free = (u128::from(part.period.usage.of(item)) * seconds).min(own + advance_max);
         advanced += free.saturating_sub(own);
         unused_by_plan.insert(plan, own.saturating_sub(free));

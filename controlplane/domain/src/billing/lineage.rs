@@ -7,7 +7,7 @@ use tessera_tenancy::PlanSlug;
 use time::OffsetDateTime;
 
 use super::history::{Part, TenantHistory, divide};
-use super::included::included_units;
+use super::included::{included_units, promised_units};
 use super::{Charges, Item, Line, Money, Month};
 
 /// What one tenant of a lineage is charged.
@@ -20,6 +20,8 @@ pub struct TenantBill {
     /// What its spend limit counts: its usage, that of earlier tenants with its slug, and what was waived for other earlier ones.
     /// Without the last, one could replace each stopped tenant, and use for free whatever comes before each stop.
     pub counted: Money,
+    /// The same without what was charged back. A new cap is not below this.
+    pub counted_under_cap: Money,
 }
 
 /// A line with its period. This is also the stored form.
@@ -69,6 +71,7 @@ pub fn price_lineage(month: Month, lineage: &[TenantHistory]) -> Vec<TenantBill>
             });
         }
     }
+    note_charged_back(&parts, &mut bills);
     apply_caps(lineage, &mut bills);
     bills
 }
@@ -120,14 +123,31 @@ fn usage_lines(parts: &[Part], item: Item) -> Vec<Line> {
         .collect()
 }
 
+/// Notes how much more each tenant's usage costs than it did at its time.
+fn note_charged_back(parts: &[Part], bills: &mut [TenantBill]) {
+    let mut as_used = vec![Money::ZERO; bills.len()];
+    for item in Item::METERED {
+        for (Part { tenant, period, .. }, promised) in parts.iter().zip(promised_units(parts, item))
+        {
+            let line = period.prices.line(item, period.usage.of(item), promised);
+            as_used[*tenant] = as_used[*tenant].plus(line.charge);
+        }
+    }
+    for (bill, as_used) in bills.iter_mut().zip(as_used) {
+        bill.charges.charged_back = bill.charges.usage.minus(as_used);
+    }
+}
+
 fn apply_caps(lineage: &[TenantHistory], bills: &mut [TenantBill]) {
-    let mut spent_by_slug = BTreeMap::<&str, Money>::new();
+    let mut charges_by_slug = BTreeMap::<&str, Charges>::new();
     let mut waived = Money::ZERO;
     for (tenant, bill) in lineage.iter().zip(bills) {
-        let spent = spent_by_slug.entry(tenant.slug.as_str()).or_default();
-        bill.counted = bill.charges.usage.plus(*spent).plus(waived);
-        bill.charges = bill.charges.capped_after(*spent, tenant.cap);
-        *spent = spent.plus(bill.charges.spent());
+        let earlier = charges_by_slug.entry(tenant.slug.as_str()).or_default();
+        let uncapped = earlier.plus(bill.charges);
+        bill.counted = uncapped.spent().plus(waived);
+        bill.counted_under_cap = uncapped.under_cap().plus(waived);
+        bill.charges = bill.charges.capped_after(earlier.under_cap(), tenant.cap);
+        *earlier = earlier.plus(bill.charges);
         waived = waived.plus(bill.charges.waived);
     }
 }

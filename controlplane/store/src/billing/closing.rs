@@ -8,7 +8,7 @@ use tessera_domain::billing::{Charges, Month};
 
 use super::previews::{BilledMonth, InvoiceRow, Pricing, TenantInvoiceRow, add_to_payers};
 use super::subject::{BillingSubject, InvoiceRange};
-use super::{TENANTS_PER_STEP, charges, millionths};
+use super::{TENANTS_PER_STEP, charges, millionths, money};
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -88,7 +88,7 @@ impl Tx {
     async fn due_run(&mut self) -> Result<Option<Run>, StoreError> {
         let now = self.billing_time().await?;
         let oldest = sqlx::query!(
-            r#"select month, due_at, next_payer_id, next_tenant_id, base_charges, usage_charges, waived
+            r#"select month, due_at, next_payer_id, next_tenant_id, base_charges, usage_charges, waived, charged_back
             from invoice_runs where finished_at is null order by month limit 1"#
         );
         let oldest = oldest.fetch_optional(&mut *self.sql).await?;
@@ -107,7 +107,10 @@ impl Tx {
                 first_tenant: row.next_tenant_id,
                 ..InvoiceRange::ALL
             },
-            carried: charges(row.base_charges, row.usage_charges, row.waived)?,
+            carried: Charges {
+                charged_back: money(row.charged_back)?,
+                ..charges(row.base_charges, row.usage_charges, row.waived)?
+            },
         }))
     }
 
@@ -121,7 +124,7 @@ impl Tx {
         let rest = next.map_or(InvoiceRange::ALL, InvoiceRange::of);
         self.run(sqlx::query!(
             r#"update invoice_runs set next_payer_id = $2, next_tenant_id = $3, base_charges = $4, usage_charges = $5,
-                waived = $6, finished_at = case when $7 then tessera_billing_time() end
+                waived = $6, charged_back = $8, finished_at = case when $7 then tessera_billing_time() end
             where month = $1"#,
             month.start(),
             rest.first_payer,
@@ -129,7 +132,8 @@ impl Tx {
             millionths(carried.base)?,
             millionths(carried.usage)?,
             millionths(carried.waived)?,
-            next.is_none()
+            next.is_none(),
+millionths(carried.charged_back)?
         ))
         .await?;
         Ok(())

@@ -188,6 +188,7 @@ fn priced(billed: &BilledMonth, lineage: Vec<Member>, prices: &PriceList) -> Vec
         charges: bill.charges,
         forecast,
         counted: bill.counted,
+        counted_under_cap: bill.counted_under_cap,
         organization_waived: Money::ZERO,
     })
     .collect()

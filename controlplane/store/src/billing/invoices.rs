@@ -85,6 +85,7 @@ impl Tx {
                     charges,
                     forecast: charges,
                     counted: Money::ZERO,
+                    counted_under_cap: Money::ZERO,
                     organization_waived: money(row.organization_waived)?,
                 })
             })

@@ -50,11 +50,11 @@ impl Tx {
             for tenant in tenants {
                 let capped = tenant
                     .charges
-                    .capped_after(charges.spent(), organization.cap);
+                    .capped_after(charges.under_cap(), organization.cap);
                 tenant.organization_waived = capped.waived.minus(tenant.charges.waived);
                 tenant.forecast = tenant
                     .forecast
-                    .capped_after(forecast.spent(), organization.cap);
+                    .capped_after(forecast.under_cap(), organization.cap);
                 (charges, forecast) = (charges.plus(capped), forecast.plus(tenant.forecast));
             }
         }

@@ -52,6 +52,8 @@ pub struct TenantInvoiceRow {
     pub forecast: Charges,
     /// What its own spend limit counts. Only a preview has it.
     pub(super) counted: Money,
+    /// The part of that which its cap bounds.
+    pub(super) counted_under_cap: Money,
     /// Its part of what its organization's cap waives.
     pub(super) organization_waived: Money,
 }

@@ -38,6 +38,15 @@ pub(super) fn spent_by(subject: BillingSubject, tenants: &[TenantInvoiceRow]) ->
     spent.fold(Money::ZERO, Money::plus)
 }
 
+/// The part of that which the subject's cap bounds.
+fn under_cap_of(subject: BillingSubject, tenants: &[TenantInvoiceRow]) -> Money {
+    let bounded = tenants.iter().map(|tenant| match subject {
+        BillingSubject::Organization(_) => tenant.charges.under_cap(),
+        BillingSubject::Tenant(..) => tenant.counted_under_cap,
+    });
+    bounded.fold(Money::ZERO, Money::plus)
+}
+
 impl Tx {
     /// The limit of a subject, if it has one.
     pub async fn spend_limit(
@@ -78,10 +87,10 @@ impl Tx {
         if let Some(same) = old.filter(|old| old.limit == limit) {
             return Ok(same);
         }
-        let spent = self.spent_so_far(subject, &billed).await?;
+        let (spent, under_cap) = self.spent_so_far(subject, &billed).await?;
         let state = old.map(|old| old.state).unwrap_or_default();
         let state = state.under_new_limit(limit, spent);
-        let first_cap = limit.first_cap(spent, old.map_or(former_cap, |old| old.cap));
+        let first_cap = limit.first_cap(under_cap, old.map_or(former_cap, |old| old.cap));
         self.run(sqlx::query!(
             r#"with capped as (
                 insert into spend_caps (tenant_id, organization_id, month, first_cap, later_cap)
@@ -184,18 +193,21 @@ impl Tx {
         }
     }
 
+    /// What a subject has spent, and the part of it that its cap bounds.
     async fn spent_so_far(
         &mut self,
         subject: BillingSubject,
         billed: &BilledMonth,
-    ) -> Result<Money, StoreError> {
-        let (mut spent, mut rest) = (Money::ZERO, Some(InvoiceRange::of(subject)));
+    ) -> Result<(Money, Money), StoreError> {
+        let (mut spent, mut under_cap) = (Money::ZERO, Money::ZERO);
+        let mut rest = Some(InvoiceRange::of(subject));
         while let Some(range) = rest {
             let tenants = self.counted_tenants(subject, billed, &range).await?;
             spent = spent.plus(spent_by(subject, &tenants));
+            under_cap = under_cap.plus(under_cap_of(subject, &tenants));
             rest = rest_after(&range, &tenants);
         }
-        Ok(spent)
+        Ok((spent, under_cap))
     }
 
     /// The job sends the notices. A tenant's cap also changes what its organization has spent.

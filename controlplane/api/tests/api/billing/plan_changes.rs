@@ -111,5 +111,6 @@ async fn a_plan_without_prices_lifts_neither_stop_nor_cap() {
     use_messages(&rig, &acme, 1).await;
     until_enforced(&rig).await;
     assert_eq!(suspended_for(&rig, "acme").await, "spend_limit");
-    assert_eq!(invoice(&rig, ACME, "current").await, [180, 170, 110]);
+    // The cap still waives 130. The 20 messages that were used in advance are charged on top of it.
+    assert_eq!(invoice(&rig, ACME, "current").await, [180, 130, 150]);
 }

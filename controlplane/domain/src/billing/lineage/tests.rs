@@ -83,7 +83,8 @@ impl Customer {
                     amount: Money::from_millionths(amount),
                     action: SpendAction::Stop,
                 };
-                self.tenant().cap = limit.first_cap(self.counted(), self.tenant().cap);
+                let counted = self.bills().last().unwrap().counted_under_cap;
+                self.tenant().cap = limit.first_cap(counted, self.tenant().cap);
                 self.limit = Some(limit);
             }
         }
@@ -168,7 +169,8 @@ impl Customer {
                 .map(|line| line.charge)
                 .fold(Money::ZERO, Money::plus);
             assert_eq!(sum, bill.charges.total().plus(bill.charges.waived));
-            assert!(tenant.cap.is_none_or(|cap| bill.charges.spent() <= cap));
+            assert!(tenant.cap.is_none_or(|cap| bill.charges.under_cap() <= cap));
+            assert!(bill.charges.charged_back <= bill.charges.spent());
             for line in lines() {
                 let exact = line.used.saturating_sub(line.included) * line.price.millionths();
                 assert_eq!(line.charge.millionths(), (exact + line.per / 2) / line.per);
@@ -206,6 +208,14 @@ fn one_day_of_a_large_plan_does_not_buy_its_whole_month() {
     let customer = Customer::after(LARGE, &[Use(3_000), Wait(DAY), Change(SMALL)]);
     assert_eq!(customer.charged(Item::Base), [3, 29]);
     assert_eq!(customer.charged(Item::Messages), [3_000 - 100 - 290, 0]);
+}
+
+#[test]
+fn a_cap_waives_a_late_stop_but_not_what_a_downgrade_charges_back() {
+    let events = [Limit(10), Use(3_050), Wait(DAY), Change(SMALL)];
+    let charges = Customer::after(LARGE, &events).charges();
+    assert_eq!(charges.waived.millionths(), 40);
+    assert_eq!(charges.spent().millionths(), 10 + 3_000 - 100 - 290);
 }
 
 #[test]
@@ -297,9 +307,11 @@ proptest! {
                 }
                 Use(_) | Wait(_) | Replace(_) | Restore => prop_assert_eq!(customer.charges(), charges),
                 Limit(_) => prop_assert!(customer.charges().total() >= charges.total()),
-                Change(_) => {}
+                Change(_) => prop_assert_eq!(customer.charges().waived, charges.waived),
             }
             prop_assert_eq!(after.len(), as_used.len());
+            let repriced = Charges::of(&after).usage.minus(Charges::of(&as_used).usage);
+            prop_assert_eq!(customer.charges().charged_back, repriced);
             for ((now, before), first) in after.iter().zip(&before).zip(&as_used).take(earlier) {
                 prop_assert_eq!((now.used, now.price), (first.used, first.price));
                 // Only units that were used in advance depend on what the rest of the month includes.
@@ -329,8 +341,8 @@ proptest! {
         let cap = Some(Money::from_millionths(cap));
         let (mut whole, mut parts) = (Charges::default(), Charges::default());
         for usage in used.into_iter().map(Money::from_millionths) {
-            let tenant = Charges { usage, ..Charges::default() };
-            parts = parts.plus(tenant.capped_after(whole.spent(), cap));
+            let tenant = Charges { usage, charged_back: usage.minus(Money::from_millionths(70_u64)), ..Charges::default() };
+            parts = parts.plus(tenant.capped_after(whole.under_cap(), cap));
             whole = whole.plus(tenant);
         }
         prop_assert_eq!(parts, whole.capped(cap));
