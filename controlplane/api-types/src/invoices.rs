@@ -5,6 +5,8 @@ use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+use crate::invoice_parties::InvoiceParty;
+
 /// What an organization or a tenant is charged for one month.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
@@ -13,6 +15,22 @@ pub struct Invoice {
     pub month: String,
     /// Whether it can still change.
     pub status: InvoiceStatus,
+    /// Consecutive in the installation, from 1. Only the closed invoice of a payer has one, unless version 0.3.0 has closed it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u64>,
+    /// When it got its number.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    pub closed_at: Option<OffsetDateTime>,
+    /// In the invoice of a payer: who issues it, if the operator has set that. It is kept as it was at the closing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<InvoiceParty>,
+    /// In the invoice of a payer: who pays. It is kept as it was at the closing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub buyer: Option<InvoiceParty>,
     /// A code of ISO 4217; null while no plan has had prices.
     pub currency: Option<String>,
     /// The organization that pays; null for a tenant without one.
@@ -29,7 +47,13 @@ pub struct Invoice {
     pub usage_charges: u64,
     /// The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`.
     pub waived: u64,
-    /// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`.
+    /// What the organization's credits pay, in millionths.
+    #[serde(default)]
+    pub credit: u64,
+    /// In the invoice of an organization: the credit that is carried over to later months, in millionths.
+    #[serde(default)]
+    pub credit_left: u64,
+    /// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`.
     pub total: u64,
     /// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
     pub forecast: Option<u64>,

@@ -21,7 +21,7 @@
 //! - [`identity_providers`], [`sign_up`]: signing in at a provider, and getting an account without an invitation.
 //! - [`sign_in_requirements`]: what a session must have proved.
 //! - [`usage`]: what tenants have used.
-//! - [`prices`], [`invoices`], [`spend_limits`]: what that costs.
+//! - [`prices`], [`invoices`], [`invoice_parties`], [`credits`], [`spend_limits`]: what that costs.
 //! - [`explanations`], [`policy_previews`], [`traces`]: why a message does not arrive, and what a policy would do.
 //! - [`stored`]: retained messages, queues, and the receivers of a topic.
 //! - [`audit`]: who changed what.
@@ -68,6 +68,7 @@ pub mod connect_attempts;
 #[doc(hidden)]
 #[allow(missing_docs, reason = "only the program `tessera` uses it")]
 pub mod context;
+pub mod credits;
 pub mod endpoints;
 pub mod events;
 pub mod explanations;
@@ -75,6 +76,7 @@ pub mod headers;
 pub mod health;
 pub mod identity_providers;
 pub mod invitations;
+pub mod invoice_parties;
 pub mod invoices;
 pub mod links;
 pub mod logins;
@@ -123,6 +125,7 @@ pub use connect_attempts::ConnectAttempt;
 pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,
 };
+pub use credits::{Credit, CreditCreate, CreditLimit, CreditLimitPut};
 pub use endpoints::{Endpoint, Endpoints};
 pub use events::{
     ClientPresence, Event, EventData, EventResend, EventWebhookStatus, WebhookAttempt,
@@ -136,6 +139,7 @@ pub use identity_providers::{
     OidcRedirect, SignInOptions, SingleSignOn, SingleSignOnPut,
 };
 pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
+pub use invoice_parties::{CustomerIdPut, InvoiceParty, Seller, SellerPut};
 pub use invoices::{Invoice, InvoiceLine, InvoiceStatus};
 pub use links::{Link, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse};
 pub use logins::{

@@ -70,6 +70,8 @@ named! {
     OrganizationKeyCreate;
     /// A postal address.
     PostalAddress;
+    /// A text below an invoice.
+    InvoiceNote;
     /// Labels, by name.
     Labels;
     /// Labels to set or to remove, by name.

@@ -30,6 +30,12 @@ pub struct OrganizationDetails {
     /// Why the operator has suspended it; absent while it is active.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suspension_reason: Option<String>,
+    /// Its tax id for invoices, such as a VAT number.
+    #[serde(default)]
+    pub tax_id: Option<String>,
+    /// Its id in the operator's books. Only the platform sets it.
+    #[serde(default)]
+    pub customer_id: Option<String>,
     /// The number in its `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -63,6 +69,14 @@ pub struct OrganizationPatch {
     )]
     #[schema(value_type = Option<PostalAddress>)]
     pub billing_address: Option<Option<String>>,
+    /// Its tax id for invoices, such as a VAT number; null removes it.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<DisplayName>)]
+    pub tax_id: Option<Option<String>>,
 }
 
 /// What the members and keys of an organization may create. These limits do not bind the platform.

@@ -154,6 +154,8 @@ error_codes! {
          timeline, knowing what is lost.";
     CurrencyMismatch = "currency_mismatch", 409, "Currency mismatch",
         "An installation has one currency, that of its first prices; the detail names it.";
+    CreditFinal = "credit_final", 409, "Credit final",
+        "A credit can be withdrawn only in the month in which it was granted.";
     ClientOffline = "client_offline", 409, "Client offline",
         "Repeat it when the device is connected.";
     SubscriptionRefused = "subscription_refused", 409, "Subscription refused",

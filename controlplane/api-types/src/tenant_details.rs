@@ -79,6 +79,8 @@ pub enum SuspensionCause {
     SpendLimit,
     /// Its organization has reached its spend limit.
     OrganizationSpendLimit,
+    /// Its organization has reached the credit limit that the operator has set.
+    CreditLimit,
     /// A cause that this version of the library does not know. The server never sends it.
     #[serde(other)]
     Unknown,

@@ -12,6 +12,7 @@ use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
 use crate::audit::{Audit, Auditor};
+use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
 use crate::spend_job::enforce_spend_limits;
@@ -69,7 +70,7 @@ impl Job {
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
-            Self::CloseInvoices => tx.close_invoices().await,
+            Self::CloseInvoices => close_invoices(tx, app).await,
         }
     }
 }

@@ -28,6 +28,7 @@
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take.
 //! - `sharing`: what several control planes learn from each other through the database.
+//! - `invoice_job`: closes months, and has their invoices mailed. `billing_mail`: the mails about invoices and credit limits.
 //! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
 //! - `spend_job`: the job that enforces spend limits, and its notices. `spend_events` takes them to the nodes.
 //! - `oidc`: talks to identity providers. `sign_up`: what signing up by mail and through a provider share.
@@ -62,6 +63,7 @@ mod action_routes;
 mod app;
 mod audit;
 mod audit_sampling;
+mod billing_mail;
 mod caller;
 mod client_address;
 mod contract;
@@ -78,6 +80,7 @@ mod fair_permits;
 mod filters;
 mod forwarding;
 mod handler;
+mod invoice_job;
 mod jobs;
 mod json;
 mod links;

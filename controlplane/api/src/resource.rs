@@ -41,6 +41,11 @@ pub(crate) fn id_schema(prefix: &str, example: &str) -> Value {
     text_schema(&id_pattern(prefix), example.len(), example)
 }
 
+/// The schema of a number that counts from 1.
+pub(crate) fn serial_schema() -> Value {
+    text_schema("[1-9][0-9]*", 18, "42")
+}
+
 /// A schema that the document has by name.
 pub(crate) fn named_schema(name: &str) -> Value {
     json!({"$ref": format!("#/components/schemas/{name}")})

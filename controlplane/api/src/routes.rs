@@ -16,6 +16,8 @@ pub(crate) mod connect_attempts;
 pub(crate) mod credential_imports;
 pub(crate) mod credential_lists;
 pub(crate) mod credentials;
+pub(crate) mod credit_limits;
+pub(crate) mod credits;
 pub(crate) mod endpoints;
 pub(crate) mod event_deliveries;
 pub(crate) mod events;
@@ -23,6 +25,8 @@ pub(crate) mod explanations;
 pub(crate) mod identities;
 pub(crate) mod identity_providers;
 pub(crate) mod invitations;
+pub(crate) mod invoice_files;
+pub(crate) mod invoice_parties;
 pub(crate) mod invoices;
 pub(crate) mod me;
 pub(crate) mod members;
@@ -110,6 +114,10 @@ pub(crate) fn resources() -> Vec<Resource> {
         quotas::resource(),
         audit_log::resource(),
         invoices::resource(),
+        invoice_files::resource(),
+        invoice_parties::resource(),
+        credits::resource(),
+        credit_limits::resource(),
         spend_limits::resource(),
         metrics::resource(),
         usage::resource(),

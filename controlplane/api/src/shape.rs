@@ -30,6 +30,8 @@ pub(crate) fn organization(
     });
     organization.suspension_reason = row.suspension_reason;
     organization.billing_address = row.billing_address;
+    organization.tax_id = row.tax_id;
+    organization.customer_id = row.customer_id;
     organization
 }
 
@@ -85,6 +87,7 @@ pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
         (_, Some(SpendStop::OrganizationSuspended)) => {
             Some(shape::SuspensionCause::OrganizationSuspended)
         }
+        (_, Some(SpendStop::CreditLimit)) => Some(shape::SuspensionCause::CreditLimit),
         (_, Some(SpendStop::OwnLimit)) => Some(shape::SuspensionCause::SpendLimit),
         (_, Some(SpendStop::OrganizationLimit)) => {
             Some(shape::SuspensionCause::OrganizationSpendLimit)

@@ -4,16 +4,15 @@ use std::time::Duration;
 
 use serde_json::json;
 use tessera_domain::Allowance;
-use tessera_domain::billing::SpendAction;
+use tessera_domain::billing::{LimitKind, SpendAction};
 use tessera_store::billing::{BillingSubject, SpendNotice};
 use tessera_store::{OrganizationRef, StoreError, TenantRef, Tx};
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
+use crate::billing_mail::mail_credit_notice;
 use crate::mail::Mail;
 
-/// The operation of a notice in the audit log.
-const OPERATION: &str = "spend_limit_reached";
 /// Notices of one limit that are mailed. Each change of the limit can cause one, and all customers share the mail queue.
 const MAILED_NOTICES: Allowance = Allowance {
     count: 10,
@@ -33,7 +32,11 @@ pub(crate) async fn enforce_spend_limits(tx: &mut Tx, app: &App) -> Result<bool,
 async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreError> {
     let SpendNotice { row, percent } = notice;
     let currency = tx.currency().await?.unwrap_or_default();
-    let audit = Audit::named("spend-limit").after(&json!({
+    let (operation, resource, mail_kind) = match row.kind {
+        LimitKind::Spend => ("spend_limit_reached", "spend-limit", "spend_mail"),
+        LimitKind::Credit => ("credit_limit_reached", "credit-limit", "credit_mail"),
+    };
+    let audit = Audit::named(resource).after(&json!({
         "percent": percent,
         "month": row.month.to_string(),
         "amount": row.limit.amount,
@@ -63,15 +66,18 @@ async fn send(tx: &mut Tx, app: &App, notice: &SpendNotice) -> Result<(), StoreE
             )
         }
     };
-    Auditor::system(OPERATION).record(tx, audit).await?;
+    Auditor::system(operation).record(tx, audit).await?;
     tx.queue_spend_event(notice).await?;
     let Some(organization) = row.subject.organization() else {
         return Ok(());
     };
     let subject = row.subject.to_string();
-    let counted = tx.count_attempt("spend_mail", subject.as_bytes(), MAILED_NOTICES);
+    let counted = tx.count_attempt(mail_kind, subject.as_bytes(), MAILED_NOTICES);
     if counted.await?.is_err() {
         return Ok(());
+    }
+    if row.kind == LimitKind::Credit {
+        return mail_credit_notice(tx, app, notice).await;
     }
     for owner in tx.owner_addresses(organization).await? {
         let mut mail = notice_mail(owner.as_str(), notice, &whose, &currency);

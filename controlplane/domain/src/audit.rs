@@ -68,7 +68,7 @@ pub fn is_operation_name(text: &str) -> bool {
 /// no amounts of money, and keys of an organization do not read its members.
 pub fn scope_for_states(resource: &str) -> Option<Scope> {
     match resource.split('/').next() {
-        Some("spend-limit" | "invoices") => Some(Scope::BillingRead),
+        Some("credit-limit" | "credits" | "invoices" | "spend-limit") => Some(Scope::BillingRead),
         Some("members" | "invitations") => Some(Scope::MembersRead),
         Some(_) | None => None,
     }

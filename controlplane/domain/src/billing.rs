@@ -11,6 +11,8 @@ mod included;
 mod lineage;
 mod money;
 mod month;
+mod party;
+mod payer_terms;
 mod prices;
 mod spend_limit;
 
@@ -20,8 +22,10 @@ pub use history::{PlanPeriod, TenantHistory};
 pub use lineage::{BilledPeriod, PeriodLine, TenantBill, forecast_lineage, price_lineage};
 pub use money::{Money, check_currency};
 pub use month::{InvalidMonth, Month};
+pub use party::Party;
+pub use payer_terms::PayerTerms;
 pub use prices::{INCLUDED_MAX, Item, Line, PER_MAX, Price, Prices};
-pub use spend_limit::{SpendAction, SpendLimit, SpendState, SpendStop};
+pub use spend_limit::{LimitKind, SpendAction, SpendLimit, SpendState, SpendStop};
 
 /// The largest whole number that the database stores.
 const STORED_MAX: u64 = i64::MAX.unsigned_abs();

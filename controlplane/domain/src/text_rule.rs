@@ -122,6 +122,7 @@ pub fn text_rules() -> Vec<TextRule> {
             )
         },
         postal_address(),
+        invoice_note(),
         topic_filter(),
     ]
 }
@@ -202,6 +203,15 @@ fn postal_address() -> TextRule {
             &format!(r"{any}[^\s{invisible}]{any}"),
             check_address,
         )
+    }
+}
+
+fn invoice_note() -> TextRule {
+    TextRule {
+        name: "InvoiceNote",
+        description: "A text below an invoice. Line feeds are its only invisible characters.",
+        example: "Payable within 14 days.",
+        ..postal_address()
     }
 }
 

@@ -19,6 +19,10 @@ pub struct OrganizationRow {
     pub name: String,
     /// Its postal address for bills.
     pub billing_address: Option<String>,
+    /// Its tax id for invoices.
+    pub tax_id: Option<String>,
+    /// Its id in the operator's books.
+    pub customer_id: Option<String>,
     /// What the platform allows it.
     pub limits: OrganizationLimits,
     /// Why the operator has suspended it; `None` if it is active.
@@ -67,6 +71,8 @@ struct Row {
     slug: String,
     name: String,
     billing_address: Option<String>,
+    tax_id: Option<String>,
+    customer_id: Option<String>,
     tenants_max: Option<i32>,
     members_max: Option<i32>,
     plans: Vec<String>,
@@ -86,7 +92,7 @@ impl Tx {
             r#"insert into organizations (organization_id, slug, name, tenants_max, members_max, plans)
             values ($1, $2, $3, $4::bigint, $5::bigint, $6) on conflict (slug) do nothing
             returning organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason"#,
+                suspension_reason, tax_id, customer_id"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.name,
@@ -113,7 +119,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason
+                suspension_reason, tax_id, customer_id
             from organizations where organization_id = $1 or slug = $2"#,
             id,
             slug
@@ -131,7 +137,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason
+                suspension_reason, tax_id, customer_id
             from organizations where organization_id = $1 for no key update"#,
             id.as_bytes()
         )
@@ -154,7 +160,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason
+                suspension_reason, tax_id, customer_id
             from organizations where slug > $1 and ($3::bytea[] is null or organization_id = any($3))
                 and (strpos(slug, lower($4)) > 0 or strpos(lower(name), lower($4)) > 0)
             order by slug limit $2"#,
@@ -168,7 +174,7 @@ impl Tx {
         rows.into_iter().map(OrganizationRow::try_from).collect()
     }
 
-    /// Gives an organization that this transaction has locked the name, address and limits of `new`. An update that
+    /// Gives an organization that this transaction has locked the name, billing details and limits of `new`. An update that
     /// changes nothing writes nothing.
     pub async fn update_organization(
         &mut self,
@@ -180,14 +186,16 @@ impl Tx {
         }
         let revision = sqlx::query_scalar!(
             r#"update organizations set name = $2, billing_address = $3, tenants_max = $4::bigint, members_max = $5::bigint,
-                plans = $6, revision = nextval('resource_revisions')
+                plans = $6, tax_id = $7, customer_id = $8, revision = nextval('resource_revisions')
             where organization_id = $1 returning revision"#,
             old.id.as_bytes(),
             new.name,
             new.billing_address,
             new.limits.tenants.map(i64::from),
             new.limits.members.map(i64::from),
-            &plan_names(&new.limits)
+            &plan_names(&new.limits),
+            new.tax_id,
+            new.customer_id
         );
         let revision = unsigned(revision.fetch_one(&mut *self.sql).await?)?;
         Ok(OrganizationRow { revision, ..new })
@@ -237,6 +245,8 @@ impl TryFrom<Row> for OrganizationRow {
             slug: row.slug,
             name: row.name,
             billing_address: row.billing_address,
+            tax_id: row.tax_id,
+            customer_id: row.customer_id,
             limits: OrganizationLimits {
                 tenants: row.tenants_max.map(i32::unsigned_abs),
                 members: row.members_max.map(i32::unsigned_abs),

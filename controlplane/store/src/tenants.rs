@@ -159,6 +159,7 @@ struct Row {
     stopped_by_own_limit: bool,
     stopped_by_organization: bool,
     stopped_by_suspension: bool,
+    is_at_credit_limit: bool,
     plan: String,
     organization_id: Option<Vec<u8>>,
     labels: serde_json::Value,
@@ -180,7 +181,8 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
-                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
             from tenants where tenant_id = $1 or slug = $2"#,
             id,
             slug
@@ -195,7 +197,8 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
-                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
             from tenants where tenant_id = $1 for update"#,
             id.as_bytes()
         )
@@ -216,7 +219,8 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
-                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization
+                deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
             from tenants where slug > $1 and ($3::text is null
                     or $3 = case when stopped_by_own_limit or stopped_by_organization then 'suspended' else status end)
                 and ($4::bytea is null or tenant_id = $4) and ($5::bytea[] is null or organization_id = any($5))
@@ -403,6 +407,7 @@ impl TryFrom<Row> for TenantRow {
             status: status_of(&row.status)?,
             stop: match (row.stopped_by_own_limit, row.stopped_by_organization) {
                 (_, true) if row.stopped_by_suspension => Some(SpendStop::OrganizationSuspended),
+                _ if row.is_at_credit_limit => Some(SpendStop::CreditLimit),
                 (true, _) => Some(SpendStop::OwnLimit),
                 (false, true) => Some(SpendStop::OrganizationLimit),
                 (false, false) => None,

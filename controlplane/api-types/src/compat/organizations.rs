@@ -42,6 +42,8 @@ impl From<Organization> for OrganizationDetails {
             name: organization.name,
             billing_address: None,
             suspension_reason: None,
+            tax_id: None,
+            customer_id: None,
             revision: organization.revision,
             created_at: organization.created_at,
             config_revision: organization.config_revision,

@@ -230,6 +230,8 @@ fn add_bounds_of_money(schemas: &mut Map<String, Value>) {
         ("Price", "price", 0, Money::INPUT_MAX),
         ("Price", "included", 0, INCLUDED_MAX),
         ("Price", "per", 1, PER_MAX),
+        ("CreditCreate", "amount", 1, Money::INPUT_MAX),
+        ("CreditLimitPut", "amount", 0, Money::INPUT_MAX),
         ("SpendLimitPut", "amount", 0, Money::INPUT_MAX),
     ] {
         bound(

@@ -134,6 +134,7 @@ async fn tenant_evidence(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantEviden
             (TenantStatus::Active, Some(SpendStop::OrganizationSuspended)) => {
                 Standing::OrganizationSuspended
             }
+            (TenantStatus::Active, Some(SpendStop::CreditLimit)) => Standing::AtCreditLimit,
             (TenantStatus::Active, Some(_)) => Standing::Stopped,
             (TenantStatus::Active, None) => Standing::Active,
         },

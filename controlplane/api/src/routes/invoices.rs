@@ -2,9 +2,9 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
-use tessera_api_types::{ErrorCode, Invoice, InvoiceLine, InvoiceStatus, Page};
+use tessera_api_types::{ErrorCode, Invoice, InvoiceLine, InvoiceParty, InvoiceStatus, Page};
 use tessera_domain::Scope;
-use tessera_domain::billing::{Charges, Month, PeriodLine};
+use tessera_domain::billing::{Month, Party, PeriodLine};
 use tessera_store::Tx;
 use tessera_store::billing::{
     BilledMonth, BillingSubject, InvoiceRange, InvoiceRow, Pricing, TenantInvoiceRow,
@@ -17,20 +17,23 @@ use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::quote::shortened;
 use crate::read::Read;
-use crate::resource::{Resource, text_schema};
+use crate::resource::{Resource, serial_schema, text_schema};
 use crate::routes::prices::offered_plan;
 
 /// Stands for the running month.
-const CURRENT: &str = "current";
+pub(super) const CURRENT: &str = "current";
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(get_tenant_invoice))
         .routes(routes!(list_organization_invoices))
         .routes(routes!(get_organization_invoice))
-        .routes(routes!(list_platform_invoices));
+        .routes(routes!(list_platform_invoices))
+        .routes(routes!(get_platform_invoice));
     let pattern = format!("{}|{CURRENT}", Month::PATTERN);
-    Resource::new(operations).with_path_part("month", text_schema(&pattern, CURRENT.len(), CURRENT))
+    Resource::new(operations)
+        .with_path_part("month", text_schema(&pattern, CURRENT.len(), CURRENT))
+        .with_path_part("number", serial_schema())
 }
 
 /// How to price the usage of a tenant.
@@ -78,9 +81,9 @@ enum By {
 }
 
 /// What the invoices of one response have in common.
-struct Invoices {
-    billed: BilledMonth,
-    currency: Option<String>,
+pub(super) struct Invoices {
+    pub(super) billed: BilledMonth,
+    pub(super) currency: Option<String>,
 }
 
 /// Gets a tenant's invoice of a month.
@@ -99,13 +102,18 @@ async fn get_tenant_invoice(
     let (mut tx, tenant) = read.begin_tenant(Scope::BillingRead, &name).await?;
     let invoices = Invoices::of(&mut tx, &month, pricing).await?;
     let subject = BillingSubject::Tenant(tenant.id, tenant.organization);
+    let mut sums = invoices
+        .find(&mut tx, subject, tenant.slug.to_string())
+        .await?;
     let range = InvoiceRange::of(subject);
     let found = tx.tenant_invoices(&invoices.billed, &range, 1).await?.pop();
     tx.commit().await?;
-    let invoice = match found {
-        Some(row) => invoices.with_lines(&row),
-        None => invoices.without_usage(subject, tenant.slug.to_string())?,
-    };
+    if let Some(row) = &found {
+        // Usage may have arrived between the two reads, and the lines must add up.
+        (sums.charges, sums.forecast) = (row.charges, row.forecast);
+    }
+    let mut invoice = invoices.sums(sums);
+    invoice.lines = Some(found.as_ref().map(lines).unwrap_or_default());
     Ok(Json(invoice).into_response())
 }
 
@@ -160,23 +168,27 @@ async fn get_organization_invoice(
     let pricing = other_pricing(&read, plan.as_deref()).await?;
     let (mut tx, organization) = read.begin_organization(Scope::BillingRead, &name).await?;
     let invoices = Invoices::of(&mut tx, &month, pricing).await?;
-    let (billed, subject) = (
-        &invoices.billed,
-        BillingSubject::Organization(organization.id),
-    );
-    let list = format!("lines of {subject} in {}", billed.month);
-    let paging = Paging::new(&read.app, list, ListParams { limit, cursor })?;
-    let range = InvoiceRange::of(subject);
-    let mut invoice = match tx.payer_invoices(billed, &range, 1).await?.pop() {
-        Some(row) => invoices.sums(row),
-        None => invoices.without_usage(subject, organization.slug)?,
-    };
-    let range = rest_of(range, &paging);
-    let tenants = tx.tenant_invoices(billed, &range, paging.rows()).await?;
-    tx.commit().await?;
-    let page = paging.page(tenants, |row| row.subject().to_string(), |row| lines(&row));
-    (invoice.lines, invoice.next_cursor) = (Some(page.data.concat()), page.next_cursor);
-    Ok(Json(invoice).into_response())
+    let subject = BillingSubject::Organization(organization.id);
+    let row = invoices.find(&mut tx, subject, organization.slug).await?;
+    invoices
+        .page(&read, tx, row, ListParams { limit, cursor })
+        .await
+}
+
+/// Gets a closed invoice by its number.
+///
+/// Its payer may have been deleted. The lines come in pages, and `limit` counts their tenants.
+#[utoipa::path(get, path = "/v1/platform/invoices/{number}", tag = "billing",
+    params(("number" = String, Path, description = "Its number"), ListParams),
+    responses((status = 200, body = Invoice, description = "The invoice")))]
+async fn get_platform_invoice(
+    read: Read,
+    At(number): At<String>,
+    Params(params): Params<ListParams>,
+) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::BillingRead).await?;
+    let (invoices, row) = Invoices::numbered(&mut tx, &number).await?;
+    invoices.page(&read, tx, row, params).await
 }
 
 /// Lists the invoices of all payers in a month, without their lines.
@@ -240,7 +252,11 @@ fn rest_of(range: InvoiceRange, paging: &Paging<'_>) -> InvoiceRange {
 }
 
 impl Invoices {
-    async fn of(tx: &mut Tx, month: &str, pricing: Option<Pricing>) -> Result<Self, ApiError> {
+    pub(super) async fn of(
+        tx: &mut Tx,
+        month: &str,
+        pricing: Option<Pricing>,
+    ) -> Result<Self, ApiError> {
         let named = (month != CURRENT).then(|| month.parse::<Month>());
         let named = named.transpose().map_err(|error| {
             let detail = format!(
@@ -267,9 +283,13 @@ impl Invoices {
         invoice.organization = row.subject.organization();
         invoice.tenant = row.subject.tenant();
         invoice.slug = row.slug;
+        (invoice.number, invoice.closed_at) = (row.head.number, row.head.closed_at);
+        (invoice.seller, invoice.buyer) = (row.head.seller.map(party), row.head.buyer.map(party));
         invoice.base_charges = row.charges.base.millionths();
         invoice.usage_charges = row.charges.usage.millionths();
         invoice.waived = row.charges.waived.millionths();
+        invoice.credit = row.charges.credit.millionths();
+        invoice.credit_left = row.credit_left.millionths();
         invoice.total = row.charges.total().millionths();
         let forecast = row.forecast.total().millionths();
         invoice.forecast = self.billed.is_running().then_some(forecast);
@@ -282,24 +302,74 @@ impl Invoices {
         invoice
     }
 
-    /// The running month has a preview also before its first usage.
-    fn without_usage(&self, subject: BillingSubject, slug: String) -> Result<Invoice, ApiError> {
-        if !self.billed.is_running() {
-            let detail = format!("{slug} has no invoice for {}", self.billed.month);
-            return Err(ApiError::new(ErrorCode::NotFound, detail));
+    /// The sums of a subject. The running month has a preview also before its first usage.
+    pub(super) async fn find(
+        &self,
+        tx: &mut Tx,
+        subject: BillingSubject,
+        slug: String,
+    ) -> Result<InvoiceRow, ApiError> {
+        let (billed, range) = (&self.billed, InvoiceRange::of(subject));
+        let found = if subject.payer() == subject {
+            tx.payer_invoices(billed, &range, 1).await?.pop()
+        } else {
+            let tenants = tx.tenant_invoices(billed, &range, 1).await?;
+            tenants.first().map(TenantInvoiceRow::sums)
+        };
+        match found {
+            Some(row) => Ok(row),
+            None if billed.is_running() => Ok(tx.empty_preview(billed, subject, slug).await?),
+            None => {
+                let detail = format!("{slug} has no invoice for {}", billed.month);
+                Err(ApiError::new(ErrorCode::NotFound, detail))
+            }
         }
-        let mut invoice = self.sums(InvoiceRow {
-            subject,
-            slug: Some(slug),
-            charges: Charges::default(),
-            forecast: Charges::default(),
-        });
-        invoice.lines = Some(Vec::new());
-        Ok(invoice)
+    }
+
+    pub(super) async fn numbered(
+        tx: &mut Tx,
+        number: &str,
+    ) -> Result<(Self, InvoiceRow), ApiError> {
+        let unknown = || {
+            let detail = format!("no invoice has the number {:?}", shortened(number));
+            ApiError::new(ErrorCode::NotFound, detail)
+        };
+        let parsed: i64 = number.parse().map_err(|_| unknown())?;
+        let (billed, row) = tx.numbered_invoice(parsed).await?.ok_or_else(unknown)?;
+        let currency = tx.currency().await?;
+        Ok((Self { billed, currency }, row))
+    }
+
+    /// Responds with a payer's sums, and a page of its lines.
+    async fn page(
+        &self,
+        read: &Read,
+        mut tx: Tx,
+        row: InvoiceRow,
+        params: ListParams,
+    ) -> Result<Response, ApiError> {
+        let list = format!("lines of {} in {}", row.subject, self.billed.month);
+        let paging = Paging::new(&read.app, list, params)?;
+        let range = rest_of(InvoiceRange::of(row.subject), &paging);
+        let tenants = tx
+            .tenant_invoices(&self.billed, &range, paging.rows())
+            .await?;
+        tx.commit().await?;
+        let page = paging.page(tenants, |row| row.subject().to_string(), |row| lines(&row));
+        let mut invoice = self.sums(row);
+        (invoice.lines, invoice.next_cursor) = (Some(page.data.concat()), page.next_cursor);
+        Ok(Json(invoice).into_response())
     }
 }
 
-fn lines(row: &TenantInvoiceRow) -> Vec<InvoiceLine> {
+fn party(party: Party) -> InvoiceParty {
+    let mut shown = InvoiceParty::default();
+    (shown.name, shown.address, shown.tax_id) = (party.name, party.address, party.tax_id);
+    (shown.customer_id, shown.note) = (party.customer_id, party.note);
+    shown
+}
+
+pub(super) fn lines(row: &TenantInvoiceRow) -> Vec<InvoiceLine> {
     let shown = |PeriodLine { line, period }: &PeriodLine| {
         let (slug, plan) = (row.slug.clone(), row.plan.clone());
         let mut shown = InvoiceLine::new(row.tenant, slug, plan, row.plan_version);

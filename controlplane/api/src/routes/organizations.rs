@@ -20,6 +20,7 @@ use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
 use crate::resource::{Resource, named_schema};
 use crate::routes::collect;
+use crate::routes::credit_limits::refuse_under_credit_limit;
 use crate::shape;
 use crate::suspension::refuse_suspended_organization;
 use crate::write::{Write, WriteParams};
@@ -118,6 +119,7 @@ async fn patch_organization(
                     let new = OrganizationRow {
                         name: patch.name.unwrap_or(unchanged.name),
                         billing_address: patch.billing_address.unwrap_or(unchanged.billing_address),
+                        tax_id: patch.tax_id.unwrap_or(unchanged.tax_id),
                         ..unchanged
                     };
                     let row = tx.update_organization(&old, new).await?;
@@ -136,6 +138,7 @@ async fn patch_organization(
 /// Deletes an organization with its API keys, memberships and invitations.
 ///
 /// 409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended.
+/// Only the platform deletes one that has a credit limit.
 #[utoipa::path(delete, path = "/v1/organizations/{organization}", tag = "organizations",
     params(("organization" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -161,6 +164,9 @@ async fn delete_organization(
                     if tx.has_tenants(old.id, 1).await? {
                         let detail = format!("organization {} still has tenants", old.slug);
                         return Err(ApiError::new(ErrorCode::OrganizationNotEmpty, detail));
+                    }
+                    if !is_operator {
+                        refuse_under_credit_limit(tx, &old).await?;
                     }
                     tx.delete_organization(old.id).await?;
                     let audit = audit_of(&old).before(&shape::organization(old, None));

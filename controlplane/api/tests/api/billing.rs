@@ -1,6 +1,9 @@
 //! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
 
 mod charged_back;
+mod closed_invoices;
+mod credit_limits;
+mod credits;
 mod deletions;
 mod detours;
 mod invoices;
@@ -24,6 +27,7 @@ use crate::usage::report;
 const BASE: u64 = 1_000;
 const ACME: &str = "/v1/tenants/acme";
 const CORP: &str = "/v1/organizations/corp";
+const CORP_ON_PLATFORM: &str = "/v1/platform/organizations/corp";
 
 /// A control plane whose plan `free` costs [`BASE`], and one millionth for each message.
 async fn priced_rig() -> Rig {
@@ -68,7 +72,8 @@ async fn use_meters(rig: &Rig, tenant: &Tenant, meters: Meters) {
 /// Waits until the job has checked all limits, and has stopped and resumed all tenants.
 async fn until_enforced(rig: &Rig) {
     let is_done = "select not exists (select from spend_checks) and not exists (select from pending_stops)
-        and not exists (select from spend_limits where month <> date_trunc('month', tessera_billing_time(), 'UTC'))";
+        and not exists (select from spend_limits where month <> date_trunc('month', tessera_billing_time(), 'UTC'))
+        and not exists (select from credit_limits where month <> tessera_running_month())";
     wait_until(&mut rig.database.owner().await, is_done).await;
 }
 
@@ -134,4 +139,29 @@ async fn move_tenant(rig: &Rig, tenant: &str, organization: &str) {
     let path = format!("/v1/platform/tenants/{tenant}/organization");
     let body = json!({"organization": organization});
     rig.put(&path, &body).expect(200).await;
+}
+
+async fn grant_credit(rig: &Rig, amount: u64) -> String {
+    let body = json!({"amount": amount, "description": "Goodwill"});
+    let granted = rig.post(&format!("{CORP_ON_PLATFORM}/credits"), &body);
+    granted.expect(200).await.field("/id")
+}
+
+/// So many deleted tenants have used one message each. `organization` is SQL for their owner's id.
+async fn add_deleted_tenants(rig: &Rig, count: u32, organization: &str) {
+    let many = format!(
+        "insert into usage (tenant_id, step, start, organization_id, slug, plan, plan_version, revision, messages_in)
+        select decode(md5('d' || n), 'hex'), '1mo', now(), {organization}, 'd' || n, plan, plan_version, 0, 1
+        from tenants, generate_series(1, {count}) n where slug = 'acme'"
+    );
+    run(rig, &many).await;
+}
+
+async fn csv_column(rig: &Rig, path: &str, name: &str) -> Vec<String> {
+    let file = rig.get(path).expect(200).await;
+    let mut reader = csv::Reader::from_reader(file.text.as_bytes());
+    let columns = reader.headers().unwrap();
+    let at = columns.iter().position(|column| column == name).unwrap();
+    let rows = reader.into_records();
+    rows.map(|row| row.unwrap()[at].to_owned()).collect()
 }

@@ -422,6 +422,7 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
             "credentials > credential_secrets",
             "deleted_tenants > tenant_erasures",
             "organizations > api_keys",
+            "organizations > credit_limits",
             "organizations > identity_providers",
             "organizations > links",
             "organizations > members",

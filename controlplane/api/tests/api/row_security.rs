@@ -16,6 +16,8 @@ const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "api_keys",
     "audit_entries",
     "branding",
+    "credit_limits",
+    "credits",
     "currency",
     "deleted_tenants",
     "former_plan_versions",
@@ -27,6 +29,7 @@ const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "organizations",
     "plan_prices",
     "reserved_slugs",
+    "seller",
     "spend_caps",
     "spend_limits",
     "tenant_invoices",
@@ -428,6 +431,9 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into spend_limits (tenant_id, organization_id, amount, action, month)
             select tenant_id, organization_id, 1, 'stop', now() from tenants",
         "insert into spend_caps (tenant_id, organization_id, month) select tenant_id, organization_id, now() from tenants",
+        "insert into credit_limits (organization_id, amount, month) select organization_id, 1, now() from organizations",
+        "insert into credits (organization_id, amount, description) select organization_id, 1, '' from organizations",
+        "insert into seller (party) values ('{}')",
         // The job would empty its queues.
         "update jobs set due_at = 'infinity' where name = 'enforce_spend_limits'",
         "insert into spend_checks (subject_id) select tenant_id from tenants",

@@ -14,6 +14,8 @@ pub struct Charges {
     /// The part of `usage` that a change of plan has charged back, for included units that were used in advance. No cap waives
     /// it: no stop could have prevented that usage, so it would be free without a bound.
     pub charged_back: Money,
+    /// What credits pay.
+    pub credit: Money,
 }
 
 impl Charges {
@@ -38,6 +40,7 @@ impl Charges {
             usage: self.usage.plus(other.usage),
             waived: self.waived.plus(other.waived),
             charged_back: self.charged_back.plus(other.charged_back),
+            credit: self.credit.plus(other.credit),
         }
     }
 
@@ -67,8 +70,27 @@ impl Charges {
         self.spent().minus(self.charged_back)
     }
 
+    /// The same, paid from `available` credit as far as that goes. Caps must be applied before.
+    #[must_use]
+    pub fn credited(self, available: Money) -> Self {
+        Self {
+            credit: available.min(self.before_credit()),
+            ..self
+        }
+    }
+
+    /// The sum of all lines. A credit limit counts this, because the customer decides what is waived.
+    pub fn subtotal(self) -> Money {
+        self.base.plus(self.usage)
+    }
+
+    /// What would be paid without credits.
+    pub fn before_credit(self) -> Money {
+        self.base.plus(self.spent())
+    }
+
     /// What is to be paid.
     pub fn total(self) -> Money {
-        self.base.plus(self.spent())
+        self.before_credit().minus(self.credit)
     }
 }

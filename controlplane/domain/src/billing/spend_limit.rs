@@ -32,6 +32,17 @@ pub enum SpendStop {
     OwnLimit,
     /// That of its organization.
     OrganizationLimit,
+    /// The operator's limit for its organization.
+    CreditLimit,
+}
+
+/// Who sets a limit, and what it counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LimitKind {
+    /// The customer's, on charges for usage.
+    Spend,
+    /// The operator's, on all lines of an organization. It always stops, and caps nothing.
+    Credit,
 }
 
 /// What is known of a limit in one month. A month begins with the default.

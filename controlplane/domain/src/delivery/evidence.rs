@@ -97,6 +97,8 @@ pub enum Standing {
     OrganizationSuspended,
     /// A spend limit has stopped it.
     Stopped,
+    /// Its organization has reached its credit limit.
+    AtCreditLimit,
 }
 
 /// What nodes have last reported of one limit.

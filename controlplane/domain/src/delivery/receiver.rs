@@ -120,7 +120,10 @@ fn offline(case: &Case<'_>, since_ms: Option<u64>, expires_ms: Option<u64>) -> F
     detail += &expires_ms.map_or_else(
         || match case.evidence.tenant.standing {
             Standing::Active => ". Its session never expires.".to_owned(),
-            Standing::Suspended | Standing::OrganizationSuspended | Standing::Stopped => {
+            Standing::Suspended
+            | Standing::OrganizationSuspended
+            | Standing::Stopped
+            | Standing::AtCreditLimit => {
                 ". Its session does not expire while the tenant is locked out.".to_owned()
             }
         },

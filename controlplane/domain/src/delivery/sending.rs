@@ -39,6 +39,9 @@ pub(super) fn tenant(case: &Case<'_>) -> Finding {
             .advising(
                 "`tessera organization list` shows the reason. Only an operator can resume it.",
             ),
+        Standing::AtCreditLimit => Weight::Blocks
+            .because("The organization has reached its credit limit, so no device can connect.")
+            .advising("Ask the operator for a higher limit, or wait for the next month."),
         Standing::Stopped => Weight::Blocks
             .because("A spend limit has stopped the tenant, so no device can connect.")
             .advising("Raise or remove the spend limit of the tenant or its organization."),

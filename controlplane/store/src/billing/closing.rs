@@ -43,6 +43,7 @@ impl Tx {
         let unfinished =
             payers.pop_if(|last| next.map(BillingSubject::payer) == Some(last.subject));
         self.complete_organizations(billed, &mut payers).await?;
+        self.complete_payers(billed, &mut payers).await?;
 
         self.divide_organization_caps(billed, &mut tenants, (run.carried, run.carried))
             .await?;
@@ -150,13 +151,14 @@ millionths(carried.charged_back)?
             row["plan_version"] = json!(tenant.plan_version);
             row["lines"] = json!(tenant.lines);
             row["organization_waived"] = json!(tenant.organization_waived);
+            row["organization_credit"] = json!(tenant.organization_credit);
             row
         });
         self.run(sqlx::query!(
             r#"insert into tenant_invoices (month, payer_id, tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived, organization_waived)
+                base_charges, usage_charges, waived, organization_waived, organization_credit)
             select $1, coalesce(organization_id, tenant_id), tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived, organization_waived
+                base_charges, usage_charges, waived, organization_waived, organization_credit
             from jsonb_populate_recordset(null::tenant_invoices, $2)"#,
             month.start(),
             rows.collect::<Value>()
@@ -165,17 +167,28 @@ millionths(carried.charged_back)?
         Ok(())
     }
 
+    /// Their numbers go on from the highest stored one. Steps never overlap, and one that is undone leaves no number taken.
     async fn insert_invoices(
         &mut self,
         month: Month,
         payers: &[InvoiceRow],
     ) -> Result<(), StoreError> {
+        let rows = payers.iter().map(|payer| {
+            let mut row = columns(payer);
+            row["credit"] = json!(payer.charges.credit);
+            row["credit_left"] = json!(payer.credit_left);
+            row["seller"] = json!(payer.head.seller);
+            row["buyer"] = json!(payer.head.buyer);
+            row
+        });
         self.run(sqlx::query!(
-            r#"insert into invoices (month, tenant_id, organization_id, slug, base_charges, usage_charges, waived)
-            select $1, tenant_id, organization_id, slug, base_charges, usage_charges, waived
-            from jsonb_populate_recordset(null::invoices, $2)"#,
+            r#"insert into invoices (month, tenant_id, organization_id, slug, base_charges, usage_charges, waived, credit,
+                credit_left, seller, buyer, closed_at, number)
+            select $1, tenant_id, organization_id, slug, base_charges, usage_charges, waived, credit,
+                credit_left, seller, buyer, tessera_billing_time(), (select coalesce(max(number), 0) from invoices) + ordinality
+            from jsonb_populate_recordset(null::invoices, $2) with ordinality"#,
             month.start(),
-            payers.iter().map(columns).collect::<Value>()
+            rows.collect::<Value>()
         ))
         .await?;
         Ok(())

@@ -190,6 +190,7 @@ fn priced(billed: &BilledMonth, lineage: Vec<Member>, prices: &PriceList) -> Vec
         counted: bill.counted,
         counted_under_cap: bill.counted_under_cap,
         organization_waived: Money::ZERO,
+        organization_credit: Money::ZERO,
     })
     .collect()
 }

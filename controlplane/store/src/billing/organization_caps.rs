@@ -1,9 +1,9 @@
-//! Divides what an organization's cap waives among its tenants, so that their invoices add up to its own.
+//! Divides what an organization's cap waives and its credits pay among its tenants, so that their invoices add up to its own.
 //!
-//! Tenants are charged in the order of their ids until the cap is reached. That needs only the sum of the earlier ones, so it
-//! works in pages and in steps.
+//! Tenants are charged in the order of their ids until the cap is reached, and get credit in that order. That needs only the
+//! sum of the earlier ones, so it works in pages and in steps.
 
-use tessera_domain::billing::Charges;
+use tessera_domain::billing::{Charges, PayerTerms};
 
 use super::TENANTS_PER_STEP;
 use super::previews::{BilledMonth, Pricing, TenantInvoiceRow, rest_after};
@@ -12,7 +12,7 @@ use crate::error::StoreError;
 use crate::store::Tx;
 
 impl Tx {
-    /// Like [`tenant_invoices`](Self::tenant_invoices), but also under the caps of organizations.
+    /// Like [`tenant_invoices`](Self::tenant_invoices), but also under the caps and with the credits of organizations.
     pub async fn owed_by_tenants(
         &mut self,
         billed: &BilledMonth,
@@ -29,12 +29,13 @@ impl Tx {
         }
         for tenant in &mut tenants {
             tenant.charges.waived = tenant.charges.waived.plus(tenant.organization_waived);
+            tenant.charges.credit = tenant.organization_credit;
         }
         Ok(tenants)
     }
 
-    /// Sets `organization_waived`, and caps the forecasts. `earlier`: the charges and the forecast of the first payer's tenants
-    /// before these.
+    /// Sets `organization_waived` and `organization_credit`, and lowers the forecasts. `earlier`: the charges and the forecast of
+    /// the first payer's tenants before these.
     pub(super) async fn divide_organization_caps(
         &mut self,
         billed: &BilledMonth,
@@ -43,37 +44,47 @@ impl Tx {
     ) -> Result<(), StoreError> {
         let mut payers: Vec<_> = tenants.iter().map(|row| row.subject().payer()).collect();
         payers.dedup();
-        let organizations = self.billed_organizations(billed, &payers).await?;
+        let terms = self.payer_terms(billed, &payers).await?;
         let by_payer = tenants.chunk_by_mut(|a, b| a.subject().payer() == b.subject().payer());
-        for (tenants, organization) in by_payer.zip(organizations) {
+        for (tenants, terms) in by_payer.zip(terms) {
             let (mut charges, mut forecast) = std::mem::take(&mut earlier);
             for tenant in tenants {
-                let capped = tenant
-                    .charges
-                    .capped_after(charges.under_cap(), organization.cap);
-                tenant.organization_waived = capped.waived.minus(tenant.charges.waived);
-                tenant.forecast = tenant
-                    .forecast
-                    .capped_after(forecast.under_cap(), organization.cap);
-                (charges, forecast) = (charges.plus(capped), forecast.plus(tenant.forecast));
+                let owed = terms.owed_after(charges, tenant.charges);
+                let expected = terms.owed_after(forecast, tenant.forecast);
+                (charges, forecast) =
+                    (charges.plus(tenant.charges), forecast.plus(tenant.forecast));
+                tenant.organization_waived = owed.waived.minus(tenant.charges.waived);
+                tenant.organization_credit = owed.credit;
+                tenant.forecast = expected;
             }
         }
         Ok(())
     }
 
-    /// The charges and the forecast of the payer's tenants before this one. They are read only if a cap needs them.
+    /// One for each of these payers.
+    async fn payer_terms(
+        &mut self,
+        billed: &BilledMonth,
+        payers: &[BillingSubject],
+    ) -> Result<Vec<PayerTerms>, StoreError> {
+        let organizations = self.billed_organizations(billed, payers).await?;
+        let credits = self.available_credits(billed, payers).await?;
+        let both = organizations.iter().map(|found| found.cap).zip(credits);
+        Ok(both
+            .map(|(cap, credit)| PayerTerms { cap, credit })
+            .collect())
+    }
+
+    /// The charges and the forecast of the payer's tenants before this one. They are read only if a cap or a credit needs them.
     async fn charges_before(
         &mut self,
         billed: &BilledMonth,
         tenant: BillingSubject,
     ) -> Result<(Charges, Charges), StoreError> {
         let (mut charges, mut forecast) = (Charges::default(), Charges::default());
-        let organization = self
-            .billed_organizations(billed, &[tenant.payer()])
-            .await?
-            .pop();
-        let mut rest = organization
-            .and_then(|found| found.cap)
+        let terms = self.payer_terms(billed, &[tenant.payer()]).await?.pop();
+        let mut rest = terms
+            .filter(|terms| *terms != PayerTerms::default())
             .map(|_| InvoiceRange::of(tenant.payer()));
         while let Some(range) = rest {
             let mut rows = self

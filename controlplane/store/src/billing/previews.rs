@@ -1,6 +1,6 @@
 //! Invoices as they follow from the usage so far. Closed invoices and spend limits are computed here too.
 
-use tessera_domain::billing::{Charges, Money, Month, PeriodLine};
+use tessera_domain::billing::{Charges, Money, Month, Party, PeriodLine};
 use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
 use time::OffsetDateTime;
 
@@ -56,6 +56,8 @@ pub struct TenantInvoiceRow {
     pub(super) counted_under_cap: Money,
     /// Its part of what its organization's cap waives.
     pub(super) organization_waived: Money,
+    /// Its part of what its organization's credits pay.
+    pub(super) organization_credit: Money,
 }
 
 /// The sums of an invoice.
@@ -69,6 +71,23 @@ pub struct InvoiceRow {
     pub charges: Charges,
     /// The same at the end of the month.
     pub forecast: Charges,
+    /// The credit that goes to later invoices.
+    pub credit_left: Money,
+    /// Its number and its parties.
+    pub head: InvoiceHead,
+}
+
+/// What only the invoice of a payer has. One that version 0.3.0 has closed has none of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct InvoiceHead {
+    /// `None` in a preview.
+    pub number: Option<u64>,
+    /// `None` in a preview.
+    pub closed_at: Option<OffsetDateTime>,
+    /// `None` if the operator had set none.
+    pub seller: Option<Party>,
+    /// Who pays.
+    pub buyer: Option<Party>,
 }
 
 /// What an invoice needs of its payer. A payer that is a tenant has neither.
@@ -111,6 +130,8 @@ impl TenantInvoiceRow {
             slug: Some(self.slug.to_string()),
             charges: self.charges,
             forecast: self.forecast,
+            credit_left: Money::ZERO,
+            head: InvoiceHead::default(),
         }
     }
 }
@@ -172,7 +193,7 @@ impl Tx {
         self.price_tenants(billed, &tenants).await
     }
 
-    /// At most `limit` payers that have usage in the month. The range must begin at a payer's first tenant.
+    /// At most `limit` payers that have usage in the month, without credits and parties. The range must begin at a payer's first tenant.
     pub(super) async fn payer_previews(
         &mut self,
         billed: &BilledMonth,

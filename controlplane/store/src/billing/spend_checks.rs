@@ -1,6 +1,6 @@
-//! Compares spend limits with the usage, whenever either has changed.
+//! Compares spend limits and credit limits with the usage, whenever either has changed.
 
-use tessera_domain::billing::{Money, Month};
+use tessera_domain::billing::{LimitKind, Money, Month};
 use time::OffsetDateTime;
 
 use super::previews::{BilledMonth, rest_after};
@@ -36,10 +36,21 @@ pub struct SpendNotice {
 struct Check {
     position: i64,
     subject_id: Vec<u8>,
+    is_of_credit_limit: bool,
     limit_revision: Option<i64>,
     month: Option<OffsetDateTime>,
     next_tenant_id: Vec<u8>,
     spent: i64,
+}
+
+impl Check {
+    const fn kind(&self) -> LimitKind {
+        if self.is_of_credit_limit {
+            LimitKind::Credit
+        } else {
+            LimitKind::Spend
+        }
+    }
 }
 
 impl Tx {
@@ -48,13 +59,14 @@ impl Tx {
         let billed = BilledMonth::running(self.billing_time().await?);
         let mut found = SpendChecks {
             notices: Vec::new(),
-            has_more: self.begin_month(billed.month).await?,
+            has_more: self.begin_month(billed.month).await?
+                || self.begin_month_of_credit_limits(billed.month).await?,
         };
         let mut tenants_read = 0;
         for _ in 0..CHECKS_PER_STEP {
             let first = sqlx::query_as!(
                 Check,
-                r#"select position, subject_id, limit_revision, month, next_tenant_id, spent
+                r#"select position, subject_id, is_of_credit_limit, limit_revision, month, next_tenant_id, spent
                 from spend_checks order by position limit 1"#
             );
             let Some(check) = first.fetch_optional(&mut *self.sql).await? else {
@@ -77,20 +89,26 @@ impl Tx {
         tenant_ids: &[Vec<u8>],
     ) -> Result<(), StoreError> {
         self.run(sqlx::query!(
-            r#"insert into spend_checks (subject_id)
-            select subject_id from spend_limits where subject_id = any($1::bytea[] || array(
-                select organization_id from tenants where tenant_id = any($1)
-                union select organization_id from former_tenants where tenant_id = any($1)))"#,
+            r#"with owners as (select organization_id from tenants where tenant_id = any($1::bytea[])
+                union select organization_id from former_tenants where tenant_id = any($1))
+            insert into spend_checks (subject_id, is_of_credit_limit)
+            select subject_id, false from spend_limits where subject_id = any($1 || array(select * from owners))
+            union all select organization_id, true from credit_limits where organization_id = any(array(select * from owners))"#,
             tenant_ids
         ))
         .await?;
         Ok(())
     }
 
-    pub(super) async fn queue_spend_check(&mut self, subject_id: &[u8]) -> Result<(), StoreError> {
+    pub(super) async fn queue_check(
+        &mut self,
+        kind: LimitKind,
+        subject_id: &[u8],
+    ) -> Result<(), StoreError> {
         self.run(sqlx::query!(
-            "insert into spend_checks (subject_id) values ($1)",
-            subject_id
+            "insert into spend_checks (subject_id, is_of_credit_limit) values ($1, $2)",
+            subject_id,
+            kind == LimitKind::Credit
         ))
         .await?;
         Ok(())
@@ -120,13 +138,13 @@ impl Tx {
         billed: &BilledMonth,
         notices: &mut Vec<SpendNotice>,
     ) -> Result<usize, StoreError> {
-        let id = &check.subject_id;
-        let lock = sqlx::query!(
-            "select from spend_limits where subject_id = $1 for update skip locked",
-            id
-        );
-        let is_locked = self.run(lock).await? > 0;
-        let Some(row) = self.spend_limit_in(id, billed.month).await? else {
+        let (id, kind) = (&check.subject_id, check.kind());
+        let is_locked = self.try_lock_limit(kind, id).await?;
+        let found = match kind {
+            LimitKind::Spend => self.spend_limit_in(id, billed.month).await?,
+            LimitKind::Credit => self.credit_limit_in(id, billed.month).await?,
+        };
+        let Some(row) = found else {
             self.remove_check(check.position).await?;
             return Ok(0);
         };
@@ -135,7 +153,7 @@ impl Tx {
         if !is_locked || begun_with.is_some_and(|begun_with| begun_with != (revision, month)) {
             // It begins anew at the end of the queue, so that a limit that keeps changing holds up no other one.
             self.remove_check(check.position).await?;
-            self.queue_spend_check(id).await?;
+            self.queue_check(kind, id).await?;
             return Ok(0);
         }
         let (mut range, mut spent) = (InvoiceRange::of(row.subject), Money::ZERO);
@@ -144,14 +162,15 @@ impl Tx {
         } else {
             // This check sees all usage for which the subject's other entries were queued so far.
             self.run(sqlx::query!(
-                "delete from spend_checks where subject_id = $1 and position <> $2",
+                "delete from spend_checks where subject_id = $1 and position <> $2 and is_of_credit_limit = $3",
                 id,
-                check.position
+                check.position,
+                check.is_of_credit_limit
             ))
             .await?;
         }
         let tenants = self.counted_tenants(row.subject, billed, &range).await?;
-        let spent = spent.plus(spent_by(row.subject, &tenants));
+        let spent = spent.plus(spent_by(kind, row.subject, &tenants));
         if let Some(rest) = rest_after(&range, &tenants) {
             self.run(sqlx::query!(
                 r#"update spend_checks set limit_revision = $2, month = $3, next_tenant_id = $4, spent = $5
@@ -170,6 +189,21 @@ impl Tx {
         Ok(tenants.len())
     }
 
+    /// Returns whether the limit exists, and nobody else has locked it.
+    async fn try_lock_limit(&mut self, kind: LimitKind, id: &[u8]) -> Result<bool, StoreError> {
+        let lock = match kind {
+            LimitKind::Spend => sqlx::query!(
+                "select from spend_limits where subject_id = $1 for update skip locked",
+                id
+            ),
+            LimitKind::Credit => sqlx::query!(
+                "select from credit_limits where organization_id = $1 for update skip locked",
+                id
+            ),
+        };
+        Ok(self.run(lock).await? > 0)
+    }
+
     async fn remove_check(&mut self, position: i64) -> Result<(), StoreError> {
         let removed = sqlx::query!("delete from spend_checks where position = $1", position);
         self.run(removed).await?;
@@ -184,13 +218,16 @@ impl Tx {
         let (state, percent) = old.state.checked(old.limit, spent);
         let (id, is_stopping) = (old.subject.id(), old.limit.is_stopping(spent));
         self.run(sqlx::query!(
-            r#"update spend_limits set month = $2, spent = $3, notified_percent = $4, is_stopping = $5
-            where subject_id = $1"#,
+            r#"with of_credit as (update credit_limits set month = $2, spent = $3, notified_percent = $4, is_stopping = $5
+                where organization_id = $1 and $6)
+            update spend_limits set month = $2, spent = $3, notified_percent = $4, is_stopping = $5
+            where subject_id = $1 and not $6"#,
             id.as_slice(),
             old.month.start(),
             millionths(spent)?,
             i16::from(state.notified_percent),
-            is_stopping
+            is_stopping,
+            old.kind == LimitKind::Credit
         ))
         .await?;
         // Also if it was stopping before: a control plane of an older version creates tenants that are not stopped.

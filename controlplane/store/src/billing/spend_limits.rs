@@ -1,6 +1,6 @@
 //! Spend limits, and the caps that they put on invoices.
 
-use tessera_domain::billing::{Money, Month, SpendAction, SpendLimit, SpendState};
+use tessera_domain::billing::{LimitKind, Money, Month, SpendAction, SpendLimit, SpendState};
 use tessera_tenancy::TenantId;
 
 use super::previews::{BilledMonth, TenantInvoiceRow, rest_after};
@@ -10,9 +10,11 @@ use crate::convert::unsigned;
 use crate::error::StoreError;
 use crate::store::Tx;
 
-/// A spend limit in the running month.
+/// A spend limit or a credit limit in the running month.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SpendLimitRow {
+    /// Which of the two.
+    pub kind: LimitKind,
     /// Whose it is.
     pub subject: BillingSubject,
     /// What was set.
@@ -30,8 +32,13 @@ pub struct SpendLimitRow {
 }
 
 /// What these tenants of a subject have spent, before the subject's own cap.
-pub(super) fn spent_by(subject: BillingSubject, tenants: &[TenantInvoiceRow]) -> Money {
+pub(super) fn spent_by(
+    kind: LimitKind,
+    subject: BillingSubject,
+    tenants: &[TenantInvoiceRow],
+) -> Money {
     let spent = tenants.iter().map(|tenant| match subject {
+        BillingSubject::Organization(_) if kind == LimitKind::Credit => tenant.charges.subtotal(),
         BillingSubject::Organization(_) => tenant.charges.spent(),
         BillingSubject::Tenant(..) => tenant.counted,
     });
@@ -165,6 +172,7 @@ impl Tx {
         }
         let (tenant, organization) = (row.tenant_id.as_deref(), row.organization_id.as_deref());
         Ok(Some(SpendLimitRow {
+            kind: LimitKind::Spend,
             subject: BillingSubject::from_columns(tenant, organization)?,
             limit: SpendLimit {
                 amount: money(row.amount)?,
@@ -203,7 +211,7 @@ impl Tx {
         let mut rest = Some(InvoiceRange::of(subject));
         while let Some(range) = rest {
             let tenants = self.counted_tenants(subject, billed, &range).await?;
-            spent = spent.plus(spent_by(subject, &tenants));
+            spent = spent.plus(spent_by(LimitKind::Spend, subject, &tenants));
             under_cap = under_cap.plus(under_cap_of(subject, &tenants));
             rest = rest_after(&range, &tenants);
         }
@@ -212,9 +220,10 @@ impl Tx {
 
     /// The job sends the notices. A tenant's cap also changes what its organization has spent.
     async fn after_limit_changed(&mut self, subject: BillingSubject) -> Result<(), StoreError> {
-        self.queue_spend_check(&subject.id()).await?;
+        self.queue_check(LimitKind::Spend, &subject.id()).await?;
         if subject.payer() != subject {
-            self.queue_spend_check(&subject.payer().id()).await?;
+            self.queue_check(LimitKind::Spend, &subject.payer().id())
+                .await?;
         }
         match subject.tenant() {
             Some(tenant) => self.apply_stops(tenant).await,

@@ -1,4 +1,4 @@
-//! Stops and resumes tenants, so that they agree with their own spend limit and with the limit and the suspension of their organization.
+//! Stops and resumes tenants, so that they agree with their own spend limit and with the limits and the suspension of their organization.
 
 use sqlx::postgres::PgArguments;
 use sqlx::query::Query;

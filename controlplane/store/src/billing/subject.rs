@@ -52,7 +52,8 @@ impl BillingSubject {
     }
 
     /// Who pays for it: its organization, or else the tenant itself.
-    pub(super) fn payer(self) -> Self {
+    #[must_use]
+    pub fn payer(self) -> Self {
         self.organization().map_or(self, Self::Organization)
     }
 
@@ -121,6 +122,11 @@ impl InvoiceRange {
             last_payer: subject.payer().id(),
             last_tenant: subject.tenant().map_or(LAST_ID, |id| *id.as_bytes()),
         }
+    }
+
+    /// Whether it has all tenants of its first payer. A tenant without an organization is its own payer.
+    pub(super) fn begins_with_payer(&self) -> bool {
+        self.first_tenant.is_empty() || self.first_tenant == self.first_payer
     }
 
     /// Its part after this subject, which lies in it.

@@ -215,6 +215,8 @@ impl TenantArgs {
                 let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
                 if done.value.suspended_for == Some(SuspensionCause::OrganizationSuspended) {
                     note("its organization is suspended: see `tessera organization resume`");
+                } else if done.value.suspended_for == Some(SuspensionCause::CreditLimit) {
+                    note("its organization is at its credit limit: raise or remove that limit");
                 } else if done.value.status == TenantStatus::Suspended {
                     note("a spend limit keeps the tenant suspended: raise or remove that limit");
                 }

@@ -54,6 +54,7 @@ async fn every_write_has_its_entries_and_none_has_a_secret() {
     authorities_and_webhooks(&mut trial).await;
     api_keys(&mut trial).await;
     plans_quotas_and_spend_limits(&mut trial).await;
+    invoices_and_credit(&mut trial).await;
     members(&mut trial).await;
     accounts(&mut trial).await;
     sign_in_at_a_provider(&mut trial, &setup).await;
@@ -173,6 +174,18 @@ async fn plans_quotas_and_spend_limits(t: &mut Trial<'_>) {
         t.write(&format!("put_{whose}_spend_limit"), &path, limit.clone(), &[&format!("{logs} +spend-limit")]).await;
         t.write(&format!("delete_{whose}_spend_limit"), &path, NONE, &[&format!("{logs} -spend-limit")]).await;
     }
+}
+
+#[rustfmt::skip]
+async fn invoices_and_credit(t: &mut Trial<'_>) {
+    let corp = format!("{P}/organizations/corp");
+    t.write("put_seller", &format!("{P}/seller"), json!({"name": "Cloud"}), &["P +seller"]).await;
+    t.write("put_customer_id", &format!("{corp}/customer-id"), json!({"customer_id": "C-7"}), &["O ~organizations/corp"]).await;
+    t.write("put_credit_limit", &format!("{corp}/credit-limit"), json!({"amount": 5}), &["O +credit-limit"]).await;
+    t.write("delete_credit_limit", &format!("{corp}/credit-limit"), NONE, &["O -credit-limit"]).await;
+    let credit = json!({"amount": 5, "description": "Goodwill"});
+    let id = t.write("create_credit", &format!("{corp}/credits"), credit, &["O +credits/"]).await.field("/id");
+    t.write("delete_credit", &format!("{corp}/credits/{id}"), NONE, &["O -credits/"]).await;
 }
 
 #[rustfmt::skip]

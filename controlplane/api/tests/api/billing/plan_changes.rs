@@ -57,6 +57,8 @@ async fn an_upgrade_divides_the_month_and_is_closed_as_it_was_previewed() {
     use_messages(&rig, &acme, 31).await;
     close_april(&rig).await;
     (expected["status"], expected["forecast"]) = (json!("closed"), Value::Null);
+    expected["number"] = json!(1);
+    expected["closed_at"] = json!("2100-05-02T00:00:00Z");
     assert_eq!(get(&rig, &april).await, expected);
     assert_eq!(invoice(&rig, ACME, "current").await, [2, 0, 302]);
 }

@@ -16,7 +16,7 @@ use crate::registry::record;
 use crate::rig::Rig;
 
 /// The sum of April's invoices by tenant.
-async fn owed_by_tenants(rig: &Rig) -> u64 {
+pub(super) async fn owed_by_tenants(rig: &Rig) -> u64 {
     let (mut owed, mut cursor) = (0, String::new());
     loop {
         let page = get(
