@@ -5,7 +5,7 @@ import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { formatDuration } from "../../format/time";
 import { PolicyName, PolicySection } from "../../parts/policy/PolicySummary";
-import { Copyable } from "../../ui/Copy";
+import { WebhookAddress } from "../../parts/WebhookAddress";
 import { Fact, Facts } from "../../ui/Facts";
 import { Checkbox } from "../../ui/fields";
 import { Mono } from "../../ui/Mono";
@@ -46,7 +46,7 @@ function WebhookDetails({ object: webhook }: { object: LoginWebhook }): ReactNod
     <>
       <Facts>
         <Fact name="Address">
-          <Copyable text={webhook.url} wraps />
+          <WebhookAddress url={webhook.url} />
         </Fact>
         <Fact name="Cache time">{formatDuration(webhook.cache_seconds ?? DEFAULT_CACHE_SECONDS)}</Fact>
         {webhook.former_secret_expires_at && (

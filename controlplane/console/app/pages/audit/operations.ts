@@ -78,6 +78,7 @@ export const ORGANIZATION_OPERATIONS: Operations = {
   create_invitation: ["Invited", "member"],
   delete_invitation: ["Withdrew", "invitation"],
   use_link: ["Used", "a link"],
+  sign_in_as_member: ["Signed in as", "member"],
   update_member: ["Changed the role of", "member"],
   delete_member: ["Removed", "member"],
   create_organization_api_key: ["Created", "organization API key"],

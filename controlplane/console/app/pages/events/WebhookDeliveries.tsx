@@ -7,8 +7,8 @@ import { formatCount, formatNumber } from "../../format/numbers";
 import { sentence, visible } from "../../format/text";
 import { TurnOnEventLog } from "../../parts/events/EventLogOff";
 import { titleOfType } from "../../parts/events/types";
+import { WebhookAddress } from "../../parts/WebhookAddress";
 import { Status } from "../../ui/Badge";
-import { Copyable } from "../../ui/Copy";
 import { Empty } from "../../ui/Empty";
 import { Fact, Facts, None } from "../../ui/Facts";
 import { ReadTable } from "../../ui/ListTable";
@@ -59,7 +59,7 @@ export function WebhookDeliveries({ webhook }: { webhook: EventWebhook }): React
     <>
       <Facts>
         <Fact name="Address">
-          <Copyable text={url} wraps />
+          <WebhookAddress url={url} />
         </Fact>
         <Fact name="Events">{events.map(titleOfType).join(", ") || "All types"}</Fact>
         <Fact name="Backlog">{read.data ? <Backlog status={read.data} /> : <None>–</None>}</Fact>

@@ -14,7 +14,7 @@ import { Panel } from "../../ui/Modal";
 import { Section, Toolbar } from "../../ui/Page";
 import { Time } from "../../ui/Time";
 import { KeyExpiry, KeyStart } from "./keyFacts";
-import { type KeyOwner, scopesOfRole } from "./owners";
+import { type KeyOwner, PLATFORM_KEYS, scopesOfRole } from "./owners";
 
 interface Props {
   owner: KeyOwner;
@@ -71,6 +71,9 @@ function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): Rea
           onDone={onClose}
         >
           <p>Programs that use it are refused at once. The credentials and keys that it has created stay.</p>
+          {owner === PLATFORM_KEYS && (
+            <p>Its unused invitations and links are revoked, and sessions opened with its sign-in links end.</p>
+          )}
           {id === callerId && <p>You are using this key, so you will be signed out.</p>}
         </ConfirmButton>
       </Toolbar>

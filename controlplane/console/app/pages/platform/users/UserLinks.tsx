@@ -12,7 +12,7 @@ export function UserLinks({ user }: { user: User }): ReactNode {
   return (
     <Section
       title="Links into this account"
-      description="A link works once, within an hour, and opens the account to whoever has it. Give it only to this user."
+      description="A link works once, within an hour, and opens the account to whoever has it. Give a reset link only to this user. Activity through a sign-in link is logged as yours, and customers see it as staff access."
     >
       <Toolbar>
         <WriteButton
