@@ -2,8 +2,10 @@
 
 use std::fs;
 use std::future::ready;
+use std::process::Stdio;
 
 use serde_json::Value;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use crate::dev::{Sandbox, TESSERA, arguments_of, text, until};
@@ -68,6 +70,40 @@ async fn the_seeded_user_signs_in_and_a_newcomer_signs_up_after_an_outage_of_mai
     for secret in ["p%40ss", "p@ss", mail.token()] {
         assert!(!visible.contains(secret), "{secret}");
     }
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn the_command_line_signs_in_by_the_approval_of_another_session() {
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let [email, password] =
+        ["email", "password"].map(|name| dev.ready["user"][name].as_str().unwrap());
+    let [browser, terminal] = ["browser.json", "session.json"].map(|name| sandbox.path(name));
+    let in_browser = async |line: String| {
+        let line = format!("{line} --session-file {}", browser.display());
+        let output = sandbox.tessera(&line).await;
+        assert!(output.status.success(), "{}", text(&output.stderr));
+    };
+    in_browser(format!("login {email} --password={password}")).await;
+    for (decision, succeeds) in [("deny", false), ("approve", true)] {
+        let mut login = Command::new(TESSERA)
+            .arg("login")
+            .env("TESSERA_CONTEXT", sandbox.data().join("dev.json"))
+            .env("TESSERA_SESSION_FILE", &terminal)
+            .stderr(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(login.stderr.take().unwrap()).lines();
+        let first = lines.next_line().await.unwrap().unwrap();
+        let code = first.trim_end_matches(':').rsplit(' ').next().unwrap();
+        in_browser(format!("api {decision}_browser_sign_in user_code={code}")).await;
+        assert_eq!(login.wait().await.unwrap().success(), succeeds);
+        assert_eq!(terminal.exists(), succeeds);
+    }
+    let me = run(&sandbox, &format!("{TESSERA} api get_me")).await;
+    assert_eq!(me["email"], email);
     dev.stop().await;
 }
 

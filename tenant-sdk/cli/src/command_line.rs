@@ -132,7 +132,7 @@ enum Command {
     Platform(PlatformArgs),
     /// Shows the name and the role of the API key, or of the user who has signed in.
     Whoami(WhoamiArgs),
-    /// Signs in with a password or a link, and keeps the session for the commands that follow.
+    /// Signs in through the browser, or with a password or a link, and keeps the session for the commands that follow.
     #[command(visible_alias = "login")]
     SignIn(Box<SignInArgs>),
     /// Ends the session of sign-in.

@@ -4,6 +4,7 @@ pub(crate) mod api;
 pub(crate) mod api_key;
 pub(crate) mod audit;
 pub(crate) mod ban;
+mod browser_sign_in;
 pub(crate) mod client;
 pub(crate) mod cluster;
 pub(crate) mod connect_attempts;

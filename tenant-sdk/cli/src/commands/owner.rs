@@ -6,6 +6,7 @@ use tessera_api_types::{Me, WhoamiDetails};
 use tessera_sdk::rest::Client;
 
 use crate::exit::WrongArgument;
+use crate::output::note;
 
 /// The status with which `whoami` refuses a user.
 const FORBIDDEN: u16 = 403;
@@ -86,6 +87,16 @@ impl Identity {
     }
 }
 
+/// Tells a user which roles the session lacks, and how to get them.
+pub(super) fn note_unmet_requirements(me: &Me) {
+    for unmet in &me.unmet_requirements {
+        note(&unmet.detail);
+    }
+    if !me.unmet_requirements.is_empty() {
+        note("then run `tessera sign-in` without an address, and approve it in that browser");
+    }
+}
+
 fn only_organization(me: &Me) -> anyhow::Result<String> {
     let slugs: Vec<&str> = me
         .memberships
@@ -94,7 +105,10 @@ fn only_organization(me: &Me) -> anyhow::Result<String> {
         .collect();
     let fault = match slugs.as_slice() {
         [only] => return Ok((*only).to_owned()),
-        [] => "you are a member of no organization".to_owned(),
+        [] => match me.unmet_requirements.first() {
+            Some(unmet) => unmet.detail.clone(),
+            None => "you are a member of no organization".to_owned(),
+        },
         several => format!("give --organization with one of {}", several.join(", ")),
     };
     Err(WrongArgument(fault).into())

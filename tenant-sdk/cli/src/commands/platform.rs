@@ -5,7 +5,7 @@ use tessera_api_types::{ConfigStatus, Me, NodeStatus, WhoamiDetails};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::owner::Identity;
+use super::owner::{Identity, note_unmet_requirements};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
@@ -140,6 +140,9 @@ pub(crate) struct WhoamiArgs {
 impl WhoamiArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let identity = Identity::of(&self.api.client()?).await?;
+        if let Identity::User(me) = &identity {
+            note_unmet_requirements(me);
+        }
         print(self.api.output, &identity, || match &identity {
             Identity::Key(key) => key_table(key),
             Identity::User(me) => user_table(me),

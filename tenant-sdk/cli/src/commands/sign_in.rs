@@ -5,24 +5,25 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
-use tessera_api_types::{ErrorCode, LinkKind, LinkToken, LinkUse, Secret, SignIn};
+use tessera_api_types::{ErrorCode, LinkKind, LinkToken, LinkUse, Me, Secret, SignIn};
 use tessera_sdk::rest::Client;
 
+use super::browser_sign_in;
 use super::login_args::secret_in;
+use super::owner::note_unmet_requirements;
 use crate::access::AccessArgs;
 use crate::exit::WrongArgument;
 use crate::output::note;
-use crate::session_file::Session;
+use crate::session_file::{NewSessionFile, Session};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SignInArgs {
-    /// Your mail address.
-    #[arg(
-        value_name = "ADDRESS",
-        required_unless_present = "link",
-        conflicts_with = "link"
-    )]
+    /// Your mail address. Without it and without --link, you approve the sign-in in a browser.
+    #[arg(value_name = "ADDRESS", conflicts_with = "link")]
     email: Option<String>,
+    /// Only prints the page on which you approve the sign-in, and opens no browser.
+    #[arg(long, conflicts_with_all = ["email", "link"])]
+    no_browser: bool,
     /// A link that you were given, or only its token: tsl_…. A new account or a reset gets the password that you give.
     #[arg(
         long,
@@ -53,6 +54,9 @@ enum Proof {
 impl SignInArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.access.client_without_key()?;
+        if self.email.is_none() && self.link.is_none() {
+            return self.through_browser(&client).await;
+        }
         let proof = match &self.link {
             Some(link) => Proof::Link(self.use_of(&client, link).await?),
             None => Proof::Password(SignIn::new(
@@ -66,9 +70,35 @@ impl SignInArgs {
             Proof::Password(sign_in) => client.api().sign_in(&sign_in).with_session().await,
         };
         let (me, cookie) = signed_in.context("signing in")?;
+        self.keep_session(file, &client, &me, cookie)
+    }
+
+    async fn through_browser(&self, client: &Client) -> anyhow::Result<()> {
+        // A script that has lost its address must fail, and not wait for a browser.
+        ensure!(
+            self.password.is_none() && self.password_file.is_none(),
+            WrongArgument(
+                "a password, also that of TESSERA_USER_PASSWORD, needs ADDRESS or --link"
+                    .to_owned()
+            )
+        );
+        // Only tries the path: a file that stayed open while this waits would be left behind by Ctrl-C.
+        drop(self.access.session_file.create()?);
+        let (me, cookie) = browser_sign_in::sign_in(client, !self.no_browser).await?;
+        self.keep_session(self.access.session_file.create()?, client, &me, cookie)
+    }
+
+    fn keep_session(
+        &self,
+        file: NewSessionFile,
+        client: &Client,
+        me: &Me,
+        cookie: Secret,
+    ) -> anyhow::Result<()> {
         let api_url = client.address().to_owned();
         file.write(&Session { api_url, cookie })?;
         note(&format!("signed in as {}", me.user.email));
+        note_unmet_requirements(me);
         if self.access.has_key() {
             note("commands use the API key instead, as long as it is set");
         }

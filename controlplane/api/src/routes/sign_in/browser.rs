@@ -11,11 +11,12 @@ use std::sync::Arc;
 
 use axum::Json;
 use tessera_api_types::{BrowserSignInCodes, BrowserSignInFinish, ErrorCode, Me, Secret};
+use tessera_domain::Actor;
 use tessera_domain::browser_sign_in::{
     BEGUN_PER_ADDRESS, LIFETIME, POLL_INTERVAL, POLLS, UserCode, WAITING_MAX,
 };
-use tessera_store::Tx;
-use tessera_tenancy::{SecretDigest, encode_hex};
+use tessera_store::{Tx, UserSessionRow};
+use tessera_tenancy::{SecretDigest, UserId, UserSessionId, encode_hex};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
@@ -129,17 +130,27 @@ async fn finish(
     };
     // A password reset holds this lock while it ends the user's sessions, so the new one cannot slip past it.
     tx.lock_user(user).await?;
-    let sessions = tx.user_sessions(user).await?;
-    let approver = sessions
-        .into_iter()
-        .find(|row| row.id == session)
-        .ok_or_else(ended)?;
+    let approver = approving_session(tx, user, session).await?;
+    if let Some(Actor::User(staff)) = approver.facts.sponsor {
+        // The same holds for the sessions of staff who lose their role.
+        tx.lock_user(staff).await?;
+        approving_session(tx, user, session).await?;
+    }
     tx.delete_browser_sign_in(&waiting.code).await?;
     let opened = program
         .open_session(tx, user, approver.facts.clone())
         .await?;
     tx.inherit_session_age(opened.id(), &approver).await?;
     Ok(Some(opened))
+}
+
+async fn approving_session(
+    tx: &mut Tx,
+    user: UserId,
+    session: UserSessionId,
+) -> Result<UserSessionRow, ApiError> {
+    let mut sessions = tx.user_sessions(user).await?.into_iter();
+    sessions.find(|row| row.id == session).ok_or_else(ended)
 }
 
 fn digest_of(app: &App, token: &Secret) -> SecretDigest {
