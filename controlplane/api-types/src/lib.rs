@@ -24,6 +24,7 @@
 //! - [`prices`], [`invoices`], [`invoice_parties`], [`credits`], [`spend_limits`]: what that costs.
 //! - [`explanations`], [`policy_previews`], [`traces`]: why a message does not arrive, and what a policy would do.
 //! - [`stored`]: retained messages, queues, and the receivers of a topic.
+//! - [`second_factors`], [`email_changes`]: how users protect their account, and move it to another address.
 //! - [`audit`]: who changed what.
 //! - [`operations`]: work that goes on after its request was answered.
 //! - [`platform`]: nodes and the head of the configuration; [`cluster`]: how nodes work together.
@@ -69,6 +70,7 @@ pub mod connect_attempts;
 #[allow(missing_docs, reason = "only the program `tessera` uses it")]
 pub mod context;
 pub mod credits;
+pub mod email_changes;
 pub mod endpoints;
 pub mod events;
 pub mod explanations;
@@ -97,6 +99,7 @@ pub mod prices;
 pub mod problem;
 pub mod quota_details;
 pub mod reserved_slugs;
+pub mod second_factors;
 pub mod secret;
 pub mod sign_in_requirements;
 pub mod sign_up;
@@ -126,6 +129,7 @@ pub use credentials::{
     Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,
 };
 pub use credits::{Credit, CreditCreate, CreditLimit, CreditLimitPut};
+pub use email_changes::{EmailChange, EmailChangeRequest};
 pub use endpoints::{Endpoint, Endpoints};
 pub use events::{
     ClientPresence, Event, EventData, EventResend, EventWebhookStatus, WebhookAttempt,
@@ -183,6 +187,10 @@ pub use quota_details::{
 };
 pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use reserved_slugs::ReservedSlug;
+pub use second_factors::{
+    RecoveryCodes, SecondFactor, SecondFactorBegin, SecondFactorProof, SecondFactorRequirement,
+    SecondFactorRequirementPut, SecondFactorSettings, SecondFactorSettingsPut, SecondFactorSetup,
+};
 pub use secret::Secret;
 pub use sign_in_requirements::{SignInRequirement, UnmetRequirement};
 pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};

@@ -15,8 +15,8 @@ use crate::secret::Secret;
 pub struct LinkUse {
     /// The token of the link: `tsl_…`.
     pub token: Secret,
-    /// The password to set. An invitation of an existing account sets none: it needs the password of that account, or
-    /// its cookie. A link that only signs in needs none.
+    /// The password to set. An invitation of an existing account and a change of address set none: they need the
+    /// password of that account, or its cookie. A link that only signs in needs none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<UserPassword>)]
     pub password: Option<Secret>,
@@ -24,6 +24,10 @@ pub struct LinkUse {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<DisplayName>)]
     pub name: Option<String>,
+    /// If the user has a second factor: the 6 digits from the authenticator app, or a recovery code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub second_factor_code: Option<Secret>,
 }
 
 /// A link that can be used once. It is shown only here.
@@ -61,7 +65,8 @@ pub struct LinkDescription {
     pub organization_name: Option<String>,
     /// The role that an invitation gives, in the organization or in the platform. Otherwise null.
     pub role: Option<String>,
-    /// Whether an account has that address. The link of a sign-up is then refused: its user signs in instead.
+    /// Whether it is for an account that exists. The link of a sign-up is refused if that account has a role, and then
+    /// `needs` nothing: its user signs in instead.
     pub account_exists: bool,
     /// What this caller must send with the token.
     pub needs: LinkNeed,
@@ -83,6 +88,8 @@ pub enum LinkKind {
     SignUp,
     /// It only signs in.
     SignIn,
+    /// It confirms the new address of an account.
+    EmailChange,
     /// A kind of a newer server.
     #[serde(other)]
     Unknown,
@@ -111,6 +118,7 @@ impl LinkUse {
             token,
             password: None,
             name: None,
+            second_factor_code: None,
         }
     }
 }

@@ -18,6 +18,9 @@ pub struct Member {
     pub email: String,
     /// Whether the user has shown that mail to this address reaches them.
     pub email_verified: bool,
+    /// Whether the user has a second factor.
+    #[serde(default)]
+    pub has_second_factor: bool,
     /// The user's name.
     pub name: String,
     /// What the user may do in the organization.
@@ -73,6 +76,7 @@ impl Member {
             user,
             email,
             email_verified: false,
+            has_second_factor: false,
             name,
             role,
             revision,

@@ -69,6 +69,10 @@ pub struct OlderSecrets {
     pub credential_secrets: u64,
     /// API keys, of tenants and of the platform, counted up to 100,000.
     pub api_keys: u64,
+    /// Second factors that still need a former key, whatever the moment. The control plane moves them to the first key by
+    /// itself. Counted up to 100,000.
+    #[serde(default)]
+    pub second_factors: u64,
 }
 
 impl OlderSecrets {
@@ -77,6 +81,7 @@ impl OlderSecrets {
         Self {
             credential_secrets,
             api_keys,
+            second_factors: 0,
         }
     }
 }

@@ -100,6 +100,8 @@ error_codes! {
         "Start the list again without a cursor: this one is altered, too old, or of another list.";
     Unauthenticated = "unauthenticated", 401, "Unauthenticated",
         "Send `Authorization: Bearer tsk_…` with a key that exists and has not expired, or sign in.";
+    SecondFactorNeeded = "second_factor_needed", 401, "Second factor needed",
+        "Send `second_factor_code`: the 6 digits from the authenticator app, or a recovery code.";
     Forbidden = "forbidden", 403, "Forbidden",
         "The caller lacks the scope that `missing_scope` names, or would give more than it has.";
     CrossOrigin = "cross_origin", 403, "Cross origin",
@@ -143,6 +145,10 @@ error_codes! {
         "An account at an identity provider belongs to one user, and a user has one there. Remove the other one first.";
     ApprovalPending = "approval_pending", 409, "Approval pending",
         "The user has not approved this sign-in in the browser yet. Repeat the request after `interval_seconds`.";
+    SecondFactorEnabled = "second_factor_enabled", 409, "Second factor enabled",
+        "An account has one second factor. Disable it before you set up another.";
+    MailNeeded = "mail_needed", 409, "Mail needed",
+        "Only a mail can confirm this. The operator has to start the control plane with `--smtp-url`.";
     MailOrProviderNeeded = "mail_or_provider_needed", 409, "Mail or provider needed",
         "Nobody could prove a mail address. Start the control plane with `--smtp-url`, or add an identity provider.";
     PublicUrlNeeded = "public_url_needed", 409, "Public URL needed",

@@ -26,6 +26,9 @@ pub struct User {
     pub name: String,
     /// Whether the user can sign in with a password.
     pub has_password: bool,
+    /// Whether the user has a second factor.
+    #[serde(default)]
+    pub has_second_factor: bool,
     /// The user's role in the whole installation; null for a customer.
     pub platform_role: Option<PlatformRole>,
     /// A blocked user cannot sign in.
@@ -172,6 +175,10 @@ pub struct SignIn {
     pub email: String,
     /// The user's password.
     pub password: Secret,
+    /// If the user has a second factor: the 6 digits from the authenticator app, or a recovery code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub second_factor_code: Option<Secret>,
 }
 
 /// `POST /v1/login/reset`
@@ -200,6 +207,7 @@ impl User {
             email_verified: false,
             name,
             has_password: false,
+            has_second_factor: false,
             platform_role: None,
             blocked: false,
             revision,
@@ -270,6 +278,7 @@ impl SignIn {
         Self {
             email: email.into(),
             password,
+            second_factor_code: None,
         }
     }
 }

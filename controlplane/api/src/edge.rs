@@ -215,7 +215,10 @@ fn written_out(mut response: Response, path: &str, id: &str) -> Response {
         }
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
-    if refusal.code == ErrorCode::Unauthenticated {
+    if matches!(
+        refusal.code,
+        ErrorCode::Unauthenticated | ErrorCode::SecondFactorNeeded
+    ) {
         headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
     }
     if let Some(seconds) = refusal.retry_after() {

@@ -16,7 +16,7 @@ use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
 use crate::spend_job::enforce_spend_limits;
-use crate::{mail_delivery, spend_events};
+use crate::{mail_delivery, second_factor, spend_events};
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
@@ -29,15 +29,17 @@ enum Job {
     EndOverrides,
     PurgeDeletedTenants,
     Prune,
+    ResealSecondFactors,
     EnforceSpendLimits,
     CloseInvoices,
 }
 
 impl Job {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
+        Self::ResealSecondFactors,
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
     ];
@@ -48,6 +50,7 @@ impl Job {
             Self::EndOverrides => "end_overrides",
             Self::PurgeDeletedTenants => "purge_deleted_tenants",
             Self::Prune => "prune",
+            Self::ResealSecondFactors => "reseal_second_factors",
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
         }
@@ -59,7 +62,9 @@ impl Job {
             Self::EndOverrides | Self::PurgeDeletedTenants | Self::EnforceSpendLimits => {
                 Duration::from_secs(1)
             }
-            Self::Prune | Self::CloseInvoices => Duration::from_secs(60),
+            Self::Prune | Self::ResealSecondFactors | Self::CloseInvoices => {
+                Duration::from_secs(60)
+            }
         }
     }
 
@@ -69,6 +74,7 @@ impl Job {
             Self::EndOverrides => end_overrides(tx).await,
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
+            Self::ResealSecondFactors => second_factor::reseal(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
         }

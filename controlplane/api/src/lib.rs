@@ -14,6 +14,7 @@
 //! - `user_session`: the user of a cookie. `visitor`: a request without a caller, such as a sign-in. `public_url`: the origin
 //!   and the cookies of both. `client_address`: where a request comes from.
 //! - `passwords`, `password_hashing`, `links`, `members`: what the routes of people share.
+//! - `second_factor`: checks codes. `reauthentication`, `account_notices`: what comes before and after a change to an account.
 //! - `node_requests`: sends requests to the nodes. `forwarding`: through other control planes, if they must.
 //! - `event_requests`: reads a tenant's event log on its nodes, and `read_events` is one page of it. `event_streams` follows
 //!   the log, through the tenant's entry in `event_feeds`. `organization_streams` follows all logs of an organization, from
@@ -59,6 +60,7 @@ pub mod document;
 pub mod options;
 pub mod time_limits;
 
+mod account_notices;
 mod action_routes;
 mod app;
 mod audit;
@@ -108,12 +110,14 @@ mod quote;
 mod random;
 mod read;
 mod read_events;
+mod reauthentication;
 mod references;
 mod request_log;
 mod request_rates;
 mod resource;
 mod restoring;
 mod routes;
+mod second_factor;
 mod shape;
 mod sharing;
 mod sign_in_requirements;

@@ -18,6 +18,7 @@ pub(crate) mod credential_lists;
 pub(crate) mod credentials;
 pub(crate) mod credit_limits;
 pub(crate) mod credits;
+pub(crate) mod email_change;
 pub(crate) mod endpoints;
 pub(crate) mod event_deliveries;
 pub(crate) mod events;
@@ -55,6 +56,8 @@ pub(crate) mod receivers;
 pub(crate) mod reports;
 pub(crate) mod reserved_slugs;
 pub(crate) mod retained;
+pub(crate) mod second_factor;
+pub(crate) mod second_factor_settings;
 pub(crate) mod sign_in;
 pub(crate) mod sign_up;
 pub(crate) mod single_sign_on;
@@ -81,6 +84,9 @@ pub(crate) fn resources() -> Vec<Resource> {
         users::resource(),
         sign_in::resource(),
         me::resource(),
+        email_change::resource(),
+        second_factor::resource(),
+        second_factor_settings::resource(),
         plans::resource(),
         prices::resource(),
         tenants::resource(),

@@ -55,7 +55,43 @@ pub(crate) async fn count_for_installation(
     })
 }
 
-/// Creates the organization of a new user, who becomes its owner.
+/// Whether an account may sign up as a newcomer does, because it has no role anywhere.
+pub(crate) async fn is_former_member(tx: &mut Tx, user: &UserRow) -> Result<bool, ApiError> {
+    Ok(!user.is_blocked
+        && user.platform_role.is_none()
+        && tx.memberships(user.id).await?.is_empty())
+}
+
+/// Signs up a locked former member who has come through a provider of no organization. Only the name for an organization tells
+/// this from a sign-in. The address must be verified, because the operator admits by its domain. Whoever may not sign up
+/// now is only signed in.
+pub(crate) async fn again_at_provider(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    user: &UserRow,
+    organization_name: Option<&str>,
+) -> Result<(), ApiError> {
+    let Some(name) = organization_name else {
+        return Ok(());
+    };
+    let rules = tx.sign_up_rules().await?.rules;
+    let is_admitted = user.is_email_verified && rules.admit(&user.email).is_ok();
+    if !is_admitted || !is_former_member(tx, user).await? {
+        return Ok(());
+    }
+    let counting = async {
+        count_for_address(tx, visitor).await?;
+        count_for_installation(tx, &rules).await
+    };
+    let counted = counting.await;
+    match counted {
+        Ok(()) => create_organization(tx, visitor, rules, user, name).await,
+        Err(error) if error.refusal().code == ErrorCode::RateLimited => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Creates the organization of a user who signs up, and who becomes its owner.
 pub(crate) async fn create_organization(
     tx: &mut Tx,
     visitor: &Visitor,

@@ -14,7 +14,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::public_url::PublicUrl;
 use crate::request_log::Sponsor;
-use crate::sign_in_requirements::unmet_in;
+use crate::sign_in_requirements::{unmet_in, unmet_on_platform};
 
 /// The name of the cookie, without its prefix.
 pub(crate) const COOKIE: &str = "tessera";
@@ -107,10 +107,11 @@ impl SignedIn {
                 .only_organization
                 .is_none_or(|only| only == one.organization)
         });
-        let unmet: Vec<UnmetRequirement> = memberships
+        let mut unmet: Vec<UnmetRequirement> = memberships
             .iter()
-            .filter_map(|one| unmet_in(one, &facts))
+            .filter_map(|one| unmet_in(one, &user, &facts))
             .collect();
+        unmet.extend(unmet_on_platform(tx, &user, &facts).await?);
         memberships.retain(|one| {
             unmet
                 .iter()

@@ -25,7 +25,8 @@
 //! - [`write_budget`]: how much history a customer can make the database keep.
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
-//! - [`seal`]: encrypts waiting mail and the cookie of a sign-in at an identity provider.
+//! - [`second_factor`]: the codes of authenticator apps, recovery codes, and how often they may be guessed.
+//! - [`seal`]: encrypts waiting mail, second factors and the cookie of a sign-in at an identity provider.
 //! - [`secrets`]: which live secrets a credential keeps when it is rotated.
 //!
 //! # Invariants
@@ -68,6 +69,7 @@ pub mod role;
 pub mod roster;
 pub mod scope;
 pub mod seal;
+pub mod second_factor;
 pub mod secret_url;
 pub mod secrets;
 pub mod setting;

@@ -17,6 +17,10 @@ pub enum Purpose {
     WaitingMail,
     /// The cookie of a sign-in that has begun at an identity provider.
     OidcSignIn,
+    /// The cookie of such a sign-in that waits for the second factor.
+    OidcChallenge,
+    /// The key of a second factor in the database.
+    SecondFactor,
 }
 
 impl Purpose {
@@ -54,6 +58,8 @@ impl Purpose {
         let purpose = match self {
             Self::WaitingMail => "waiting mail",
             Self::OidcSignIn => "OIDC sign-in",
+            Self::OidcChallenge => "OIDC challenge",
+            Self::SecondFactor => "second factor",
         };
         [format!("{label} {purpose}\0").as_bytes(), bytes].concat()
     }

@@ -36,6 +36,8 @@ pub const SESSION_IDLE_MAX: Duration = DAY.saturating_mul(7);
 pub const SESSION_AGE_MAX: Duration = DAY.saturating_mul(30);
 /// The same for a user with a role of the platform.
 pub const PLATFORM_SESSION_AGE_MAX: Duration = HOUR.saturating_mul(12);
+/// For this long, a sign-in shows that it is the user who changes how the account is opened.
+pub const RECENT_SIGN_IN: Duration = MINUTE.saturating_mul(10);
 
 /// How long a link lasts that opens an account: to reset its password, or to sign in.
 pub const ACCOUNT_LINK_LIFETIME: Duration = HOUR;
@@ -65,6 +67,11 @@ pub const FAILURES_PER_ADDRESS: Allowance = Allowance {
 };
 /// Mails with a link to reset the password of one account.
 pub const RESET_MAILS: Allowance = Allowance {
+    count: 3,
+    within: HOUR,
+};
+/// Mails that confirm a new address: for one account, and to one mailbox.
+pub const EMAIL_CHANGE_MAILS: Allowance = Allowance {
     count: 3,
     within: HOUR,
 };

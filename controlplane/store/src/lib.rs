@@ -17,6 +17,7 @@
 //!   `last_backup`: how old the newest backup is.
 //! - [`check_ins`]: which nodes belong to the installation. `connect_error`: why the pool gets no connection.
 //! - [`branding`]: the product's name and links.
+//! - [`second_factors`]: those of users, and who must have one.
 //! - [`older_secrets`]: how many may need a former server key.
 //! - [`single_sign_on`]: who needs the provider of an organization. [`browser_sign_ins`]: programs that wait for an approval.
 //! - [`mail`]: mail that waits for the SMTP server. [`identity_providers`], [`sign_up`]: how people sign in and up without an invitation.
@@ -93,6 +94,7 @@ pub mod refused_connections;
 pub mod reports;
 pub mod reserved_slugs;
 pub mod restores;
+pub mod second_factors;
 pub mod sign_up;
 pub mod single_sign_on;
 pub mod snapshot;
@@ -146,6 +148,7 @@ pub use quotas::{EndedOverrides, QuotaRows};
 pub use refused_connections::{REFUSALS_PER_TENANT_MAX, RefusedConnectionRow};
 pub use reserved_slugs::ReservedSlugRow;
 pub use restores::{RestoreRow, RestoreStage};
+pub use second_factors::{SecondFactorRow, SecondFactorSettingsRow};
 pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};

@@ -24,6 +24,8 @@ pub enum LinkPurpose {
     PasswordReset(UserId),
     /// Signs this user in.
     SignIn(UserId),
+    /// Gives this user the link's address.
+    EmailChange(UserId),
     /// Creates an account and an organization.
     SignUp {
         /// The name of that organization.
@@ -114,7 +116,9 @@ impl LinkPurpose {
     pub const fn lifetime(&self) -> Duration {
         match self {
             Self::Invitation(_) => INVITATION_LIFETIME,
-            Self::PasswordReset(_) | Self::SignIn(_) => ACCOUNT_LINK_LIFETIME,
+            Self::PasswordReset(_) | Self::SignIn(_) | Self::EmailChange(_) => {
+                ACCOUNT_LINK_LIFETIME
+            }
             Self::SignUp { .. } => SIGN_UP_LINK_LIFETIME,
         }
     }
@@ -123,7 +127,10 @@ impl LinkPurpose {
     pub const fn invited_role(&self) -> Option<InvitedRole> {
         match self {
             Self::Invitation(role) => Some(*role),
-            Self::PasswordReset(_) | Self::SignIn(_) | Self::SignUp { .. } => None,
+            Self::PasswordReset(_)
+            | Self::SignIn(_)
+            | Self::EmailChange(_)
+            | Self::SignUp { .. } => None,
         }
     }
 }
@@ -170,6 +177,7 @@ impl Tx {
             LinkPurpose::Invitation(_) => ("invitation", None, None),
             LinkPurpose::PasswordReset(user) => ("password_reset", Some(user), None),
             LinkPurpose::SignIn(user) => ("sign_in", Some(user), None),
+            LinkPurpose::EmailChange(user) => ("email_change", Some(user), None),
             LinkPurpose::SignUp { organization_name } => {
                 ("sign_up", None, Some(organization_name.as_str()))
             }
@@ -276,7 +284,7 @@ impl Tx {
         Ok(self.run(statement).await? == 1)
     }
 
-    /// Deletes the links that open the account of this user, by a new password or without any. The newest `kept` stay.
+    /// Deletes the links that open the account of this user, or change its address. The newest `kept` stay.
     pub async fn delete_account_links(
         &mut self,
         user: UserId,
@@ -315,6 +323,12 @@ impl Tx {
         self.run(statement).await.map(drop)
     }
 
+    /// Deletes every link for this address. An organization has at most one invitation for it.
+    pub async fn delete_links_to(&mut self, email: &EmailAddress) -> Result<(), StoreError> {
+        let statement = sqlx::query!("delete from links where email = $1", email.as_str());
+        self.run(statement).await.map(drop)
+    }
+
     /// Deletes some links that have expired; returns how many.
     pub async fn prune_links(&mut self) -> Result<u64, StoreError> {
         let statement = sqlx::query!(
@@ -342,6 +356,7 @@ impl TryFrom<Row> for LinkRow {
                 let user = UserId::from_bytes(id_bytes(&user)?);
                 match row.purpose.as_str() {
                     "sign_in" => LinkPurpose::SignIn(user),
+                    "email_change" => LinkPurpose::EmailChange(user),
                     _ => LinkPurpose::PasswordReset(user),
                 }
             }

@@ -20,6 +20,8 @@ pub struct MemberRow {
     pub email: EmailAddress,
     /// Whether that address is verified.
     pub is_email_verified: bool,
+    /// Whether the user has a second factor.
+    pub has_second_factor: bool,
     /// The user's name.
     pub name: String,
     /// The user's role in the organization.
@@ -43,12 +45,15 @@ pub struct MembershipRow {
     pub role: MemberRole,
     /// If the role needs a sign-in at a provider of the organization, the name of one: best one that knows the user.
     pub required_provider: Option<String>,
+    /// Whether the organization or the platform requires a second factor for the role.
+    pub requires_second_factor: bool,
 }
 
 struct Row {
     user_id: Vec<u8>,
     email: String,
     is_email_verified: bool,
+    has_second_factor: bool,
     name: String,
     role: String,
     revision: i64,
@@ -83,7 +88,7 @@ impl Tx {
     ) -> Result<Option<MemberRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select m.user_id, u.email, u.is_email_verified, u.name, m.role, m.revision, m.created_at
+            r#"select m.user_id, u.email, u.is_email_verified, u.has_second_factor, u.name, m.role, m.revision, m.created_at
             from members m join users u using (user_id) where m.organization_id = $1 and m.user_id = $2"#,
             organization.as_bytes(),
             user.as_bytes()
@@ -114,7 +119,7 @@ impl Tx {
     ) -> Result<Vec<MemberRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select m.user_id, u.email, u.is_email_verified, u.name, m.role, m.revision, m.created_at
+            r#"select m.user_id, u.email, u.is_email_verified, u.has_second_factor, u.name, m.role, m.revision, m.created_at
             from members m join users u using (user_id) where m.organization_id = $1 and m.user_id > $2
             order by m.user_id limit $3"#,
             organization.as_bytes(),
@@ -198,6 +203,8 @@ impl Tx {
     pub async fn memberships(&mut self, user: UserId) -> Result<Vec<MembershipRow>, StoreError> {
         let rows = sqlx::query!(
             r#"select m.organization_id as "organization_id!", o.slug as "slug!", o.name as "name!", m.role as "role!",
+                o.requires_second_factor or exists (select from second_factor_settings where is_required_for_members)
+                    as "requires_second_factor!",
                 (select p.name from identity_providers p
                     left join user_identities i on i.issuer = p.issuer and i.user_id = m.user_id
                     where p.organization_id = m.organization_id and (o.requires_identity_provider or m.is_from_provider)
@@ -214,6 +221,7 @@ impl Tx {
                 name: row.name,
                 role: parsed(&row.role, "role")?,
                 required_provider: row.required_provider,
+                requires_second_factor: row.requires_second_factor,
             })
         });
         memberships.collect()
@@ -228,6 +236,7 @@ impl TryFrom<Row> for MemberRow {
             user: UserId::from_bytes(id_bytes(&row.user_id)?),
             email: parsed(&row.email, "mail address")?,
             is_email_verified: row.is_email_verified,
+            has_second_factor: row.has_second_factor,
             name: row.name,
             role: parsed(&row.role, "role")?,
             revision: unsigned(row.revision)?,

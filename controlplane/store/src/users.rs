@@ -25,6 +25,8 @@ pub struct UserRow {
     pub platform_role: Option<Role>,
     /// A blocked user has no session.
     pub is_blocked: bool,
+    /// Whether a sign-in needs a code.
+    pub has_second_factor: bool,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -54,6 +56,7 @@ struct Row {
     password_hash: Option<String>,
     platform_role: Option<String>,
     is_blocked: bool,
+    has_second_factor: bool,
     revision: i64,
     created_at: OffsetDateTime,
 }
@@ -65,7 +68,8 @@ impl Tx {
             Row,
             r#"insert into users (user_id, email, is_email_verified, name, password_hash) values ($1, $2, $3, $4, $5)
             on conflict (email) do nothing
-            returning user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at"#,
+            returning user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor"#,
             new.id.as_bytes(),
             new.email.as_str(),
             new.is_email_verified,
@@ -81,7 +85,8 @@ impl Tx {
     pub async fn user(&mut self, id: UserId) -> Result<Option<UserRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at
+            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor
             from users where user_id = $1"#,
             id.as_bytes()
         )
@@ -97,7 +102,8 @@ impl Tx {
     ) -> Result<Option<UserRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at
+            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor
             from users where email = $1"#,
             email.as_str()
         )
@@ -110,7 +116,8 @@ impl Tx {
     pub async fn lock_user(&mut self, id: UserId) -> Result<Option<UserRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at
+            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor
             from users where user_id = $1 for no key update"#,
             id.as_bytes()
         )
@@ -129,7 +136,8 @@ impl Tx {
     ) -> Result<Vec<UserRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at
+            r#"select user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor
             from users where email > $1 and (strpos(email, lower($3)) > 0 or strpos(lower(name), lower($3)) > 0)
             order by email limit $2"#,
             after,
@@ -141,20 +149,23 @@ impl Tx {
         rows.into_iter().map(UserRow::try_from).collect()
     }
 
-    /// Saves a user that this transaction has locked. Its id and its address never change.
+    /// Saves a user that this transaction has locked. Its id never changes.
     pub async fn save_user(&mut self, user: &UserRow) -> Result<UserRow, StoreError> {
         let row = sqlx::query_as!(
             Row,
             r#"update users set is_email_verified = $2, name = $3, password_hash = $4, platform_role = $5,
-                is_blocked = $6, revision = default
+                is_blocked = $6, has_second_factor = $7, email = $8, revision = default
             where user_id = $1
-            returning user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at"#,
+            returning user_id, email, is_email_verified, name, password_hash, platform_role, is_blocked, revision, created_at,
+                has_second_factor"#,
             user.id.as_bytes(),
             user.is_email_verified,
             user.name,
             user.password.as_ref().map(PasswordHash::as_str),
             user.platform_role.map(Role::as_str),
-            user.is_blocked
+            user.is_blocked,
+            user.has_second_factor,
+            user.email.as_str()
         )
         .fetch_one(&mut *self.sql)
         .await?;
@@ -182,6 +193,7 @@ impl TryFrom<Row> for UserRow {
             password: password.transpose()?,
             platform_role: platform_role.transpose()?,
             is_blocked: row.is_blocked,
+            has_second_factor: row.has_second_factor,
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
         })

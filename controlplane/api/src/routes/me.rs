@@ -99,9 +99,7 @@ async fn delete_me(write: Write, me: SignedIn, body: NoBody) -> Result<Response,
             Box::pin(async move {
                 let user = tx.lock_user(me.user.id).await?.ok_or_else(session_ended)?;
                 precondition.check(user.revision)?;
-                leave_organizations(tx, &Auditor::of(&caller), &user).await?;
-                tx.delete_user(user.id).await?;
-                let audit = Audit::of("users", &user.email).before(&shape::user(&user));
+                let audit = delete_account(tx, &Auditor::of(&caller), &user).await?;
                 Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
             })
         })
@@ -173,6 +171,17 @@ async fn hash_if_current_is_right(
         Some(_) => passwords::hash(app, address, new).await,
         None => Err(refused("wrong_password", "is wrong").into()),
     }
+}
+
+/// Deletes a locked user, unless an organization would lose its last owner. Returns the entry for the platform's log.
+pub(super) async fn delete_account(
+    tx: &mut Tx,
+    auditor: &Auditor,
+    user: &UserRow,
+) -> Result<Audit, ApiError> {
+    leave_organizations(tx, auditor, user).await?;
+    tx.delete_user(user.id).await?;
+    Ok(Audit::of("users", &user.email).before(&shape::user(user)))
 }
 
 /// Tells each organization of a locked user that the user leaves. All users lock them in the order of their slugs.

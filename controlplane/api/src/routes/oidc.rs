@@ -1,6 +1,7 @@
 //! `/v1/login/options` and `/v1/login/oidc`: signing in at an identity provider. `account` finds or creates the user.
 
 mod account;
+mod challenge;
 mod newcomer;
 
 use std::sync::Arc;
@@ -10,7 +11,9 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{AppendHeaders, IntoResponse, Json, Response};
-use tessera_api_types::{Me, OfferedProvider, OidcBegin, OidcFinish, OidcRedirect, SignInOptions};
+use tessera_api_types::{
+    ErrorCode, Me, OfferedProvider, OidcBegin, OidcFinish, OidcRedirect, SignInOptions,
+};
 use tessera_domain::Allowance;
 use tessera_store::ProviderRow;
 use tessera_tenancy::ObjectName;
@@ -29,6 +32,7 @@ use crate::resource::Resource;
 use crate::user_session::SignedIn;
 use crate::visitor::{self, Visitor};
 use account::Vouched;
+use challenge::Challenge;
 
 /// The most providers that a page for signing in is told of.
 const OFFERED_MAX: u32 = 50;
@@ -42,7 +46,8 @@ pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(get_sign_in_options))
         .routes(routes!(begin_oidc_sign_in))
-        .routes(routes!(finish_oidc_sign_in));
+        .routes(routes!(finish_oidc_sign_in))
+        .merge(challenge::operations());
     Resource::new(operations)
 }
 
@@ -147,6 +152,7 @@ async fn finish_oidc_sign_in(
             "a user has signed in or out in this browser meanwhile",
         ));
     }
+    let challenge = Challenge::new(&pending, &person);
     let vouched = Vouched {
         visitor: visitor.clone(),
         provider,
@@ -155,7 +161,13 @@ async fn finish_oidc_sign_in(
     };
     let session = visitor
         .transaction(|tx| Box::pin(async move { vouched.open_session(tx, signed_in).await }))
-        .await?;
+        .await;
+    let session = match session {
+        Err(error) if error.refusal().code == ErrorCode::SecondFactorNeeded => {
+            return challenge.ask(&visitor);
+        }
+        other => other?,
+    };
     let removal = visitor.public_url.set_cookie(COOKIE, "", Duration::ZERO);
     Ok((AppendHeaders([(header::SET_COOKIE, removal)]), session).into_response())
 }

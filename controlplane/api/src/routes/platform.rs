@@ -4,6 +4,7 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{ConfigHead, ConfigStatus, OlderSecrets};
 use tessera_domain::Scope;
+use tessera_domain::second_factor::former_fingerprints;
 use tessera_store::ConfigHeadRow;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
@@ -83,8 +84,11 @@ async fn count_older_secrets(
     let mut tx = read.begin(Scope::PlatformRead).await?;
     let moment = than.created_before.unwrap_or_else(OffsetDateTime::now_utc);
     let older = tx.count_older_secrets(moment).await?;
+    let former_keys = former_fingerprints(&read.app.server_key);
+    let second_factors = tx.count_second_factors_under(&former_keys).await?;
     tx.commit().await?;
-    let shown = OlderSecrets::new(older.credential_secrets, older.api_keys);
+    let mut shown = OlderSecrets::new(older.credential_secrets, older.api_keys);
+    shown.second_factors = second_factors;
     Ok(Json(shown).into_response())
 }
 

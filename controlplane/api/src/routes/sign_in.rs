@@ -20,6 +20,7 @@ use crate::handler::routes;
 use crate::mail::Mail;
 use crate::passwords::wrong_password;
 use crate::resource::Resource;
+use crate::second_factor::{self, Guess};
 use crate::user_session::COOKIE;
 use crate::visitor::{OpenedSession, Visitor};
 use crate::{links, passwords};
@@ -37,13 +38,16 @@ pub(crate) fn resource() -> Resource {
 /// Signs a user in with a password, and sets the cookie of the new session.
 ///
 /// It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes for an
-/// account, or 50 from a network address, the response is 429.
+/// account, or 50 from a network address, the response is 429. A user with a second factor also needs `second_factor_code`:
+/// without it, the right password gets 401 `second_factor_needed`.
 #[utoipa::path(post, path = "/v1/login", tag = "sign-in", security(()), request_body = SignIn,
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
 async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, ApiError> {
     let email = check_email("/email", &body.value.email)?;
     let checked = passwords::check(&visitor.app, visitor.address, &email, &body.value.password);
     let checked = checked.await?.ok_or_else(wrong_password)?;
+    let code = body.value.second_factor_code.as_ref();
+    let guess = Guess::count_if_needed(&visitor.app, &checked, code).await?;
     let opener = visitor.clone();
     visitor
         .transaction(|tx| {
@@ -51,6 +55,7 @@ async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, 
                 let user = passwords::lock_checked(tx, &checked)
                     .await?
                     .ok_or_else(wrong_password)?;
+                second_factor::check_sign_in(tx, &opener, &user, guess).await?;
                 opener
                     .open_session(tx, user.id, SessionFacts::default())
                     .await

@@ -23,7 +23,7 @@ use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::references::known_plan;
 use crate::resource::Resource;
-use crate::sign_up::{admit, count_for_address, count_for_installation};
+use crate::sign_up::{admit, count_for_address, count_for_installation, is_former_member};
 use crate::visitor::Visitor;
 use crate::write::{Write, WriteParams};
 
@@ -38,7 +38,7 @@ pub(crate) fn resource() -> Resource {
 ///
 /// It needs the header `Origin` with the public URL of the installation. The response does not tell whether the address has
 /// an account: only the mail does. A mailbox gets at most three such mails in a day. After 20 requests in a day from a
-/// network address, or as many in all as the operator allows, the response is 429.
+/// network address, or as many in all as the operator allows, the response is 429. An account without any role can sign up too.
 #[utoipa::path(post, path = "/v1/sign-up", tag = "sign-in", security(()), request_body = SignUp,
     responses((status = 202, description = "A mail is on its way, unless the mailbox has had three today")))]
 async fn sign_up(visitor: Visitor, body: Body<SignUp>) -> Result<StatusCode, ApiError> {
@@ -98,7 +98,7 @@ async fn put_sign_up_settings(
         .await
 }
 
-/// Everything but the text of the mail is the same for an address with an account and one without, also the work.
+/// Only the text of the mail tells an address with an account from one without: both get a link and a mail written.
 async fn mail_link(
     tx: &mut Tx,
     visitor: &Visitor,
@@ -121,7 +121,10 @@ async fn mail_link(
         return Ok(());
     }
     count_for_installation(tx, &rules).await?;
-    let has_account = tx.user_by_email(&email).await?.is_some();
+    let must_sign_in = match tx.user_by_email(&email).await? {
+        Some(user) => !is_former_member(tx, &user).await?,
+        None => false,
+    };
     let request = LinkRequest {
         email,
         purpose: LinkPurpose::SignUp { organization_name },
@@ -138,7 +141,7 @@ async fn mail_link(
             ))
             .paragraph("If you did not make this request, you can ignore this email.")
     };
-    let mail = if has_account {
+    let mail = if must_sign_in {
         begin(format!("You have an account already on {product}"))
             .paragraph("You have an account already. Sign in, or reset your password.")
             .button("Sign in", format!("{url}/console/login"))

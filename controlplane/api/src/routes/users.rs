@@ -9,7 +9,9 @@ use tessera_store::{LinkPurpose, LinkRequest, Tx, UserRow};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
+use super::me::delete_account;
+use crate::account_notices::{self, Notice};
+use crate::audit::{Audit, Auditor};
 use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody, Params};
@@ -19,13 +21,15 @@ use crate::list::SearchParams;
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
+use crate::second_factor;
 use crate::shape::people::{self as shape, platform_role_of};
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_users))
-        .routes(routes!(get_user, update_user))
+        .routes(routes!(get_user, update_user, delete_user))
+        .routes(routes!(reset_second_factor))
         .routes(routes!(create_password_reset_link))
         .routes(routes!(create_sign_in_link));
     let name = json!({"type": "string", "minLength": 3, "maxLength": EMAIL_LEN_MAX, "examples": ["ada@example.com"]});
@@ -97,6 +101,82 @@ async fn update_user(
                     .after(&shown);
                 let config = tx.config_revision().await?;
                 Ok(Outcome::ok(user.revision, &shown, config).audited(audit))
+            })
+        })
+        .await
+}
+
+/// Deletes a user with the user's memberships, sessions and links.
+///
+/// The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the audit log stay.
+#[utoipa::path(delete, path = "/v1/platform/users/{user}", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` of the user that was read")),
+    responses((status = 204, description = "Gone")))]
+async fn delete_user(
+    write: Write,
+    At(name): At<String>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let (caller, precondition) = (write.caller.clone(), write.precondition());
+    write
+        .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
+            Box::pin(async move {
+                lock_and_check_caller(tx, &caller).await?;
+                let user = locked(tx, &name).await?;
+                if let Some(role) = user.platform_role {
+                    require_authority_over(&caller, role)?;
+                }
+                precondition.check(user.revision)?;
+                let audit = delete_account(tx, &Auditor::of(&caller), &user).await?;
+                // An open invitation would bring the account back.
+                tx.delete_links_to(&user.email).await?;
+                Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
+            })
+        })
+        .await
+}
+
+/// Removes the second factor of a user who has lost it.
+///
+/// It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's organizations an
+/// entry in its audit log.
+#[utoipa::path(delete, path = "/v1/platform/users/{user}/second-factor", tag = "users",
+    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` of the user that was read")),
+    responses((status = 204, description = "Removed")))]
+async fn reset_second_factor(
+    write: Write,
+    At(name): At<String>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let (app, caller, precondition) = (
+        write.app.clone(),
+        write.caller.clone(),
+        write.precondition(),
+    );
+    write
+        .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
+            Box::pin(async move {
+                // The account may have any role, now or later.
+                require_authority_over(&caller, Role::PlatformAdmin)?;
+                lock_and_check_caller(tx, &caller).await?;
+                let user = locked(tx, &name).await?;
+                precondition.check(user.revision)?;
+                if !user.has_second_factor {
+                    return Err(second_factor::no_factor());
+                }
+                second_factor::remove(tx, &user).await?;
+                // The lost device may be signed in, and a link from before has needed a code until now.
+                tx.delete_user_sessions(user.id, None).await?;
+                tx.delete_account_links(user.id, 0).await?;
+                account_notices::send(tx, &app, &user, Notice::SecondFactorReset).await?;
+                let audit = Audit::of("second-factors", &user.email);
+                let mut done = Outcome::gone(tx.config_revision().await?).audited(audit.clone());
+                for membership in tx.memberships(user.id).await? {
+                    done = done.and(audit.clone().in_organization(membership.organization));
+                }
+                Ok(done)
             })
         })
         .await

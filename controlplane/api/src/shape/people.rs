@@ -18,6 +18,7 @@ pub(crate) fn user(row: &UserRow) -> shape::User {
     user.email_verified = row.is_email_verified;
     user.has_password = row.password.is_some();
     user.platform_role = row.platform_role.and_then(platform_role);
+    user.has_second_factor = row.has_second_factor;
     user.blocked = row.is_blocked;
     user
 }
@@ -55,6 +56,7 @@ pub(crate) fn member(row: &MemberRow) -> shape::Member {
         row.revision,
         row.created_at,
     );
+    member.has_second_factor = row.has_second_factor;
     member.email_verified = row.is_email_verified;
     member
 }

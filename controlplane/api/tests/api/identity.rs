@@ -122,7 +122,7 @@ async fn an_operator_learns_how_many_secrets_may_need_a_former_server_key() {
     let path = format!("/v1/platform/older-secrets?created_before={moment}");
     let older = || rig.get(&path);
     // The keys of the rig: one of the platform, two of the tenant.
-    let counts = json!({"credential_secrets": 1, "api_keys": 3});
+    let counts = json!({"credential_secrets": 1, "api_keys": 3, "second_factors": 0});
     assert_eq!(older().expect(200).await.json(), counts);
 
     rig.tenant("beta").await;

@@ -423,7 +423,7 @@ impl Setup {
         setup
     }
 
-    fn put(&self, name: &str, changes: &Value) -> Call {
+    pub(crate) fn put(&self, name: &str, changes: &Value) -> Call {
         let mut body =
             json!({"issuer": self.issuer, "client_id": "tessera", "client_secret": CLIENT_SECRET});
         body.as_object_mut()

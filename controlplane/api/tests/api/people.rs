@@ -1,8 +1,11 @@
 //! Users, their sessions, members and invitations.
 
 mod account;
+mod email_change;
+mod leaving;
 mod links;
 mod members;
+mod second_factor;
 mod sessions;
 mod sponsors;
 

@@ -4,7 +4,8 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
+use tessera_domain::second_factor::TotpKey;
 use tessera_login_methods::password::hash_password;
 use tessera_tenancy::{
     GeneratedSecret, OrganizationId, PasswordHash, SecretKind, ServerKey, UserId,
@@ -32,7 +33,50 @@ pub(crate) struct User {
     pub(crate) cookie: String,
 }
 
+/// What a user keeps of a second factor.
+pub(crate) struct Factor {
+    pub(crate) secret: String,
+    /// The code that has finished the setup.
+    pub(crate) first_code: String,
+    pub(crate) recovery_codes: Vec<String>,
+}
+
+/// What an authenticator app with this key shows now.
+pub(crate) fn app_code(secret: &str) -> String {
+    let now = time::OffsetDateTime::now_utc()
+        .unix_timestamp()
+        .unsigned_abs();
+    TotpKey::from_base32(secret).unwrap().code_at(now)
+}
+
 impl Rig {
+    /// Sets up a second factor in a session that has just begun.
+    pub(crate) async fn enrol(&self, cookie: &str) -> Factor {
+        let post = |step: &str, body: Value| {
+            self.call(Method::POST, &format!("/v1/me/second-factor/{step}"))
+                .by(cookie)
+                .json(&body)
+        };
+        let secret = post("setup", json!({})).expect(200).await.field("/secret");
+        let first_code = app_code(&secret);
+        let enabled = post("enable", json!({"second_factor_code": first_code}))
+            .expect(200)
+            .await;
+        let recovery_codes = serde_json::from_str(&enabled.field("/recovery_codes")).unwrap();
+        Factor {
+            secret,
+            first_code,
+            recovery_codes,
+        }
+    }
+
+    /// A code that is accepted, as if the user had waited for the app to show another.
+    pub(crate) async fn next_code(&self, secret: &str) -> String {
+        self.execute("update second_factors set last_step = last_step - 1")
+            .await;
+        app_code(secret)
+    }
+
     /// A user with a verified address, and without any role.
     pub(crate) async fn user(&self, email: &str) -> User {
         self.insert_user(email, None).await

@@ -455,6 +455,7 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into waiting_mail (sealed, expires_at) values ('', now())",
         "insert into identity_providers select slug, name, 'https://sso.example.com', 'c', 's', organization_id
             from organizations",
+        "insert into second_factors select user_id, '', '', user_id from users",
         "insert into user_identities select 'https://sso.example.com', email, user_id from users",
     ] {
         sqlx::query(row).execute(&mut owner).await.unwrap();

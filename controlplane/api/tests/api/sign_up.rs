@@ -90,7 +90,9 @@ async fn a_stranger_learns_no_address_and_floods_no_mailbox() {
     rig.put(SETTINGS, &json!({"enabled": true, "sign_ups_per_day": 5}))
         .expect(200)
         .await;
-    rig.user("known@example.com").await;
+    rig.organization("corp").await;
+    let member = rig.user("known@example.com").await;
+    rig.add_member("corp", &member, "viewer").await;
     let known = sign_up(&rig, "known@example.com").expect(202).await;
     for spelling in ["ada", "a.da", "ada+1", "ada+2", "ADA"] {
         let unknown = sign_up(&rig, &format!("{spelling}@example.com"))

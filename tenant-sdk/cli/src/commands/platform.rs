@@ -76,9 +76,15 @@ impl PlatformArgs {
                 let older = call.created_before(time).await;
                 let older = older.context("counting older secrets")?;
                 print(format, &older, || {
-                    let mut table = Table::new(&["credential secrets", "api keys"]);
+                    let mut table =
+                        Table::new(&["credential secrets", "api keys", "second factors"]);
                     table.row(
-                        [older.credential_secrets, older.api_keys].map(|count| count.to_string()),
+                        [
+                            older.credential_secrets,
+                            older.api_keys,
+                            older.second_factors,
+                        ]
+                        .map(|count| count.to_string()),
                     );
                     table
                 })

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use tessera_api_types::{ErrorCode, LinkKind, LinkToken, LinkUse, Me, Secret, SignIn};
-use tessera_sdk::rest::Client;
+use tessera_sdk::rest::{Client, Error, Versioned};
 
 use super::browser_sign_in;
 use super::login_args::secret_in;
@@ -41,6 +41,9 @@ pub(crate) struct SignInArgs {
     /// A file with your password in its first line. `-` reads standard input. It wins over --password.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
+    /// The code from your authenticator app, or a recovery code. Default: it is asked for, if you have a second factor.
+    #[arg(long, env = "TESSERA_SECOND_FACTOR_CODE", hide_env_values = true)]
+    code: Option<String>,
     #[command(flatten)]
     access: AccessArgs,
 }
@@ -51,24 +54,53 @@ enum Proof {
     Password(SignIn),
 }
 
+impl Proof {
+    /// Returns the user and the cookie.
+    async fn send(
+        &mut self,
+        client: &Client,
+        code: Option<Secret>,
+    ) -> Result<(Versioned<Me>, Secret), Error> {
+        match self {
+            Self::Link(link) => {
+                link.second_factor_code = code;
+                client.api().use_link(link).with_session().await
+            }
+            Self::Password(sign_in) => {
+                sign_in.second_factor_code = code;
+                client.api().sign_in(sign_in).with_session().await
+            }
+        }
+    }
+}
+
 impl SignInArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.access.client_without_key()?;
         if self.email.is_none() && self.link.is_none() {
             return self.through_browser(&client).await;
         }
-        let proof = match &self.link {
+        let mut proof = match &self.link {
             Some(link) => Proof::Link(self.use_of(&client, link).await?),
             None => Proof::Password(SignIn::new(
                 self.email.clone().unwrap_or_default(),
                 self.password()?,
             )),
         };
-        let file = self.access.session_file.create()?;
-        let signed_in = match proof {
-            Proof::Link(link) => client.api().use_link(&link).with_session().await,
-            Proof::Password(sign_in) => client.api().sign_in(&sign_in).with_session().await,
-        };
+        let mut file = self.access.session_file.create()?;
+        let mut signed_in = proof
+            .send(&client, self.code.clone().map(Secret::new))
+            .await;
+        if signed_in
+            .as_ref()
+            .is_err_and(|error| error.code() == Some(ErrorCode::SecondFactorNeeded))
+        {
+            // Ctrl-C at the question must not leave the file behind.
+            drop(file);
+            let code = ask_for_code()?;
+            file = self.access.session_file.create()?;
+            signed_in = proof.send(&client, Some(code)).await;
+        }
         let (me, cookie) = signed_in.context("signing in")?;
         self.keep_session(file, &client, &me, cookie)
     }
@@ -127,6 +159,19 @@ impl SignInArgs {
             (None, None) => ask_for_password(),
         }
     }
+}
+
+/// It is not hidden, because it works only once.
+fn ask_for_code() -> anyhow::Result<Secret> {
+    ensure!(
+        io::stdin().is_terminal(),
+        WrongArgument("this account has a second factor: give --code".to_owned())
+    );
+    let mut line = String::new();
+    write!(io::stderr(), "Authentication or recovery code: ")
+        .and_then(|()| io::stdin().read_line(&mut line))
+        .context("reading the code")?;
+    Ok(Secret::new(line.trim().to_owned()))
 }
 
 fn ask_for_password() -> anyhow::Result<Secret> {

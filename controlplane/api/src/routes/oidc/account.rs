@@ -15,6 +15,8 @@ use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::oidc::person::{EmailTrust, Person};
 use crate::random::random_bytes;
+use crate::reauthentication::lock_account;
+use crate::second_factor;
 use crate::shape::people as shape;
 use crate::sign_up;
 use crate::user_session::{SignedIn, session_ended};
@@ -75,11 +77,11 @@ impl Vouched {
                 )
             }
             (None, Some(known)) => (
-                self.lock_known_user(tx, known).await?,
+                self.admit_known_user(tx, known).await?,
                 known.only_organization,
             ),
             (Some(joining), known) => {
-                let user = lock_signed_in_user(tx, joining).await?;
+                let user = lock_account(tx, joining).await?;
                 if known.is_none_or(|known| known.user != user.id) {
                     self.add_identity(tx, &user, known).await?;
                 }
@@ -100,6 +102,21 @@ impl Vouched {
         let (issuer, person) = (&self.provider.issuer, &self.person);
         tx.owner_of_identity(issuer, &person.subject, person.object_id.as_deref())
             .await
+    }
+
+    /// A provider of no organization opens the whole account, so it stands in for the password only.
+    async fn admit_known_user(
+        &self,
+        tx: &mut Tx,
+        known: IdentityOwner,
+    ) -> Result<UserRow, ApiError> {
+        let user = self.lock_known_user(tx, known).await?;
+        if self.provider.organization.is_none() {
+            second_factor::check_sign_in(tx, &self.visitor, &user, None).await?;
+            sign_up::again_at_provider(tx, &self.visitor, &user, self.organization_name.as_deref())
+                .await?;
+        }
+        Ok(user)
     }
 
     /// A password reset may remove or confine the identity while this waits for the lock.
@@ -204,14 +221,6 @@ impl Vouched {
         let audit = Audit::of("identities", &provider.name).after(&shown);
         self.visitor.record(tx, user, audit).await
     }
-}
-
-/// A password reset may end the session while this waits for the lock. Its holder must not leave an identity behind.
-async fn lock_signed_in_user(tx: &mut Tx, signed_in: &SignedIn) -> Result<UserRow, ApiError> {
-    let user = tx.lock_user(signed_in.user.id).await?;
-    let sessions = tx.user_sessions(signed_in.user.id).await?;
-    let is_open = sessions.iter().any(|row| row.id == signed_in.session);
-    user.filter(|_| is_open).ok_or_else(session_ended)
 }
 
 fn email_taken() -> ApiError {

@@ -2,7 +2,7 @@
 //!
 //! The inviter may have seen the link of an invitation, and has chosen its address freely. So an invitation never opens an
 //! account that exists: that takes the account's own password or cookie. And only a link that was mailed verifies the
-//! address.
+//! address. No link stands in for a second factor.
 
 use std::sync::Arc;
 
@@ -25,9 +25,12 @@ use crate::handler::routes;
 use crate::members::{self, Bound};
 use crate::passwords;
 use crate::random::random_bytes;
+use crate::reauthentication;
+use crate::routes::email_change;
+use crate::second_factor::{self, Guess};
 use crate::shape::people as shape;
 use crate::sign_up;
-use crate::user_session::{SignedIn, session_ended};
+use crate::user_session::SignedIn;
 use crate::visitor::{OpenedSession, Visitor};
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
@@ -47,16 +50,27 @@ async fn describe_link(
     body: Body<LinkToken>,
 ) -> Result<Json<LinkDescription>, ApiError> {
     let (link, account) = find(&visitor, &body.value.token).await?;
-    let (kind, needs) = match (&link.purpose, &account) {
-        (LinkPurpose::SignIn(_), _) => (LinkKind::SignIn, LinkNeed::Nothing),
-        (LinkPurpose::PasswordReset(_), _) => (LinkKind::PasswordReset, LinkNeed::NewPassword),
-        (LinkPurpose::SignUp { .. }, None) => (LinkKind::SignUp, LinkNeed::NewPassword),
-        (LinkPurpose::SignUp { .. }, Some(_)) => (LinkKind::SignUp, LinkNeed::Nothing),
-        (LinkPurpose::Invitation(_), None) => (LinkKind::Invitation, LinkNeed::NewPassword),
-        (LinkPurpose::Invitation(_), Some(account)) => {
+    let kind = match &link.purpose {
+        LinkPurpose::EmailChange(_) => LinkKind::EmailChange,
+        LinkPurpose::Invitation(_) => LinkKind::Invitation,
+        LinkPurpose::PasswordReset(_) => LinkKind::PasswordReset,
+        LinkPurpose::SignIn(_) => LinkKind::SignIn,
+        LinkPurpose::SignUp { .. } => LinkKind::SignUp,
+    };
+    let needs = match (&link.purpose, &account) {
+        (LinkPurpose::SignIn(_), _) => LinkNeed::Nothing,
+        (LinkPurpose::PasswordReset(_), _) | (_, None) => LinkNeed::NewPassword,
+        (LinkPurpose::SignUp { .. }, Some(account)) => {
+            if is_former_member(&visitor, account).await? {
+                LinkNeed::NewPassword
+            } else {
+                LinkNeed::Nothing
+            }
+        }
+        (LinkPurpose::Invitation(_) | LinkPurpose::EmailChange(_), Some(account)) => {
             match session_of(&visitor, &link, account).await? {
-                Some(_) => (LinkKind::Invitation, LinkNeed::Nothing),
-                None => (LinkKind::Invitation, LinkNeed::CurrentPassword),
+                Some(_) => LinkNeed::Nothing,
+                None => LinkNeed::CurrentPassword,
             }
         }
     };
@@ -71,25 +85,33 @@ async fn describe_link(
     Ok(Json(shown))
 }
 
-/// Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
+/// Uses the link of an invitation, a password reset, a sign-up, a sign-in or a new address, and signs its user in.
 ///
 /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
-/// gets 410. A request that is refused does not use the link up.
+/// gets 410. A request that is refused does not use the link up. A user with a second factor also needs `second_factor_code`,
+/// unless the link accepts the account's cookie: without it, the response is 401 `second_factor_needed`.
 #[utoipa::path(post, path = "/v1/login/link", tag = "sign-in", security(()), request_body = LinkUse,
     extensions(("x-repeatable" = json!(false))),
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
 async fn use_link(visitor: Visitor, body: Body<LinkUse>) -> Result<OpenedSession, ApiError> {
     let body = body.value;
     let (link, account) = find(&visitor, &body.token).await?;
-    let proof = match (&link.purpose, account) {
+    let proof = match (&link.purpose, &account) {
         (LinkPurpose::SignIn(user), _) => Proof::Link(*user),
         (LinkPurpose::PasswordReset(user), _) => {
             Proof::Reset(*user, new_password(&visitor, &body).await?)
         }
-        (LinkPurpose::Invitation(_), Some(account)) => {
-            prove_account(&visitor, &link, &account, &body).await?
+        (LinkPurpose::Invitation(_) | LinkPurpose::EmailChange(_), Some(account)) => {
+            prove_account(&visitor, &link, account, &body).await?
         }
-        (LinkPurpose::SignUp { .. }, Some(_)) => return Err(email_taken()),
+        (LinkPurpose::EmailChange(_), None) => return Err(expired()),
+        (LinkPurpose::SignUp { .. }, Some(account)) => {
+            if !is_former_member(&visitor, account).await? {
+                return Err(email_taken());
+            }
+            // Such a link is always mailed, so it proves as much as that of a reset.
+            Proof::Reset(account.id, new_password(&visitor, &body).await?)
+        }
         (LinkPurpose::Invitation(_) | LinkPurpose::SignUp { .. }, None) => {
             Proof::NewAccount(UserNew {
                 id: UserId::from_bytes(random_bytes()?),
@@ -102,9 +124,15 @@ async fn use_link(visitor: Visitor, body: Body<LinkUse>) -> Result<OpenedSession
             })
         }
     };
+    let guess = match account.filter(|_| !matches!(proof, Proof::Session(_))) {
+        Some(account) => {
+            Guess::count_if_needed(&visitor.app, &account, body.second_factor_code.as_ref()).await?
+        }
+        None => None,
+    };
     let using = visitor.clone();
     visitor
-        .transaction(|tx| Box::pin(async move { apply(tx, &using, &link, proof).await }))
+        .transaction(|tx| Box::pin(async move { apply(tx, &using, &link, proof, guess).await }))
         .await
 }
 
@@ -123,7 +151,7 @@ enum Proof {
     Session(SignedIn),
 }
 
-/// The link of a token, and the account that has its address.
+/// The link of a token, and the account that has its address or is to get it.
 async fn find(visitor: &Visitor, token: &Secret) -> Result<(LinkRow, Option<UserRow>), ApiError> {
     let token =
         GeneratedSecret::parse(SecretKind::Link, token.expose().trim()).map_err(|error| {
@@ -142,10 +170,21 @@ async fn find(visitor: &Visitor, token: &Secret) -> Result<(LinkRow, Option<User
                         .is_digest_of(&link.digest, token.expose().as_bytes())
                 });
                 let link = link.ok_or_else(expired)?;
-                let account = tx.user_by_email(&link.email).await?;
+                let account = if let LinkPurpose::EmailChange(user) = link.purpose {
+                    tx.user(user).await?
+                } else {
+                    tx.user_by_email(&link.email).await?
+                };
                 Ok((link, account))
             })
         })
+        .await
+}
+
+async fn is_former_member(visitor: &Visitor, account: &UserRow) -> Result<bool, ApiError> {
+    let account = account.clone();
+    visitor
+        .transaction(|tx| Box::pin(async move { sign_up::is_former_member(tx, &account).await }))
         .await
 }
 
@@ -217,34 +256,34 @@ async fn apply(
     visitor: &Visitor,
     link: &LinkRow,
     proof: Proof,
+    guess: Option<Guess>,
 ) -> Result<OpenedSession, ApiError> {
-    let (before, session) = match &proof {
-        Proof::NewAccount(new) => (create_account(tx, visitor, link, new).await?, None),
-        Proof::Link(user) | Proof::Reset(user, _) => {
-            (tx.lock_user(*user).await?.ok_or_else(expired)?, None)
-        }
-        Proof::Password(checked) => (
-            passwords::lock_checked(tx, checked)
-                .await?
-                .ok_or_else(account_exists)?,
-            None,
-        ),
-        Proof::Session(signed_in) => {
-            let user = tx
-                .lock_user(signed_in.user.id)
-                .await?
-                .filter(|user| !user.is_blocked);
-            (
-                user.ok_or_else(session_ended)?,
-                Some((signed_in.session, signed_in.facts.clone())),
-            )
-        }
+    let before = lock_account(tx, visitor, link, &proof).await?;
+    // A link that was mailed while the address changed has escaped the deletion of the others.
+    if before.email != link.email && link.purpose != LinkPurpose::EmailChange(before.id) {
+        return Err(expired());
+    }
+    let session = if let Proof::Session(signed_in) = &proof {
+        Some((signed_in.session, signed_in.facts.clone()))
+    } else {
+        second_factor::check_sign_in(tx, visitor, &before, guess).await?;
+        None
     };
     let mut user = before.clone();
     user.is_email_verified |= link.is_mailed;
     match &link.purpose {
+        LinkPurpose::EmailChange(_) => {
+            email_change::apply(tx, visitor, &mut user, &link.email).await?;
+        }
         LinkPurpose::Invitation(role) => accept(tx, visitor, link, *role, &mut user).await?,
         LinkPurpose::SignUp { organization_name } => {
+            if !sign_up::is_former_member(tx, &before).await? {
+                return Err(email_taken());
+            }
+            // Whoever has claimed this address without proof must not keep a way into the new customer's account.
+            if !before.is_email_verified {
+                tx.confine_identities(user.id).await?;
+            }
             let rules = sign_up::admit(tx, &user.email).await?;
             sign_up::create_organization(tx, visitor, rules, &user, organization_name).await?;
         }
@@ -284,6 +323,23 @@ async fn apply(
             };
             visitor.open_session(tx, user.id, facts).await
         }
+    }
+}
+
+/// Locks the account for which the visitor may act, or creates it.
+async fn lock_account(
+    tx: &mut Tx,
+    visitor: &Visitor,
+    link: &LinkRow,
+    proof: &Proof,
+) -> Result<UserRow, ApiError> {
+    match proof {
+        Proof::NewAccount(new) => create_account(tx, visitor, link, new).await,
+        Proof::Link(user) | Proof::Reset(user, _) => tx.lock_user(*user).await?.ok_or_else(expired),
+        Proof::Password(checked) => passwords::lock_checked(tx, checked)
+            .await?
+            .ok_or_else(account_exists),
+        Proof::Session(signed_in) => reauthentication::lock_account(tx, signed_in).await,
     }
 }
 
@@ -348,7 +404,7 @@ fn expired() -> ApiError {
 
 fn account_exists() -> ApiError {
     ApiError::unauthenticated(
-        "an account with the invited address exists: send the password that it has, or sign in as that user first",
+        "this link is for an account that exists: send the password that it has, or sign in as that user first",
     )
 }
 

@@ -13,9 +13,11 @@ use super::trial::Trial;
 use crate::browser_sign_in::Program;
 use crate::clients::{AnsweringNode, answer_from, connected};
 use crate::deletions::{report, unknown};
+use crate::mail::send_to;
+use crate::mailbox::Mailbox;
 use crate::objects::authority;
 use crate::oidc::{CLIENT_SECRET, Setup};
-use crate::people_rig::PASSWORD;
+use crate::people_rig::{PASSWORD, app_code};
 
 /// The operations that are no GET and write no entry, each with the reason.
 const EXEMPT: [(&str, &str); 9] = [
@@ -58,6 +60,8 @@ async fn every_write_has_its_entries_and_none_has_a_secret() {
     members(&mut trial).await;
     accounts(&mut trial).await;
     sign_in_at_a_provider(&mut trial, &setup).await;
+    second_factors(&mut trial, &setup).await;
+    new_address(&mut trial).await;
     let _node = AnsweringNode::start(&setup.rig, 1, member_of_a_cluster()).await;
     orders_to_nodes(&mut trial).await;
     stored_messages_and_bans(&mut trial).await;
@@ -253,6 +257,44 @@ async fn sign_in_through_a_browser(t: &mut Trial<'_>) {
     t.write("deny_browser_sign_in", &denied.path, NONE, &["P -browser-sign-ins/"]).await;
     t.write("approve_browser_sign_in", &format!("{}/approve", approved.path), NONE, &["P +browser-sign-ins/"]).await;
     t.check("finish_browser_sign_in", approved.finish(), &["P =sessions/"]).await;
+}
+
+#[rustfmt::skip]
+async fn second_factors(t: &mut Trial<'_>, setup: &Setup) {
+    t.write("put_second_factor_requirement", &format!("{O}/second-factor"), json!({"required": false}), &["O ~second-factor"]).await;
+    let settings = json!({"required_for_staff": true, "required_for_members": false});
+    t.write("put_second_factor_settings", &format!("{P}/second-factor"), settings, &["P ~second-factor"]).await;
+    let dan = t.rig.user("dan@example.com").await;
+    t.rig.add_member("corp", &dan, "viewer").await;
+    setup.sign_in("sso", "dan", &dan.cookie).await.expect(200).await;
+    t.caller.clone_from(&dan.cookie);
+    let (own, proof) = ("/v1/me/second-factor", |code: String| json!({"second_factor_code": code}));
+    let key = t.write("begin_second_factor_setup", &format!("{own}/setup"), json!({}), &["P =second-factors/dan"]).await.field("/secret");
+    let codes = t.write("enable_second_factor", &format!("{own}/enable"), proof(app_code(&key)), &["P =second-factors/dan"]).await;
+    let asked = setup.sign_in("sso", "dan", "").await.expect(401).await;
+    let confirm = t.rig.visit("/v1/login/oidc/second-factor", &proof(codes.field("/recovery_codes/0")));
+    let confirm = confirm.header("cookie", asked.header("set-cookie").split(';').next().unwrap());
+    t.check("confirm_oidc_sign_in", confirm, &["P =recovery-codes/dan", "P =sessions/"]).await;
+    let code = proof(codes.field("/recovery_codes/1"));
+    let codes = t.write("replace_recovery_codes", &format!("{own}/recovery-codes"), code, &["P =recovery-codes/dan"]).await;
+    t.write("disable_second_factor", &format!("{own}/disable"), proof(codes.field("/recovery_codes/0")), &["P =second-factors/dan"]).await;
+    t.rig.enrol(&dan.cookie).await;
+    t.caller.clone_from(&t.rig.admin);
+    let user = format!("{P}/users/dan@example.com");
+    t.write("reset_second_factor", &format!("{user}/second-factor"), NONE, &["P =second-factors/dan", "O =second-factors/dan"]).await;
+    t.write("delete_user", &user, NONE, &["O -members/dan", "P -users/dan"]).await;
+}
+
+/// It takes a control plane that sends mail.
+#[rustfmt::skip]
+async fn new_address(t: &mut Trial<'_>) {
+    let mailbox = Mailbox::start().await;
+    let mut mailing = t.rig.start_another(&t.rig.database, t.rig.database.url()).await;
+    mailing.restart_with(send_to(mailbox.url())).await;
+    let eva = t.rig.user("eva@example.com").await;
+    let request = mailing.visit("/v1/me/email", &json!({"email": "eva@example.org", "current_password": PASSWORD}));
+    t.check("request_email_change", request.header("cookie", &eva.cookie), &["P +email-changes/eva"]).await;
+    mailing.stop().await;
 }
 
 #[rustfmt::skip]
