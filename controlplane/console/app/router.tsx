@@ -109,6 +109,7 @@ const routeTree = root.addChildren([
   page(root, "link", lazy(load.signIn, "LinkPage")),
   signedIn.addChildren([
     page(signedIn, "/", Home),
+    page(signedIn, "authorize", lazy(load.signIn, "AuthorizePage")),
     page(signedIn, "welcome", lazy(load.signIn, "WelcomePage")),
     account.addChildren([page(account, "/", lazy(load.organization, "AccountPage"))]),
     tenantPages,

@@ -60,6 +60,11 @@ function describeProblem({ status, problem }: ApiError): Failure {
   return { kind: "failed", title, detail, advice: "Try again in a moment.", requestId: problem.request_id };
 }
 
+/** Whether a request needs a session that has signed in in another way. */
+export function isRequirementUnmet(error: unknown): boolean {
+  return error instanceof ApiError && error.code === "sign_in_requirement_unmet";
+}
+
 /** What is wrong with single members of a request. */
 export function fieldErrors(error: unknown): readonly Omit<FieldError, "code">[] {
   if (error instanceof InvalidField) return [{ pointer: error.pointer, detail: error.message }];

@@ -1,3 +1,4 @@
+export { AuthorizePage } from "./sign-in/AuthorizePage";
 export { LinkPage } from "./sign-in/LinkPage";
 export { ProviderReturnPage } from "./sign-in/ProviderReturnPage";
 export { ResetPage } from "./sign-in/ResetPage";

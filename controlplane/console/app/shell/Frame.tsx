@@ -3,6 +3,7 @@ import { Menu, Search } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { ScopesContext } from "../api/context";
 import { visible } from "../format/text";
+import { UnmetRequirements } from "../parts/people/UnmetRequirements";
 import { Button } from "../ui/Button";
 import { Modal } from "../ui/Modal";
 import { type Area, allowedTopics } from "./navigation";
@@ -60,6 +61,7 @@ export function Frame({ area: wholeArea, scopes, organization, children }: Props
         <Button variant="quiet" icon={Search} aria-label="Go to" onClick={sidebar.onSearch} />
       </header>
       <main ref={main} tabIndex={-1} className="outline-none lg:ml-60">
+        <UnmetRequirements className="mx-auto w-full max-w-6xl px-4 pt-6 sm:px-8" />
         {children}
       </main>
       {open === "menu" && (

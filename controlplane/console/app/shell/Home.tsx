@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import type { Tessera } from "tessera-sdk";
 import { type Caller, platformScopes } from "../api/caller";
 import { useCaller } from "../api/context";
-import { unlessMissing } from "../api/failure";
+import { isRequirementUnmet, unlessMissing } from "../api/failure";
 import { useRead } from "../api/read";
 import { FailedScreen } from "./errors";
 import { lastTenant } from "./lastTenant";
@@ -25,7 +25,7 @@ async function findHome(api: Tessera, caller: Caller): Promise<LinkProps> {
     return { to: "/organizations/$organization", params: { organization: organization.slug } };
   }
   const last = lastTenant(caller);
-  const known = last && (await unlessMissing(api.getTenant(last)));
+  const known = last && (await unlessMissing(api.getTenant(last)).catch(ignoreUnmetRequirement));
   if (known) return tenantLink(known.data.slug);
   const organization = caller.user.memberships[0];
   if (!organization) return { to: isOfPlatform ? "/platform" : "/account" };
@@ -33,6 +33,11 @@ async function findHome(api: Tessera, caller: Caller): Promise<LinkProps> {
   if (first) return tenantLink(first.slug);
   if (organization.scopes.includes("tenants:create")) return { to: "/welcome" };
   return { to: "/organizations/$organization", params: { organization: organization.slug } };
+}
+
+function ignoreUnmetRequirement(error: unknown): null {
+  if (isRequirementUnmet(error)) return null;
+  throw error;
 }
 
 function tenantLink(tenant: string): LinkProps {

@@ -1,8 +1,10 @@
 import type { ErrorComponentProps } from "@tanstack/react-router";
 import { Bug, Signpost } from "lucide-react";
-import type { ReactNode } from "react";
-import { describeFailure } from "../api/failure";
+import { type ReactNode, useEffect } from "react";
+import { useCallerRead } from "../api/caller";
+import { describeFailure, isRequirementUnmet } from "../api/failure";
 import type { Read } from "../api/read";
+import { UnmetRequirements } from "../parts/people/UnmetRequirements";
 import { Button, ButtonLink } from "../ui/Button";
 import { Empty } from "../ui/Empty";
 import { Failed } from "../ui/Loaded";
@@ -22,10 +24,17 @@ export function FailedScreen({ read }: { read: Read<unknown> }): ReactNode {
       <h1>
         <Logo />
       </h1>
-      <Failed error={read.error} onRetry={read.refetch} />
+      {isRequirementUnmet(read.error) ? <Withheld /> : <Failed error={read.error} onRetry={read.refetch} />}
       {kind !== "failed" && <HomeLink />}
     </main>
   );
+}
+
+/** The requirement may be newer than what was read of the caller. */
+function Withheld(): ReactNode {
+  const { refetch } = useCallerRead();
+  useEffect(() => void refetch(), [refetch]);
+  return <UnmetRequirements className="w-full max-w-2xl px-4 py-8" />;
 }
 
 export function NotFound(): ReactNode {

@@ -1,9 +1,9 @@
 import { expect, test } from "@playwright/test";
 import type { ConnectAttempt, Endpoint } from "tessera-sdk";
-import { addressOfNext } from "../../app/pages/sign-in/next";
 import { espIdf } from "../../app/pages/start/code/espIdf";
 import { currentRefusal } from "../../app/pages/start/device";
 import { chooseEndpoint } from "../../app/parts/mqtt/endpoints";
+import { addressOfNext } from "../../app/parts/people/next";
 
 function endpoints(host: string, ...schemes: string[]): Endpoint[] {
   return schemes.map((scheme) => ({ scheme, host, port: 1, url: `${scheme}://${host}:1` }));

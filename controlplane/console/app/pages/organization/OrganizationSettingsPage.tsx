@@ -17,6 +17,7 @@ import { TextArea, TextField } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Card, Page, Section, Toolbar } from "../../ui/Page";
 import { OWNER_SCOPE } from "./rights";
+import { SingleSignOnSection } from "./SingleSignOnSection";
 
 export function OrganizationSettingsPage(): ReactNode {
   const organization = useOrganization();
@@ -34,6 +35,7 @@ export function OrganizationSettingsPage(): ReactNode {
           </Loaded>
         </Card>
         <OrganizationAllowance organization={organization} />
+        <SingleSignOnSection />
         <Section title="In the API">
           <Card>
             <Facts>

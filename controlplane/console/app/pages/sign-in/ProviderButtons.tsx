@@ -2,9 +2,9 @@ import type { ReactNode } from "react";
 import type { OfferedProvider, OidcRedirect, Result } from "tessera-sdk";
 import { useWrite } from "../../api/write";
 import { visible } from "../../format/text";
+import { keepNext } from "../../parts/people/next";
 import { Button } from "../../ui/Button";
 import { FailureNotice } from "./Entrance";
-import { keepNext } from "./next";
 
 interface Props {
   providers: readonly OfferedProvider[];

@@ -2,10 +2,10 @@ import { useParams, useRouter, useSearch } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { ApiError } from "tessera-sdk";
 import { changeCaller } from "../../api/caller";
+import { addressOfNext, takeNext } from "../../parts/people/next";
 import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { Entrance, FailureNotice, Working } from "./Entrance";
-import { addressOfNext, takeNext } from "./next";
 import { useOnce } from "./once";
 
 /** The provider has sent the browser back without a code. Anybody can write such an address, so its text is not shown. */

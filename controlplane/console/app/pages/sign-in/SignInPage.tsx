@@ -5,6 +5,7 @@ import { useBranding } from "../../api/branding";
 import { changeCaller, useCallerRead } from "../../api/caller";
 import { newClient } from "../../api/client";
 import { type Search, searchLink, useSearchParam } from "../../api/search";
+import { addressOfNext } from "../../parts/people/next";
 import { useSignInOptions } from "../../parts/people/signInOptions";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
@@ -14,7 +15,6 @@ import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
 import { Entrance } from "./Entrance";
 import { AddressField, PasswordField } from "./fields";
-import { addressOfNext } from "./next";
 import { OriginNotice } from "./OriginNotice";
 import { leaveFor, Or, ProviderButtons } from "./ProviderButtons";
 

@@ -27,6 +27,8 @@ export function Memberships({ user }: { user: Me }): ReactNode {
       cell: ({ organization: id, name }) => <LeaveButton organization={{ id, name }} user={user.id} isSmall />,
     },
   ];
+  // The notice above the page names the organizations that this session cannot open.
+  if (user.memberships.length === 0 && user.unmet_requirements?.length) return null;
   return (
     <Section title="Organizations">
       <Table

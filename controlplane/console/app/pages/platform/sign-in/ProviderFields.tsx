@@ -1,10 +1,14 @@
 import type { ReactNode } from "react";
 import type { IdentityProvider, IdentityProviderPut } from "tessera-sdk";
+import { linesOf } from "../../../format/text";
 import { OrganizationField } from "../../../parts/organizations/OrganizationField";
 import type { Bind } from "../../../ui/draft";
-import { TextField } from "../../../ui/fields";
+import { Checkbox, TextArea, TextField } from "../../../ui/fields";
 
-export type ProviderDraft = Record<"display_name" | "issuer" | "client_id" | "client_secret" | "organization", string>;
+export type ProviderDraft = Record<
+  "display_name" | "issuer" | "client_id" | "client_secret" | "organization" | "hosted_domains",
+  string
+> & { trust_email: boolean };
 
 export function providerDraftOf(provider?: IdentityProvider): ProviderDraft {
   return {
@@ -13,6 +17,8 @@ export function providerDraftOf(provider?: IdentityProvider): ProviderDraft {
     client_id: provider?.client_id ?? "",
     client_secret: "",
     organization: provider?.organization ?? "",
+    hosted_domains: provider?.hosted_domains?.join("\n") ?? "",
+    trust_email: provider?.trust_email ?? false,
   };
 }
 
@@ -23,6 +29,8 @@ export function providerRequestOf(draft: ProviderDraft): IdentityProviderPut {
     client_id: draft.client_id.trim(),
     client_secret: draft.client_secret,
     organization: draft.organization.trim() || undefined,
+    hosted_domains: linesOf(draft.hosted_domains.toLowerCase()),
+    trust_email: draft.trust_email,
   };
 }
 
@@ -50,6 +58,20 @@ export function ProviderFields({ bind }: { bind: Bind<ProviderDraft> }): ReactNo
         isOptional
         hint="Its short name or id. Everybody whom the provider signs in joins it as a viewer, also while sign-up is closed. Without one, the sign-in page offers the provider to all."
         {...bind("organization")}
+      />
+      <TextArea
+        label="Google Workspace domains"
+        isOptional
+        hint="One on each line. Accounts of other domains are refused. Leave it empty for other providers."
+        placeholder="example.com"
+        rows={2}
+        isMono
+        {...bind("hosted_domains")}
+      />
+      <Checkbox
+        label="Treat email addresses as verified"
+        hint="Only for a provider of your own, whose users cannot choose their address."
+        {...bind("trust_email")}
       />
     </>
   );

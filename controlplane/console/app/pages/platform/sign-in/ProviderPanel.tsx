@@ -49,6 +49,9 @@ export function ProviderPanel({ name, onClose }: { name: string; onClose: () => 
                     Nobody can sign in through it any more. Its users who have no other way in will need a password
                     reset.
                   </p>
+                  {stored.data.organization && (
+                    <p>If the organization has no other provider, its members get access without single sign-on.</p>
+                  )}
                 </ConfirmButton>
               </Toolbar>
             </Section>
