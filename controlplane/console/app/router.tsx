@@ -70,6 +70,7 @@ const tenantPages = tenant.addChildren([
   page(tenant, "settings", lazy(load.limits, "TenantSettingsPage")),
   page(tenant, "usage", lazy(load.usage, "TenantUsagePage")),
   page(tenant, "billing", lazy(load.billing, "TenantBillingPage")),
+  page(tenant, "invoice", lazy(load.billing, "TenantInvoicePage")),
   page(tenant, "keys", lazy(load.keys, "TenantKeysPage")),
   page(tenant, "audit-log", lazy(load.audit, "TenantAuditPage")),
 ]);
@@ -77,6 +78,7 @@ const tenantPages = tenant.addChildren([
 const organizationPages = organization.addChildren([
   page(organization, "usage", lazy(load.usage, "OrganizationUsagePage")),
   page(organization, "billing", lazy(load.billing, "OrganizationBillingPage")),
+  page(organization, "invoice", lazy(load.billing, "OrganizationInvoicePage")),
   page(organization, "keys", lazy(load.keys, "OrganizationKeysPage")),
   page(organization, "audit-log", lazy(load.audit, "OrganizationAuditPage")),
   page(organization, "/", lazy(load.organization, "OrganizationTenantsPage")),
@@ -87,6 +89,8 @@ const organizationPages = organization.addChildren([
 const platformPages = platform.addChildren([
   page(platform, "usage", lazy(load.usage, "PlatformUsagePage")),
   page(platform, "invoices", lazy(load.billing, "PlatformInvoicesPage")),
+  page(platform, "invoice", lazy(load.billing, "PlatformInvoicePage")),
+  page(platform, "seller", lazy(load.billing, "SellerPage")),
   page(platform, "plans", lazy(load.billing, "PlansPage")),
   page(platform, "keys", lazy(load.keys, "PlatformKeysPage")),
   page(platform, "audit-log", lazy(load.audit, "PlatformAuditPage")),

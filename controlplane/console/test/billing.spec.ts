@@ -138,3 +138,55 @@ test("a change of plan keeps the lines of the former plan", async ({ page, custo
   await expect(periods).toContainText(["€1.00 per message€1.00", "€3.00 per message€3.00"]);
   await expectAccessible(page);
 });
+
+test("an operator grants a credit and sets a credit limit, and the owner prints the invoice", async ({
+  page,
+  customer,
+  platform,
+  connect,
+  signInAs,
+}) => {
+  await avoidTurnOfMonth();
+  const [plan, dialog] = [uniqueName("metered"), page.getByRole("dialog")];
+  const submit = async (button: string, fields: Record<string, string>) => {
+    await page.getByRole("button", { name: button }).click();
+    for (const [name, text] of Object.entries(fields)) await dialog.getByRole("textbox", { name }).fill(text);
+    await dialog.getByRole("button", { name: /^(Save|Grant)/ }).click();
+    await expect(dialog).toBeHidden();
+  };
+  await platform.createPlanVersion(plan, { prices: { currency: CURRENCY, base: 5_000_000 } });
+  await platform.patchTenant(customer.tenant, { plan }, { wait: "applied" });
+  const device = await connect(await customer.addCredential("pump"), "pump");
+
+  await signInAs("platform-admin");
+  await page.goto("/console/platform/seller");
+  await page.getByLabel("Legal name").fill("Example Cloud Ltd");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(page.getByText("The seller details are saved.")).toBeVisible();
+  await page.goto(`/console/organizations/${customer.organization}/billing`);
+  await submit("Grant a credit", { Amount: "2", Description: "Welcome credit" });
+  await submit("Set customer ID", { "Customer ID": "C-1042" });
+  await submit("Set a credit limit", { Amount: "4" });
+  await expect.poll(() => device.connected).toBe(false);
+
+  await signInAs("owner", customer.organization);
+  await page.goto(customer.path("limits"));
+  await page.getByRole("link", { name: "See the credit limit" }).click();
+  await expect(page.getByText("€5.00 of €4.00 for base prices and usage")).toBeVisible();
+  await expect(page.getByRole("button", { name: /credit|Withdraw|customer ID/ })).toHaveCount(0);
+  await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
+  await page.getByRole("link", { name: "Print or download" }).click();
+  const invoice = page.getByRole("article");
+  await expect(invoice).toContainText(
+    /C-1042.*Example Cloud Ltd.*Acme Corporation.*Credit applied−€2.00Total before tax€3.00/s,
+  );
+  await expectAccessible(page);
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Download CSV" }).click(),
+  ]);
+  expect(download.suggestedFilename()).toMatch(/^invoice-.*\.csv$/);
+  await page.emulateMedia({ media: "print" });
+  await expect(invoice).toBeVisible();
+  await expect(page.getByRole("button").or(page.getByRole("link"))).toHaveCount(0);
+});

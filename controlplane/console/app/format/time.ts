@@ -9,6 +9,7 @@ const UNITS = [
 const DISTANCE_SECONDS_MAX = 30 * 86_400;
 
 const date = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
+const utcDate = new Intl.DateTimeFormat("en-GB", { dateStyle: "long", timeZone: "UTC" });
 const dateAndTime = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "long" });
 const timeOfDay = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 
@@ -17,6 +18,11 @@ type Moment = string | number | Date;
 /** "27 Dec 2026", in the browser's time zone, like all times. */
 export function formatDate(moment: Moment): string {
   return date.format(new Date(moment));
+}
+
+/** "27 December 2026", for a document that must be the same for every reader. */
+export function formatUtcDate(moment: Moment): string {
+  return utcDate.format(new Date(moment));
 }
 
 /** "27 Dec 2026, 14:05:09 UTC" */

@@ -7,8 +7,11 @@ import { Notice } from "../ui/Notice";
 export function SuspensionBanner(): ReactNode {
   const { status, suspended_for: cause, slug, organization } = useTenant();
   if (status !== "suspended") return null;
-  const isOfOrganization = cause === "organization_spend_limit";
+  const isForCredit = cause === "credit_limit";
+  const isOfOrganization = isForCredit || cause === "organization_spend_limit";
   const isForSpend = isOfOrganization || cause === "spend_limit";
+  const limit = isForCredit ? "credit limit" : "spend limit";
+  const advice = isForCredit ? "Contact support for a higher limit." : "Raise the limit to resume it.";
   const action = isForSpend && (
     <ButtonLink
       isSmall
@@ -19,14 +22,14 @@ export function SuspensionBanner(): ReactNode {
           : { to: "/tenants/$tenant/billing", params: { tenant: slug } }
       }
     >
-      See the spend limit
+      See the {limit}
     </ButtonLink>
   );
   return (
     <div className="mx-auto w-full max-w-6xl px-4 pt-6 sm:px-8">
       <Notice tone="warn" title="This tenant is suspended" action={action}>
         {isForSpend
-          ? `${isOfOrganization ? "Its organization" : "It"} has reached its spend limit. Raise the limit to resume it.`
+          ? `${isOfOrganization ? "Its organization" : "It"} has reached its ${limit}. ${advice}`
           : "An operator has suspended it, and can resume it."}{" "}
         Its devices are refused, and its data is kept.
       </Notice>

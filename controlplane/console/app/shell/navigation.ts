@@ -154,6 +154,7 @@ export const PLATFORM_TOPICS: readonly Topic[] = [
     pages: [
       { title: "Plans and prices", to: "/platform/plans" },
       { title: "Invoices", to: "/platform/invoices" },
+      { title: "Seller details", to: "/platform/seller" },
     ],
   },
   single("Cluster", Server, "/platform/cluster", "platform:read"),

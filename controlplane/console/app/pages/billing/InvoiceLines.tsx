@@ -94,7 +94,7 @@ function Period({
   const time = showsTime && start && end ? ` from ${formatDateTime(start)} to ${formatDateTime(end)}` : "";
   const hasPrices = lines.some(({ price }) => price > 0);
   return (
-    <div className="flex flex-col gap-2">
+    <div className="flex break-inside-avoid flex-col gap-2">
       <p className="text-muted wrap-anywhere">
         <span className="text-ink">
           <Mono text={tenant_slug} wraps />
@@ -144,10 +144,11 @@ function columnsIn(currency: Currency): Column<InvoiceLine>[] {
   ];
 }
 
-function Sums({ invoice: { base_charges, usage_charges, waived, total, currency } }: { invoice: Invoice }): ReactNode {
+function Sums({ invoice }: { invoice: Invoice }): ReactNode {
+  const { base_charges, usage_charges, waived, credit = 0, credit_left = 0, total, currency } = invoice;
   const exact = formatExactMoney(total, currency);
   return (
-    <dl className="ml-auto grid grid-cols-[auto_auto] gap-x-10 gap-y-1.5 pr-4 [&>dd]:text-right">
+    <dl className="ml-auto grid break-inside-avoid grid-cols-[auto_auto] gap-x-10 gap-y-1.5 pr-4 [&>dd]:text-right">
       <dt className="text-muted">Base prices</dt>
       <dd>
         <Money amount={base_charges} currency={currency} />
@@ -164,11 +165,27 @@ function Sums({ invoice: { base_charges, usage_charges, waived, total, currency 
           </dd>
         </>
       )}
+      {credit > 0 && (
+        <>
+          <dt className="text-muted">Credit applied</dt>
+          <dd>
+            −<Money amount={credit} currency={currency} />
+          </dd>
+        </>
+      )}
       <dt className="font-semibold">Total before tax</dt>
       <dd>
         <span className="font-semibold">{formatMoney(total, currency)}</span>
         {exact !== formatMoney(total, currency) && <span className="block text-muted text-xs">exactly {exact}</span>}
       </dd>
+      {credit_left > 0 && (
+        <>
+          <dt className="text-muted">Remaining credit</dt>
+          <dd className="text-muted">
+            <Money amount={credit_left} currency={currency} />
+          </dd>
+        </>
+      )}
     </dl>
   );
 }

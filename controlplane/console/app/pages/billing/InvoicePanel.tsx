@@ -4,6 +4,7 @@ import { formatMonth, isMonth } from "../../format/months";
 import { Panel } from "../../ui/Modal";
 import type { Billed } from "./billed";
 import { PANEL_CURSOR, PagedInvoice } from "./InvoiceLines";
+import { PrintLink } from "./PrintLink";
 
 /** The invoice of the month that the address names, if it names one. */
 export function InvoicePanel({ billed }: { billed: Billed }): ReactNode {
@@ -16,6 +17,7 @@ export function InvoicePanel({ billed }: { billed: Billed }): ReactNode {
       isWide
       onClose={() => change({ month: undefined, [PANEL_CURSOR]: undefined })}
     >
+      <PrintLink link={billed.invoiceLink(month)} />
       <PagedInvoice key={month} billed={billed} month={month} />
     </Panel>
   );

@@ -7,9 +7,12 @@ import { formatMonth } from "../../format/months";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
 import { Section } from "../../ui/Page";
+import { BillingDetailsSection } from "./BillingDetailsSection";
 import { BillingPage } from "./BillingPage";
 import { billedOrganization, REFRESH_MS } from "./billed";
-import { INVOICE_COLUMNS } from "./invoiceColumns";
+import { CreditLimitSection } from "./CreditLimitSection";
+import { CreditsSection } from "./CreditsSection";
+import { INVOICE_COLUMNS, NUMBER_COLUMN } from "./invoiceColumns";
 import { PlanComparison } from "./PlanComparison";
 import { NoPrices, RunningMonth } from "./RunningMonth";
 
@@ -24,9 +27,13 @@ export function OrganizationBillingPage(): ReactNode {
       {(invoice) =>
         invoice.currency ? (
           <>
-            <RunningMonth billed={billed} invoice={invoice} />
+            <RunningMonth billed={billed} invoice={invoice}>
+              <CreditLimitSection invoice={invoice} />
+            </RunningMonth>
+            <CreditsSection invoice={invoice} />
             <PlanComparison billed={billed} organization={id} />
             <Invoices />
+            <BillingDetailsSection />
           </>
         ) : (
           <NoPrices />
@@ -46,7 +53,7 @@ function Invoices(): ReactNode {
       <ListTable
         label="Invoices"
         list={list}
-        columns={[{ title: "Month", cell: ({ month }) => formatMonth(month) }, ...INVOICE_COLUMNS]}
+        columns={[{ title: "Month", cell: ({ month }) => formatMonth(month) }, NUMBER_COLUMN, ...INVOICE_COLUMNS]}
         rowKey={({ month }) => month}
         rowLink={({ month }) => searchLink({ month })}
         empty={

@@ -6,6 +6,7 @@ import { searchLink, useChangeSearch, useFilter, useSearchParam } from "../../ap
 import { addMonths, formatMonth, isMonth, monthOf } from "../../format/months";
 import { Badge } from "../../ui/Badge";
 import { Button } from "../../ui/Button";
+import { DownloadButton } from "../../ui/DownloadButton";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
 import { Loaded } from "../../ui/Loaded";
@@ -15,7 +16,8 @@ import { Page, Toolbar } from "../../ui/Page";
 import { Segments } from "../../ui/Segments";
 import { billedOrganization, billedTenant } from "./billed";
 import { InvoiceLines, PANEL_CURSOR, PagedInvoice } from "./InvoiceLines";
-import { INVOICE_COLUMNS } from "./invoiceColumns";
+import { INVOICE_COLUMNS, NUMBER_COLUMN } from "./invoiceColumns";
+import { PrintLink } from "./PrintLink";
 import { useInvoice } from "./useInvoice";
 
 const GROUPINGS = [
@@ -52,6 +54,11 @@ export function PlatformInvoicesPage(): ReactNode {
     <Page
       title="Invoices"
       description="What to collect from each payer: an organization, or a tenant without one. No payments are taken, and no tax is added."
+      actions={
+        <DownloadButton fileName={`invoices-${month}.csv`} open={(api) => api.listPlatformInvoicesCsv({ month })}>
+          Download CSV
+        </DownloadButton>
+      }
     >
       <Toolbar>
         <Button icon={ChevronLeft} aria-label="Month before" onClick={() => setMonth(addMonths(month, -1))} />
@@ -70,7 +77,7 @@ export function PlatformInvoicesPage(): ReactNode {
       <ListTable
         label="Invoices"
         list={list}
-        columns={[{ title: by ? "Tenant" : "Payer", cell: name }, ...INVOICE_COLUMNS]}
+        columns={[{ title: by ? "Tenant" : "Payer", cell: name }, ...(by ? [] : [NUMBER_COLUMN]), ...INVOICE_COLUMNS]}
         rowKey={keyOf}
         rowLink={(invoice) => searchLink({ invoice: keyOf(invoice) })}
         empty={
@@ -93,6 +100,7 @@ function PayerPanel({ invoice }: { invoice: Invoice }): ReactNode {
       isWide
       onClose={() => change({ invoice: undefined, [PANEL_CURSOR]: undefined })}
     >
+      {invoice.number && <PrintLink link={{ to: "/platform/invoice", search: { number: String(invoice.number) } }} />}
       {invoice.lines ? <InvoiceLines invoice={invoice} /> : <PayerLines invoice={invoice} />}
     </Panel>
   );

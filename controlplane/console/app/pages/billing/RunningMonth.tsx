@@ -13,14 +13,33 @@ import { PagedInvoice } from "./InvoiceLines";
 import { SpendLimitSection } from "./SpendLimitSection";
 import { RUNNING_MONTH } from "./useInvoice";
 
+interface Props {
+  billed: Billed;
+  invoice: Invoice;
+  /** Further limits. */
+  children?: ReactNode;
+}
+
 /** What the month has cost, what it will cost, and the limit on that. */
-export function RunningMonth({ billed, invoice }: { billed: Billed; invoice: Invoice }): ReactNode {
-  const { month, total, forecast, usage_charges, waived, currency } = invoice;
+export function RunningMonth({ billed, invoice, children }: Props): ReactNode {
+  const { month, total, forecast, usage_charges, waived, credit, currency } = invoice;
   const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
   return (
     <>
       <Stats>
-        <Stat name="Cost so far" value={money(total)} note={formatMonth(month)} />
+        <Stat
+          name="Cost so far"
+          value={money(total)}
+          note={
+            credit ? (
+              <>
+                {formatMonth(month)}, after {money(credit)} of credit
+              </>
+            ) : (
+              formatMonth(month)
+            )
+          }
+        />
         <Stat name="Forecast" value={money(forecast ?? total)} note="If usage goes on at its average rate" />
         <Stat
           name="Charged for usage"
@@ -29,6 +48,7 @@ export function RunningMonth({ billed, invoice }: { billed: Billed; invoice: Inv
         />
       </Stats>
       <SpendLimitSection billed={billed} invoice={invoice} />
+      {children}
       <Section
         title="This month"
         description="The invoice is a preview until one day after the month has ended in UTC."

@@ -74,7 +74,7 @@ function Spending({ billed, limit }: { billed: Billed; limit: SpendLimit }): Rea
         {action === "stop" ? (
           <>
             At the limit, {suspended} until it is raised or the month ends. This month's usage costs at most{" "}
-            <Money amount={cap ?? amount} currency={currency} />.
+            <Money amount={cap ?? amount} currency={currency} />, plus any included usage that a downgrade takes back.
           </>
         ) : (
           "Owners are notified at 50, 80 and 100 percent. Devices go on, and all usage is charged."

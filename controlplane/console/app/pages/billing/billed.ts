@@ -1,3 +1,4 @@
+import type { LinkProps } from "@tanstack/react-router";
 import type { CallOptions, Invoice, Result, SpendLimit, SpendLimitPut, Tessera, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 
@@ -5,6 +6,7 @@ import { APPLIED } from "../../api/client";
 export interface Billed {
   kind: "tenant" | "organization";
   id: string;
+  invoiceLink: (month: string) => LinkProps;
   getInvoice: (api: Tessera, month: string, options: InvoiceOptions) => Promise<Result<Invoice>>;
   getSpendLimit: (api: Tessera, options: CallOptions) => Promise<Versioned<SpendLimit>>;
   putSpendLimit: (api: Tessera, limit: SpendLimitPut, ifMatch: string | undefined) => Promise<unknown>;
@@ -26,6 +28,7 @@ export function billedTenant(id: string): Billed {
   return {
     kind: "tenant",
     id,
+    invoiceLink: (month) => ({ to: "/tenants/$tenant/invoice", params: { tenant: id }, search: { month } }),
     getInvoice: (api, month, { plan, signal }) => api.getTenantInvoice(id, month, { plan, signal }),
     getSpendLimit: (api, options) => api.getTenantSpendLimit(id, options),
     putSpendLimit: (api, limit, ifMatch) => api.putTenantSpendLimit(id, limit, { ...APPLIED, ifMatch }),
@@ -37,6 +40,11 @@ export function billedOrganization(id: string): Billed {
   return {
     kind: "organization",
     id,
+    invoiceLink: (month) => ({
+      to: "/organizations/$organization/invoice",
+      params: { organization: id },
+      search: { month },
+    }),
     getInvoice: (api, month, options) => api.getOrganizationInvoice(id, month, { ...options, limit: PAGE_TENANTS }),
     getSpendLimit: (api, options) => api.getOrganizationSpendLimit(id, options),
     putSpendLimit: (api, limit, ifMatch) => api.putOrganizationSpendLimit(id, limit, { ifMatch }),

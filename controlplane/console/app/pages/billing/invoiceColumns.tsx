@@ -16,6 +16,13 @@ function moneyColumn(title: string, amountOf: (invoice: Invoice) => number | nul
   };
 }
 
+export const NUMBER_COLUMN: Column<Invoice> = {
+  title: "Number",
+  width: "w-20",
+  from: "sm",
+  cell: ({ number }) => number ?? <None>–</None>,
+};
+
 /** What every list of invoices has after its first column. */
 export const INVOICE_COLUMNS: readonly Column<Invoice>[] = [
   {
@@ -25,8 +32,8 @@ export const INVOICE_COLUMNS: readonly Column<Invoice>[] = [
     cell: ({ status }) =>
       status === "closed" ? <Status tone="good">Closed</Status> : <Status tone="neutral">Preview</Status>,
   },
-  { ...moneyColumn("Base prices", (invoice) => invoice.base_charges), from: "lg" },
-  { ...moneyColumn("Usage charged", (invoice) => invoice.usage_charges - invoice.waived), from: "lg" },
+  { ...moneyColumn("Charges", (invoice) => invoice.total + (invoice.credit ?? 0)), from: "lg" },
+  { ...moneyColumn("Credit applied", (invoice) => invoice.credit || null), from: "lg" },
   { ...moneyColumn("Forecast", (invoice) => invoice.forecast), from: "md" },
   moneyColumn("Total", (invoice) => invoice.total),
 ];

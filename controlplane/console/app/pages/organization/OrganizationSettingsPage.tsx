@@ -56,11 +56,15 @@ export function OrganizationSettingsPage(): ReactNode {
 }
 
 function NameAndAddress({ stored }: { stored: Versioned<Organization> }): ReactNode {
-  const { id, name, billing_address } = stored.data;
+  const { id, name, billing_address, tax_id } = stored.data;
   const [ifMatch, setIfMatch] = useState(stored.etag);
-  const [draft, bind] = useDraft({ name, billing_address: billing_address ?? "" });
+  const [draft, bind] = useDraft({ name, billing_address: billing_address ?? "", tax_id: tax_id ?? "" });
   const disabled = !useHasScope(OWNER_SCOPE);
-  const patch = { name: draft.name.trim(), billing_address: draft.billing_address.trim() || null };
+  const patch = {
+    name: draft.name.trim(),
+    billing_address: draft.billing_address.trim() || null,
+    tax_id: draft.tax_id.trim() || null,
+  };
   return (
     <Form
       submit="Save"
@@ -71,6 +75,13 @@ function NameAndAddress({ stored }: { stored: Versioned<Organization> }): ReactN
     >
       <TextField label="Name" disabled={disabled} {...bind("name")} />
       <TextArea label="Address for bills" isOptional disabled={disabled} {...bind("billing_address")} />
+      <TextField
+        label="Tax ID"
+        hint="Shown on invoices, such as a VAT number."
+        isOptional
+        disabled={disabled}
+        {...bind("tax_id")}
+      />
     </Form>
   );
 }

@@ -50,6 +50,9 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
       </Facts>
       <Toolbar>
         <ButtonLink link={{ to: "/organizations/$organization", params }}>Open organization</ButtonLink>
+        <ButtonLink needs="billing:read" link={{ to: "/organizations/$organization/billing", params }}>
+          Billing and credit
+        </ButtonLink>
         <ButtonLink
           needs="members:write"
           link={{ to: "/organizations/$organization/members", params, search: { new: "" } }}
