@@ -1,5 +1,7 @@
 //! What is recorded of a tenant's month, and how that divides the month among plans.
 
+use std::collections::BTreeSet;
+
 use tessera_tenancy::{PlanSlug, TenantSlug};
 use time::{Duration, OffsetDateTime};
 
@@ -65,6 +67,27 @@ impl Part {
             .whole_seconds()
             .unsigned_abs()
     }
+}
+
+/// The first tenant that began on a plan on which it could not continue the earlier ones. It had included units of its own, until
+/// a change of plan joined it to them.
+pub(super) fn first_joined(lineage: &[TenantHistory]) -> Option<usize> {
+    let (mut used_plans, mut last_plan) = (BTreeSet::new(), None::<&PlanSlug>);
+    for (position, tenant) in lineage.iter().enumerate() {
+        if let Some((first, last)) = tenant.periods.first().zip(last_plan)
+            && first.plan != *last
+            && !used_plans.contains(&first.plan)
+        {
+            return Some(position);
+        }
+        for period in &tenant.periods {
+            last_plan = Some(&period.plan);
+            if period.usage != BilledUsage::default() {
+                used_plans.insert(period.plan.clone());
+            }
+        }
+    }
+    None
 }
 
 /// Parts without gaps, from the lineage's beginning in this month to the month's end. Together they last at least a second.

@@ -17,8 +17,16 @@ pub(super) fn included_units(parts: &[Part], item: Item) -> Vec<u64> {
 }
 
 /// How many were free in each part while it lasted, before any later change of plan.
-pub(super) fn promised_units(parts: &[Part], item: Item) -> Vec<u64> {
-    divide_units(parts, item, AdvanceBound::OwnPlan)
+///
+/// From the tenant `first_joined` on, it is not recorded with whom an ended part shared its units. It may have had all of them.
+pub(super) fn promised_units(parts: &[Part], item: Item, first_joined: Option<usize>) -> Vec<u64> {
+    let mut promised = divide_units(parts, item, AdvanceBound::OwnPlan);
+    for (part, units) in parts.iter().zip(&mut promised).rev().skip(1) {
+        if first_joined.is_some_and(|tenant| part.tenant >= tenant) {
+            *units = part.period.prices.included(item).max(*units);
+        }
+    }
+    promised
 }
 
 /// How far a part may use units in advance.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tessera_tenancy::PlanSlug;
 use time::OffsetDateTime;
 
-use super::history::{Part, TenantHistory, divide};
+use super::history::{Part, TenantHistory, divide, first_joined};
 use super::included::{included_units, promised_units};
 use super::{Charges, Item, Line, Money, Month};
 
@@ -71,7 +71,7 @@ pub fn price_lineage(month: Month, lineage: &[TenantHistory]) -> Vec<TenantBill>
             });
         }
     }
-    note_charged_back(&parts, &mut bills);
+    note_charged_back(&parts, first_joined(lineage), &mut bills);
     apply_caps(lineage, &mut bills);
     bills
 }
@@ -124,11 +124,11 @@ fn usage_lines(parts: &[Part], item: Item) -> Vec<Line> {
 }
 
 /// Notes how much more each tenant's usage costs than it did at its time.
-fn note_charged_back(parts: &[Part], bills: &mut [TenantBill]) {
+fn note_charged_back(parts: &[Part], first_joined: Option<usize>, bills: &mut [TenantBill]) {
     let mut as_used = vec![Money::ZERO; bills.len()];
     for item in Item::METERED {
-        for (Part { tenant, period, .. }, promised) in parts.iter().zip(promised_units(parts, item))
-        {
+        let promised = promised_units(parts, item, first_joined);
+        for (Part { tenant, period, .. }, promised) in parts.iter().zip(promised) {
             let line = period.prices.line(item, period.usage.of(item), promised);
             as_used[*tenant] = as_used[*tenant].plus(line.charge);
         }

@@ -1,5 +1,7 @@
 //! No cap waives what a downgrade charges back.
 
+use serde_json::json;
+
 use super::{
     ACME, CORP, add_version, change_plan, close_april, get, invoice, priced_rig, set_date,
     set_limit, sums, use_messages,
@@ -26,4 +28,26 @@ async fn a_cap_before_a_downgrade_makes_no_included_units_free() {
             close_april(&rig).await;
         }
     }
+}
+
+#[tokio::test]
+async fn nor_does_a_cap_before_a_change_that_continues_a_deleted_tenant() {
+    let rig = priced_rig().await;
+    add_version(&rig, "free", [2_000, 2_000, 1]).await;
+    add_version(&rig, "pro", [2_000, 2_000, 1]).await;
+    let corp = rig.organization("corp").await;
+    set_limit(&rig, CORP, 0, "stop").await;
+    let first = rig.tenant_of(&corp, "first").await;
+    rig.patch("/v1/tenants/first", &json!({"plan": "pro"}))
+        .expect(200)
+        .await;
+    use_messages(&rig, &first, 2_000).await;
+    rig.delete("/v1/tenants/first").expect(204).await;
+    set_date(&rig, "2100-04-12").await;
+    let acme = rig.tenant_of(&corp, "acme").await;
+    use_messages(&rig, &acme, 2_000).await;
+    assert_eq!(invoice(&rig, CORP, "current").await, [0, 0, 4_000]);
+    change_plan(&rig, "pro").await;
+    use_messages(&rig, &acme, 7).await;
+    assert_eq!(invoice(&rig, CORP, "current").await, [2_007, 7, 4_000]);
 }
