@@ -114,6 +114,7 @@ const routeTree = root.addChildren([
   signedIn.addChildren([
     page(signedIn, "/", Home),
     page(signedIn, "authorize", lazy(load.signIn, "AuthorizePage")),
+    page(signedIn, "two-factor", lazy(load.signIn, "TwoFactorPage")),
     page(signedIn, "welcome", lazy(load.signIn, "WelcomePage")),
     account.addChildren([page(account, "/", lazy(load.organization, "AccountPage"))]),
     tenantPages,

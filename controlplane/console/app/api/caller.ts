@@ -1,5 +1,5 @@
 import { type UseQueryResult, useQuery } from "@tanstack/react-query";
-import { ApiError, type Me, type Whoami } from "tessera-sdk";
+import { ApiError, type Me, type UnmetRequirement, type Whoami } from "tessera-sdk";
 import { BRANDING_KEY } from "./branding";
 import { CALLER_KEY, cache } from "./cache";
 import { currentClient, hasApiKey, setApiKey } from "./client";
@@ -31,6 +31,12 @@ export async function changeCaller(apiKey?: string): Promise<void> {
     predicate: ({ queryKey }) => queryKey[0] !== CALLER_KEY[0] && queryKey[0] !== BRANDING_KEY[0],
   });
   await cache.fetchQuery({ queryKey: CALLER_KEY, queryFn: readCaller, staleTime: 0 });
+}
+
+/** The first role that the caller lacks until they set up a second factor. */
+export function unmetSecondFactor(caller: Caller): UnmetRequirement | undefined {
+  if (caller.kind === "key") return undefined;
+  return caller.user.unmet_requirements?.find(({ requirement }) => requirement === "second_factor");
 }
 
 /** The caller's scopes in the whole installation. A customer has none. */

@@ -4,4 +4,5 @@ export { ProviderReturnPage } from "./sign-in/ProviderReturnPage";
 export { ResetPage } from "./sign-in/ResetPage";
 export { SignInPage } from "./sign-in/SignInPage";
 export { SignUpPage } from "./sign-in/SignUpPage";
+export { TwoFactorPage } from "./sign-in/TwoFactorPage";
 export { WelcomePage } from "./sign-in/WelcomePage";

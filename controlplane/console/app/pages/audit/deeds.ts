@@ -9,7 +9,7 @@ export interface Deed {
 }
 
 /** A link or an identity provider can create several things in one request, and each has an entry. */
-const WAYS_IN = ["use_link", "finish_oidc_sign_in"];
+const WAYS_IN = ["use_link", "finish_oidc_sign_in", "confirm_oidc_sign_in"];
 
 const RESULTS_OF_WAY_IN: ReadonlyMap<string, string> = new Map([
   ["members", "Joined as member"],
@@ -24,7 +24,9 @@ export function deedOf(entry: AuditEntry): Deed {
 }
 
 function actionOf({ operation, before }: AuditEntry, collection: string): string {
+  if (collection === "recovery-codes" && operation !== "replace_recovery_codes") return "Used a recovery code of";
   if (WAYS_IN.includes(operation)) {
+    if (collection === "members" && before) return "Changed the email address of member";
     if (collection === "users") return before ? "Changed user" : "Created user";
     if (collection === "sessions" && operation === "use_link") return "Signed in with a link";
     const result = RESULTS_OF_WAY_IN.get(collection);

@@ -9,6 +9,7 @@ import { Identities } from "./account/Identities";
 import { KeyAccount } from "./account/KeyAccount";
 import { Memberships } from "./account/Memberships";
 import { Profile } from "./account/Profile";
+import { TwoFactor } from "./account/TwoFactor";
 import { UserSessions } from "./account/UserSessions";
 
 export function AccountPage(): ReactNode {
@@ -19,6 +20,7 @@ export function AccountPage(): ReactNode {
     <Page title="Account" description="Who you are, how you sign in, and where you are signed in.">
       <div className="flex max-w-3xl flex-col gap-8">
         <Profile user={user} />
+        <TwoFactor user={user} />
         <Memberships user={user} />
         <Identities user={user} />
         <UserSessions user={user} />

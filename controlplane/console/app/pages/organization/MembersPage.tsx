@@ -9,6 +9,7 @@ import { Invitations } from "../../parts/people/Invitations";
 import { InvitePanel } from "../../parts/people/InvitePanel";
 import { useIsCaller } from "../../parts/people/isCaller";
 import { MEMBER_ROLES, titleOfRole } from "../../parts/people/roles";
+import { SecondFactorState } from "../../parts/second-factor/SecondFactorState";
 import { Badge } from "../../ui/Badge";
 import { Empty } from "../../ui/Empty";
 import { Fact, Facts } from "../../ui/Facts";
@@ -19,6 +20,7 @@ import type { Column } from "../../ui/Table";
 import { Time } from "../../ui/Time";
 import { MemberPanel } from "./MemberPanel";
 import { useGivableRoles } from "./rights";
+import { TwoFactorRequirement } from "./TwoFactorRequirement";
 
 export function MembersPage(): ReactNode {
   const { id } = useOrganization();
@@ -62,6 +64,7 @@ export function MembersPage(): ReactNode {
           withdraw={(api, invitation) => api.deleteInvitation(id, invitation)}
         />
       </Section>
+      <TwoFactorRequirement />
       <Section title="Roles" description="Each role may do all that the one above it may.">
         <Card>
           <Facts>
@@ -92,6 +95,7 @@ const COLUMNS: readonly Column<Member>[] = [
   { title: "Name", cell: (member) => <MemberName member={member} /> },
   { title: "Email", from: "sm", cell: ({ email }) => email },
   { title: "Role", width: "w-32 @lg:w-48", cell: ({ role }) => titleOfRole(role) },
+  { title: "Two-factor", width: "w-28", from: "md", cell: (member) => <SecondFactorState of={member} /> },
   { title: "Joined", width: "w-32", from: "md", cell: ({ created_at }) => <Time at={created_at} /> },
 ];
 

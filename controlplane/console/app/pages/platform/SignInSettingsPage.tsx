@@ -19,6 +19,7 @@ import type { Column } from "../../ui/Table";
 import { NewProviderPanel } from "./sign-in/NewProviderPanel";
 import { ProviderPanel } from "./sign-in/ProviderPanel";
 import { SignUpForm } from "./sign-in/SignUpForm";
+import { TwoFactorSettings } from "./sign-in/TwoFactorSettings";
 
 const COLUMNS: readonly Column<IdentityProvider>[] = [
   { title: "Name", cell: ({ display_name }) => visible(display_name) },
@@ -66,6 +67,7 @@ export function SignInSettingsPage(): ReactNode {
           }
         />
       </Section>
+      <TwoFactorSettings />
       <Section title="Sign-up" description="Whoever signs up gets an organization of their own.">
         <Card className="max-w-2xl">
           <Loaded read={signUp} skeleton={<Skeleton className="h-96" />}>

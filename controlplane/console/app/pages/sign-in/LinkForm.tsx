@@ -1,10 +1,11 @@
 import { Link, type LinkProps, useNavigate } from "@tanstack/react-router";
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import type { LinkDescription, Me } from "tessera-sdk";
 import { changeCaller } from "../../api/caller";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
+import { CodeStep, unlessCodeNeeded } from "./CodeStep";
 import { Address, Entrance } from "./Entrance";
 import { NewPasswordField, PasswordField } from "./fields";
 import { TermsNotice } from "./TermsNotice";
@@ -13,12 +14,23 @@ import { TermsNotice } from "./TermsNotice";
 export function LinkForm({ token, link }: { token: string; link: LinkDescription }): ReactNode {
   const navigate = useNavigate();
   const [draft, bind] = useDraft({ name: "", password: "" });
+  // A link that only signs in is tried at once, and comes here if it lacks a code.
+  const [needsCode, setNeedsCode] = useState(link.kind === "sign_in");
   const { title, description, submit } = wordsOf(link);
   const body = { token, name: draft.name.trim() || undefined, password: draft.password || undefined };
   const enter = async ({ data: user }: { data: Me }): Promise<void> => {
     await changeCaller();
     await navigate({ ...destinationOf(link, user), replace: true });
   };
+  if (needsCode) {
+    return (
+      <CodeStep
+        send={(api, proof) => api.useLink({ ...body, ...proof })}
+        onDone={enter}
+        onBack={() => setNeedsCode(false)}
+      />
+    );
+  }
   const footer = link.needs === "current_password" && (
     <p>
       If you have no password,{" "}
@@ -30,7 +42,13 @@ export function LinkForm({ token, link }: { token: string; link: LinkDescription
   );
   return (
     <Entrance {...{ title, description, footer }}>
-      <Form send={(api) => api.useLink(body)} onDone={enter} submit={submit} isForBrowser changesNothing>
+      <Form
+        send={(api) => unlessCodeNeeded(api.useLink(body))}
+        onDone={(result) => (result ? enter(result) : setNeedsCode(true))}
+        submit={submit}
+        isForBrowser
+        changesNothing
+      >
         {/* A password manager stores the password under this name. */}
         <input hidden readOnly autoComplete="username" value={link.email} />
         {!link.account_exists && (
@@ -63,7 +81,20 @@ function wordsOf(link: LinkDescription): { title: string; description: ReactNode
         description: <>It is for {address}. You are signed out everywhere else.</>,
         submit: "Save and sign in",
       };
+    case "email_change":
+      return {
+        title: "Confirm your new address",
+        description: <>From now on, you sign in with {address}.</>,
+        submit: "Confirm address",
+      };
     case "sign_up":
+      if (link.account_exists) {
+        return {
+          title: "Create your organization",
+          description: <>{address} already has an account. Choose a new password for it to continue.</>,
+          submit: "Create the organization",
+        };
+      }
       return {
         title: "Finish your account",
         description: <>Choose the password with which {address} signs in.</>,
@@ -76,6 +107,7 @@ function wordsOf(link: LinkDescription): { title: string; description: ReactNode
 
 /** The start page may lead a user who has several organizations into another than the one just joined. */
 function destinationOf({ kind, organization_name }: LinkDescription, { memberships }: Me): LinkProps {
+  if (kind === "email_change") return { to: "/account" };
   if (kind !== "invitation") return { to: "/" };
   if (!organization_name) return { to: "/platform" };
   const joined = memberships.find(({ name }) => name === organization_name);

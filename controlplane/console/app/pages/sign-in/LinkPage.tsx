@@ -4,6 +4,7 @@ import { ApiError } from "tessera-sdk";
 import { changeCaller, useCallerRead } from "../../api/caller";
 import { Button, ButtonLink } from "../../ui/Button";
 import { Mono } from "../../ui/Mono";
+import { unlessCodeNeeded } from "./CodeStep";
 import { Address, BackToSignIn, Entrance, FailureNotice, Working } from "./Entrance";
 import { LinkForm } from "./LinkForm";
 import { OriginNotice } from "./OriginNotice";
@@ -40,7 +41,7 @@ function OpenedLink({ token, onRetry }: { token: string; onRetry: () => void }):
   const { result: link, error } = useOnce(async (api) => {
     const { data } = await api.describeLink({ token });
     if (data.kind !== "sign_in") return data;
-    await api.useLink({ token });
+    if (!(await unlessCodeNeeded(api.useLink({ token })))) return data;
     await changeCaller();
     await navigate({ to: "/", replace: true });
     return undefined;
@@ -62,7 +63,7 @@ function OpenedLink({ token, onRetry }: { token: string; onRetry: () => void }):
       </Entrance>
     );
   }
-  if (link.kind !== "sign_up" || !link.account_exists) return <LinkForm {...{ token, link }} />;
+  if (link.kind !== "sign_up" || link.needs === "new_password") return <LinkForm {...{ token, link }} />;
   const description = (
     <>
       <Address email={link.email} /> has an account by now, so this link is not needed.
@@ -97,6 +98,10 @@ function ExpiredLink(): ReactNode {
         <div>
           <dt className="font-medium">For a password or a new account</dt>
           <dd>Ask for the email again on the sign-in page.</dd>
+        </div>
+        <div>
+          <dt className="font-medium">For a new email address</dt>
+          <dd>Request the change again on your account page.</dd>
         </div>
       </dl>
       <SignInButton>{isSignedIn ? "Go to the console" : "Go to sign-in"}</SignInButton>

@@ -3,8 +3,10 @@ import { type ReactNode, useState } from "react";
 import { ApiError } from "tessera-sdk";
 import { changeCaller } from "../../api/caller";
 import { addressOfNext, takeNext } from "../../parts/people/next";
+import { isCodeNeeded } from "../../parts/second-factor/CodeField";
 import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
+import { CodeStep } from "./CodeStep";
 import { Entrance, FailureNotice, Working } from "./Entrance";
 import { useOnce } from "./once";
 
@@ -14,8 +16,12 @@ class NoCode extends Error {}
 export function ProviderReturnPage(): ReactNode {
   const { provider } = useParams({ from: "/login/oidc/$provider" });
   const { code, state, error: refusal } = useSearch({ strict: false });
-  const { history } = useRouter();
+  const { history, navigate } = useRouter();
   const [next, setNext] = useState<string>();
+  const enter = async (path: string | undefined): Promise<void> => {
+    await changeCaller();
+    history.replace(addressOfNext(path));
+  };
   const { error } = useOnce(async (api) => {
     // The sign-in page always keeps one. Without it, a user has joined the provider to their account.
     const kept = takeNext() ?? "/account";
@@ -25,9 +31,17 @@ export function ProviderReturnPage(): ReactNode {
       throw new NoCode(`The identity provider ${cause}.`);
     }
     await api.finishOidcSignIn({ provider, code, state });
-    await changeCaller();
-    history.replace(addressOfNext(kept));
+    await enter(kept);
   });
+  if (isCodeNeeded(error)) {
+    return (
+      <CodeStep
+        send={(api, proof) => api.confirmOidcSignIn(proof)}
+        onDone={() => enter(next)}
+        onBack={() => navigate({ to: "/login", search: { next }, replace: true })}
+      />
+    );
+  }
   if (!error) {
     return (
       <Entrance title="Signing you in">

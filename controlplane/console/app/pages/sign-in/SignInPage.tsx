@@ -13,6 +13,7 @@ import { TextField } from "../../ui/fields";
 import { Failed, Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
+import { CodeStep, unlessCodeNeeded } from "./CodeStep";
 import { Entrance } from "./Entrance";
 import { AddressField, PasswordField } from "./fields";
 import { OriginNotice } from "./OriginNotice";
@@ -54,6 +55,16 @@ function WayLink({ way, children }: { way: Search; children: string }): ReactNod
 function PasswordSignIn({ options, next }: { options: SignInOptions; next: string | undefined }): ReactNode {
   const [draft, bind] = useDraft({ email: "", password: "" });
   const product = useBranding()?.product_name;
+  const [needsCode, setNeedsCode] = useState(false);
+  if (needsCode) {
+    return (
+      <CodeStep
+        send={(api, proof) => api.signIn({ ...draft, ...proof })}
+        onDone={() => changeCaller()}
+        onBack={() => setNeedsCode(false)}
+      />
+    );
+  }
   const footer = (
     <>
       {options.sign_up && (
@@ -80,8 +91,8 @@ function PasswordSignIn({ options, next }: { options: SignInOptions; next: strin
         </>
       )}
       <Form
-        send={(api) => api.signIn(draft)}
-        onDone={() => changeCaller()}
+        send={(api) => unlessCodeNeeded(api.signIn(draft))}
+        onDone={(result) => (result ? changeCaller() : setNeedsCode(true))}
         submit="Sign in"
         isForBrowser
         changesNothing

@@ -23,6 +23,7 @@ export function UnmetRequirements({ className = "" }: { className?: string }): R
 }
 
 function Requirement({ unmet: { name, provider } }: { unmet: UnmetRequirement }): ReactNode {
+  const next = useLocation({ select: ({ href }) => href });
   const who = name ? visible(name) : "The platform";
   if (provider) {
     return (
@@ -36,13 +37,13 @@ function Requirement({ unmet: { name, provider } }: { unmet: UnmetRequirement })
     );
   }
   const action = (
-    <ButtonLink isSmall link={{ to: "/account" }}>
+    <ButtonLink isSmall link={{ to: "/two-factor", search: { next } }}>
       Set up
     </ButtonLink>
   );
   return (
     <Notice tone="warn" title={`${who} requires two-factor authentication`} action={action}>
-      Set it up in your account to get access.
+      Set it up to get access.
     </Notice>
   );
 }

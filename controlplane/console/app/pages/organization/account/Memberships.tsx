@@ -1,12 +1,15 @@
-import { Link } from "@tanstack/react-router";
+import { Link, useNavigate } from "@tanstack/react-router";
 import { Building2 } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Me, Membership } from "tessera-sdk";
+import { changeCaller } from "../../../api/caller";
 import { visible } from "../../../format/text";
 import { titleOfRole } from "../../../parts/people/roles";
+import { useSignInOptions } from "../../../parts/people/signInOptions";
 import { Empty } from "../../../ui/Empty";
 import { Section } from "../../../ui/Page";
 import { type Column, Table } from "../../../ui/Table";
+import { WriteButton } from "../../../ui/WriteButton";
 import { LeaveButton } from "../LeaveButton";
 
 export function Memberships({ user }: { user: Me }): ReactNode {
@@ -37,11 +40,27 @@ export function Memberships({ user }: { user: Me }): ReactNode {
         rows={user.memberships}
         rowKey={({ organization }) => organization}
         empty={
-          <Empty icon={Building2} title="You are in no organization">
+          <Empty icon={Building2} title="You are in no organization" action={<SignUpButton user={user} />}>
             An owner or an administrator of one can invite {user.email}.
           </Empty>
         }
       />
     </Section>
+  );
+}
+
+/** It signs out first: a provider would otherwise only be joined to the account. */
+function SignUpButton({ user }: { user: Me }): ReactNode {
+  const navigate = useNavigate();
+  const isOpen = useSignInOptions().data?.sign_up;
+  if (!isOpen || user.platform_role || user.unmet_requirements?.length) return null;
+  const leave = async (): Promise<void> => {
+    await navigate({ to: "/sign-up" });
+    await changeCaller();
+  };
+  return (
+    <WriteButton changesNothing send={(api) => api.signOut()} onDone={leave}>
+      Sign up with your own organization
+    </WriteButton>
   );
 }

@@ -14,6 +14,7 @@ import { Loaded } from "../../../ui/Loaded";
 import { Dialog } from "../../../ui/Modal";
 import { Notice } from "../../../ui/Notice";
 import { Card, Toolbar } from "../../../ui/Page";
+import { EmailDialog } from "./EmailDialog";
 
 export function Profile({ user }: { user: Me }): ReactNode {
   const [edited, setEdited] = useSearchParam("edit");
@@ -27,10 +28,12 @@ export function Profile({ user }: { user: Me }): ReactNode {
       </Facts>
       <Toolbar>
         <ButtonLink link={searchLink({ edit: "name" })}>Change name</ButtonLink>
+        <ButtonLink link={searchLink({ edit: "email" })}>Change email</ButtonLink>
         <ButtonLink link={searchLink({ edit: "password" })}>
           {user.has_password ? "Change password" : "Set a password"}
         </ButtonLink>
       </Toolbar>
+      {edited === "email" && <EmailDialog user={user} onClose={close} />}
       {edited === "name" && <NameDialog user={user} onClose={close} />}
       {edited === "password" && user.has_password && <PasswordDialog user={user} onClose={close} />}
       {edited === "password" && !user.has_password && <FirstPasswordDialog user={user} onClose={close} />}

@@ -6,6 +6,7 @@ import { visible } from "../../../format/text";
 import { Email } from "../../../parts/people/Email";
 import { useIsCaller } from "../../../parts/people/isCaller";
 import { PLATFORM_ROLES } from "../../../parts/people/roles";
+import { SecondFactorState } from "../../../parts/second-factor/SecondFactorState";
 import { Status } from "../../../ui/Badge";
 import { ButtonLink } from "../../../ui/Button";
 import { ConfirmButton } from "../../../ui/ConfirmButton";
@@ -20,6 +21,7 @@ import { Notice } from "../../../ui/Notice";
 import { Toolbar } from "../../../ui/Page";
 import { Time } from "../../../ui/Time";
 import { WriteButton } from "../../../ui/WriteButton";
+import { DeleteUserButton, ResetTwoFactorButton } from "./removals";
 import { UserLinks } from "./UserLinks";
 
 export function UserState({ user }: { user: User }): ReactNode {
@@ -42,6 +44,9 @@ export function UserPanel({ id, onClose }: { id: string; onClose: () => void }):
                 <UserState user={user} />
               </Fact>
               <Fact name="Password">{user.has_password ? "Set" : <None />}</Fact>
+              <Fact name="Two-factor">
+                <SecondFactorState of={user} />
+              </Fact>
               <Fact name="Created">
                 <Time at={user.created_at} />
               </Fact>
@@ -58,6 +63,8 @@ export function UserPanel({ id, onClose }: { id: string; onClose: () => void }):
                 See what they did
               </ButtonLink>
               <BlockButton user={user} />
+              {user.has_second_factor && <ResetTwoFactorButton user={user} />}
+              <DeleteUserButton user={user} onDone={onClose} />
             </Toolbar>
             {/* Blocking changes the ETag too, so the form begins anew with each change of the user. */}
             <PlatformRoleForm key={etag} {...{ user, etag }} />
