@@ -115,9 +115,9 @@ test("an administrator suspends a tenant, resumes it, and gives it another plan,
   await dialog.getByRole("button", { name: "Move the tenant" }).click();
   await expect(page.getByRole("main").getByRole("link", { name: "Globex" })).toBeVisible();
 
-  await page.getByRole("button", { name: "Change the plan" }).click();
-  await dialog.getByRole("combobox").selectOption(plan);
-  await dialog.getByRole("button", { name: "Change the plan" }).click();
+  await page.getByRole("button", { name: "Change plan" }).click();
+  await dialog.getByRole("radio", { name: plan }).check();
+  await dialog.getByRole("button", { name: "Confirm change" }).click();
   await expect(page.getByText(`${plan}, version 2`)).toBeVisible();
   await page.getByRole("button", { name: "Change the version" }).click();
   await dialog.getByRole("combobox").selectOption("Version 1");

@@ -2,11 +2,13 @@ import type { ReactNode } from "react";
 import { useTenant } from "../api/context";
 import { ButtonLink } from "../ui/Button";
 import { Notice } from "../ui/Notice";
+import { OrganizationSuspensionBanner } from "./OrganizationSuspensionBanner";
 
 /** Says on each page of a suspended tenant why it is suspended, and where that can be ended. */
 export function SuspensionBanner(): ReactNode {
   const { status, suspended_for: cause, slug, organization } = useTenant();
   if (status !== "suspended") return null;
+  if (cause === "organization_suspended" && organization) return <OrganizationSuspensionBanner id={organization} />;
   const isForCredit = cause === "credit_limit";
   const isOfOrganization = isForCredit || cause === "organization_spend_limit";
   const isForSpend = isOfOrganization || cause === "spend_limit";

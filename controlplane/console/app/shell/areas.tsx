@@ -11,6 +11,7 @@ import { FailedScreen } from "./errors";
 import { Frame } from "./Frame";
 import { setLastTenant } from "./lastTenant";
 import { ACCOUNT_TOPICS, ORGANIZATION_TOPICS, PLATFORM_TOPICS, TENANT_TOPICS } from "./navigation";
+import { OrganizationSuspensionBanner } from "./OrganizationSuspensionBanner";
 import { SuspensionBanner } from "./SuspensionBanner";
 
 /** A spend limit or an operator can suspend a tenant at any time. */
@@ -59,6 +60,7 @@ export function OrganizationArea(): ReactNode {
         }}
         scopes={organizationScopes(caller, organization.id)}
       >
+        {organization.suspension_reason && <OrganizationSuspensionBanner id={organization.id} />}
         <Outlet />
       </Frame>
     </OrganizationContext>

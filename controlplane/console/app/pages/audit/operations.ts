@@ -13,6 +13,8 @@ export const TENANT_OPERATIONS: Operations = {
   ensure_tenant: ["Created or confirmed", "tenant"],
   patch_tenant: ["Changed", "tenant"],
   delete_tenant: ["Deleted", "tenant"],
+  suspend_organization: ["Suspended", "organization"],
+  resume_organization: ["Resumed", "organization"],
   suspend_tenant: ["Suspended", "tenant"],
   resume_tenant: ["Resumed", "tenant"],
   put_tenant_organization: ["Changed the owner of", "tenant"],

@@ -12,14 +12,15 @@ import { RUNNING_MONTH, useInvoice } from "./useInvoice";
 interface Props {
   billed: Billed;
   description: string;
+  actions?: ReactNode;
   /** Gets the invoice of the running month. */
   children: (invoice: Invoice) => ReactNode;
 }
 
-export function BillingPage({ billed, description, children }: Props): ReactNode {
+export function BillingPage({ billed, description, actions, children }: Props): ReactNode {
   const isAllowed = useHasScope("billing:read");
   return (
-    <Page title="Billing" description={description} isLive={isAllowed}>
+    <Page title="Billing" description={description} actions={actions} isLive={isAllowed}>
       {isAllowed ? (
         <Content billed={billed}>{children}</Content>
       ) : (

@@ -4,6 +4,7 @@ import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { searchLink } from "../../api/search";
 import { formatMonth, monthOf, monthsBetween } from "../../format/months";
+import { ChangePlanButton } from "../../parts/tenants/ChangePlanButton";
 import { ButtonLink } from "../../ui/Button";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Section, Toolbar } from "../../ui/Page";
@@ -18,7 +19,11 @@ export function TenantBillingPage(): ReactNode {
   const { id, organization } = useTenant();
   const billed = billedTenant(id);
   return (
-    <BillingPage billed={billed} description="What this tenant costs, by calendar month and before tax.">
+    <BillingPage
+      billed={billed}
+      actions={<ChangePlanButton />}
+      description="What this tenant costs, by calendar month and before tax."
+    >
       {(invoice) => (
         <>
           <CostAndPrices billed={billed} invoice={invoice} />

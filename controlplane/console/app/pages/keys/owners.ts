@@ -100,7 +100,7 @@ export function organizationKeys({ id, slug }: Organization): KeyOwner<TenantRol
     writeScope: "organization_api_keys:write",
     viewer: { ...TENANT_VIEWER, scopes: [...TENANT_VIEWER.scopes, "organizations:read"] },
     admin: { ...TENANT_ADMIN, scopes: [...TENANT_ADMIN.scopes, "organizations:read"] },
-    extraScopes: ["tenants:create", "tenants:delete", "billing:read", "billing:write"],
+    extraScopes: ["tenants:create", "tenants:delete", "plans:assign", "billing:read", "billing:write"],
     auditLog: { to: "/organizations/$organization/audit-log", params: { organization: slug } },
     list: (api, options) => api.listOrganizationApiKeys(id, options),
     get: (api, key, signal) => api.getOrganizationApiKey(id, key, { signal }),

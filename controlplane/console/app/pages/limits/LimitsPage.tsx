@@ -4,6 +4,7 @@ import type { Quota } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useFilter, useSearchParam } from "../../api/search";
 import { useQuotas } from "../../parts/limits/reads";
+import { ChangePlanButton } from "../../parts/tenants/ChangePlanButton";
 import { Empty } from "../../ui/Empty";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Card, Page, Section, Toolbar } from "../../ui/Page";
@@ -33,6 +34,7 @@ export function LimitsPage(): ReactNode {
     <Page
       title="Limits"
       description={`What this tenant may use. Limits come from its plan, ${plan}, unless the operator overrides them.`}
+      actions={<ChangePlanButton />}
       isLive
     >
       <Toolbar>

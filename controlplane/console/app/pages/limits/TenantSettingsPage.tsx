@@ -28,7 +28,7 @@ export function TenantSettingsPage(): ReactNode {
                 </span>
               </SettingRow>
               <LabelsRow tenant={tenant} etag={etag} />
-              <PlanRow tenant={tenant} etag={etag} />
+              <PlanRow tenant={tenant} />
               <OrganizationRow tenant={tenant} etag={etag} />
               <DomainsRow />
             </SettingRows>

@@ -99,7 +99,7 @@ function OrganizationAllowance({ organization: { id, slug } }: { organization: O
             <Facts>
               <Fact name="Tenants">{formatLimit(data.tenants, "tenants")}</Fact>
               <Fact name="Members">{formatLimit(data.members, "members")}</Fact>
-              <Fact name="Plans for new tenants">{data.plans.join(", ") || undefined}</Fact>
+              <Fact name="Available plans">{data.plans.join(", ") || undefined}</Fact>
             </Facts>
           )}
         </Loaded>

@@ -4,6 +4,7 @@ import type { Organization } from "tessera-sdk";
 import { useList } from "../../api/list";
 import { searchLink, useFilter, useSearchParam } from "../../api/search";
 import { visible } from "../../format/text";
+import { Status } from "../../ui/Badge";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
 import { Mono } from "../../ui/Mono";
@@ -18,6 +19,12 @@ import { OrganizationPanel } from "./organizations/OrganizationPanel";
 const COLUMNS: readonly Column<Organization>[] = [
   { title: "Name", cell: ({ name }) => visible(name) },
   { title: "Short name", cell: ({ slug }) => <Mono text={slug} /> },
+  {
+    title: "Status",
+    width: "w-32",
+    cell: ({ suspension_reason }) =>
+      suspension_reason ? <Status tone="warn">Suspended</Status> : <Status tone="good">Active</Status>,
+  },
   { title: "Created", width: "w-32", from: "sm", cell: ({ created_at }) => <Time at={created_at} /> },
 ];
 

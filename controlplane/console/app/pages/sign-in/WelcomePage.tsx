@@ -5,11 +5,11 @@ import { APPLIED } from "../../api/client";
 import { useCaller } from "../../api/context";
 import { useRead } from "../../api/read";
 import { visible } from "../../format/text";
-import { sizeOfPlan } from "../../parts/tenants/plans";
+import { PlanField } from "../../parts/tenants/fields";
 import { withFreeSlug } from "../../parts/tenants/slug";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
-import { RadioField, TextField } from "../../ui/fields";
+import { TextField } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Notice } from "../../ui/Notice";
 import { Entrance } from "./Entrance";
@@ -23,11 +23,6 @@ export function WelcomePage(): ReactNode {
   const memberships = caller.kind === "user" ? caller.user.memberships : [];
   const membership = memberships.find(({ scopes }) => scopes.includes("tenants:create"));
   return membership ? <Welcome membership={membership} /> : <Navigate to="/" replace />;
-}
-
-interface Offer {
-  plan: Plan;
-  hasPrices: boolean;
 }
 
 function Welcome({ membership }: { membership: Membership }): ReactNode {
@@ -50,7 +45,7 @@ function Welcome({ membership }: { membership: Membership }): ReactNode {
       <Loaded read={read} skeleton={<Skeleton className="h-58" />}>
         {(offers) =>
           offers?.[0] ? (
-            <TenantForm {...{ membership, offers }} proposedPlan={offers[0].plan.slug} />
+            <TenantForm {...{ membership, offers }} proposedPlan={offers[0].slug} />
           ) : (
             <Notice tone="warn">Your organization may not create a tenant yet. Ask the operator to allow it.</Notice>
           )
@@ -61,7 +56,7 @@ function Welcome({ membership }: { membership: Membership }): ReactNode {
 }
 
 /** The plans to choose from, those without prices first. Gives `null` if the organization has a tenant. */
-async function readOffers(api: Tessera, organization: string, signal: AbortSignal): Promise<Offer[] | null> {
+async function readOffers(api: Tessera, organization: string, signal: AbortSignal): Promise<Plan[] | null> {
   const [tenants, { data: limits }] = await Promise.all([
     api.listTenants({ organization, limit: 1, signal }).page(),
     api.getOrganizationLimits(organization, { signal }),
@@ -69,16 +64,13 @@ async function readOffers(api: Tessera, organization: string, signal: AbortSigna
   if (tenants.data.length > 0) return null;
   if (limits.tenants === 0) return [];
   const offers = await Promise.all(
-    limits.plans.slice(0, PLANS_SHOWN_MAX).map(async (slug) => {
-      const [plan, prices] = await Promise.all([api.getPlan(slug, { signal }), api.getPlanPrices(slug, { signal })]);
-      return { plan: plan.data, hasPrices: prices.data.prices != null };
-    }),
+    limits.plans.slice(0, PLANS_SHOWN_MAX).map(async (slug) => (await api.getPlan(slug, { signal })).data),
   );
-  const rank = ({ plan, hasPrices }: Offer): number => (hasPrices ? 2 : plan.slug === "free" ? 0 : 1);
+  const rank = ({ slug, prices }: Plan): number => (prices ? 2 : slug === "free" ? 0 : 1);
   return offers.toSorted((one, other) => rank(one) - rank(other));
 }
 
-function TenantForm(props: { membership: Membership; offers: readonly Offer[]; proposedPlan: string }): ReactNode {
+function TenantForm(props: { membership: Membership; offers: readonly Plan[]; proposedPlan: string }): ReactNode {
   const { membership, offers, proposedPlan } = props;
   const navigate = useNavigate();
   const [draft, bind] = useDraft({ slug: membership.slug, plan: proposedPlan });
@@ -98,15 +90,7 @@ function TenantForm(props: { membership: Membership; offers: readonly Offer[]; p
         autoFocus
         {...bind("slug")}
       />
-      <RadioField
-        label="Plan"
-        choices={offers.map((offer) => ({ value: offer.plan.slug, label: offer.plan.slug, hint: summaryOf(offer) }))}
-        {...bind("plan")}
-      />
+      <PlanField plans={offers} {...bind("plan")} />
     </Form>
   );
-}
-
-function summaryOf({ plan, hasPrices }: Offer): string {
-  return hasPrices ? `${sizeOfPlan(plan)} Its use is billed.` : sizeOfPlan(plan);
 }

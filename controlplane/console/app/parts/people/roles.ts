@@ -16,7 +16,7 @@ export const MEMBER_ROLES: readonly Choice<MemberRole>[] = [
   {
     value: "owner",
     label: "Owner",
-    hint: "Also sets spend limits, appoints owners, and changes or deletes the organization.",
+    hint: "Also changes plans, sets spend limits, appoints owners, and changes or deletes the organization.",
   },
 ];
 

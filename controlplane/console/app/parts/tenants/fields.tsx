@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import type { Plan } from "tessera-sdk";
 import type { Binding } from "../../ui/draft";
 import { RadioField, TextField } from "../../ui/fields";
-import { sizeOfPlan } from "./plans";
+import { PlanSummary } from "./PlanSummary";
 import { SLUG_RULE } from "./slug";
 
 export function TenantNameField(binding: Binding<string> & { autoFocus?: boolean }): ReactNode {
@@ -18,7 +18,11 @@ export function TenantNameField(binding: Binding<string> & { autoFocus?: boolean
   );
 }
 
-export function PlanField({ plans, ...binding }: Binding<string> & { plans: readonly Plan[] }): ReactNode {
-  const choices = plans.map((plan) => ({ value: plan.slug, label: plan.slug, hint: sizeOfPlan(plan) }));
-  return <RadioField label="Plan" choices={choices} {...binding} />;
+export function PlanField({
+  plans,
+  label = "Plan",
+  ...binding
+}: Binding<string> & { plans: readonly Plan[]; label?: string }): ReactNode {
+  const choices = plans.map((plan) => ({ value: plan.slug, label: plan.slug, hint: <PlanSummary plan={plan} /> }));
+  return <RadioField label={label} choices={choices} {...binding} />;
 }

@@ -1,5 +1,6 @@
 import type { Plan } from "tessera-sdk";
 import { formatNumber } from "../../format/numbers";
+import { formatExactMoney } from "../money/millionths";
 
 /** "For 100 connections and 50 messages a second." */
 export function sizeOfPlan({ limits }: Plan): string {
@@ -10,7 +11,33 @@ export function sizeOfPlan({ limits }: Plan): string {
   return `For ${amount("connections")} connections and ${amount("publishes_per_second")} messages a second.`;
 }
 
+const METERED = [
+  ["messages", "Messages"],
+  ["traffic_gib", "Traffic in GiB"],
+  ["connection_minutes", "Connection minutes"],
+  ["storage_gib_days", "Storage in GiB-days"],
+] as const;
+
+/** "€9.00 per month plus usage" */
+export function monthlyPriceOf({ prices }: Pick<Plan, "prices">): string {
+  const isMetered = usagePricesOf({ prices }).length > 0;
+  if (!prices?.base) return isMetered ? "Pay as you go" : "No charge";
+  return `${formatExactMoney(prices.base, prices.currency)} per month${isMetered ? " plus usage" : ""}`;
+}
+
+/** "Messages: 5,000 included, then €0.80 per 1,000", for each kind of usage that has a price. */
+export function usagePricesOf({ prices }: Pick<Plan, "prices">): string[] {
+  return METERED.flatMap(([item, title]) => {
+    const { included = 0, price = 0, per = 1 } = prices?.[item] ?? {};
+    if (price === 0) return [];
+    const first = included > 0 ? `${formatNumber(included)} included, then ` : "";
+    const quantity = per === 1 ? "each" : `per ${formatNumber(per)}`;
+    return [`${title}: ${first}${formatExactMoney(price, prices?.currency)} ${quantity}`];
+  });
+}
+
 /** Nobody should get a plan that costs money by overlooking the field. */
 export function proposedPlan(plans: readonly Plan[]): string {
-  return (plans.find(({ slug }) => slug === "free") ?? plans[0])?.slug ?? "";
+  const unpriced = plans.filter(({ prices }) => !prices);
+  return (plans.find(({ slug }) => slug === "free") ?? unpriced[0] ?? plans[0])?.slug ?? "";
 }

@@ -3,7 +3,7 @@ import type { Organization, OrganizationLimits, Versioned } from "tessera-sdk";
 import { useRead } from "../../../api/read";
 import { visible, visibleLines } from "../../../format/text";
 import { usePlans } from "../../../parts/limits/reads";
-import { sizeOfPlan } from "../../../parts/tenants/plans";
+import { PlanSummary } from "../../../parts/tenants/PlanSummary";
 import { ButtonLink } from "../../../ui/Button";
 import { Copyable } from "../../../ui/Copy";
 import { type Binding, useDraft } from "../../../ui/draft";
@@ -15,6 +15,7 @@ import { Loaded, Skeleton } from "../../../ui/Loaded";
 import { Panel } from "../../../ui/Modal";
 import { Section, Toolbar } from "../../../ui/Page";
 import { Time } from "../../../ui/Time";
+import { SuspensionSection } from "./SuspensionSection";
 
 export function OrganizationPanel({ slug, onClose }: { slug: string; onClose: () => void }): ReactNode {
   const read = useRead(["organization", slug], (api, signal) => api.getOrganization(slug, { signal }));
@@ -28,9 +29,9 @@ export function OrganizationPanel({ slug, onClose }: { slug: string; onClose: ()
 function OrganizationDetails({ organization }: { organization: Organization }): ReactNode {
   const { id, slug, name, billing_address, created_at } = organization;
   const params = { organization: slug };
-  // A form must begin with what is stored now, not with what another page has read.
+  // A form must begin with what is stored now, not with what another page has read. A suspension changes the ETag too.
   const limits = useRead(
-    ["getOrganizationLimits", id, "to edit"],
+    ["getOrganizationLimits", id, "to edit", organization.suspension_reason],
     (api, signal) => api.getOrganizationLimits(id, { signal }),
     { isKept: false },
   );
@@ -60,6 +61,7 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
           Invite a member
         </ButtonLink>
       </Toolbar>
+      <SuspensionSection organization={organization} />
       <Section
         title="Limits"
         description="They bind the customer, not you. A lower limit removes no tenant and no member."
@@ -105,14 +107,14 @@ function LimitsForm({ id, stored }: { id: string; stored: Versioned<Organization
 
 function AllowedPlansField({ value, onChange, pointer }: Binding<string[]>): ReactNode {
   return (
-    <FieldGroup label="Plans for new tenants" pointer={pointer}>
+    <FieldGroup label="Available plans" pointer={pointer}>
       <Loaded read={usePlans()}>
         {(plans) =>
           plans.map((plan) => (
             <Checkbox
               key={plan.slug}
               label={plan.slug}
-              hint={sizeOfPlan(plan)}
+              hint={<PlanSummary plan={plan} />}
               value={value.includes(plan.slug)}
               onChange={(isAllowed) =>
                 onChange(isAllowed ? [...value, plan.slug] : value.filter((slug) => slug !== plan.slug))

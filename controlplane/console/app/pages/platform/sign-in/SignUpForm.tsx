@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import type { SignUpSettings, Versioned } from "tessera-sdk";
 import { linesOf } from "../../../format/text";
 import { usePlans } from "../../../parts/limits/reads";
+import { PlanSummary } from "../../../parts/tenants/PlanSummary";
 import { useDraft } from "../../../ui/draft";
 import { Form } from "../../../ui/Form";
 import { Checkbox, SelectField, TextArea, TextField } from "../../../ui/fields";
@@ -15,7 +16,9 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
     mail_domains: mail_domains.join("\n"),
     sign_ups_per_day: String(sign_ups_per_day),
   });
-  const plans = usePlans().data?.map(({ slug }) => slug) ?? [plan];
+  const all = usePlans().data;
+  const chosen = all?.find(({ slug }) => slug === draft.plan);
+  const plans = all?.map(({ slug }) => slug) ?? [plan];
   const body = {
     ...draft,
     mail_domains: linesOf(draft.mail_domains.toLowerCase()),
@@ -37,7 +40,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
       <div className="grid gap-4 sm:grid-cols-2">
         <SelectField
           label="Plan"
-          hint="The only one that a new organization may choose."
+          hint={<>The only one that a new organization may choose. {chosen && <PlanSummary plan={chosen} />}</>}
           choices={plans.map((slug) => ({ value: slug, label: slug }))}
           {...bind("plan")}
         />
