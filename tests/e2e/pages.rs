@@ -22,6 +22,7 @@ const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
 const AUDIT: &str = include_str!("../../docs/audit.md");
 const USAGE: &str = include_str!("../../docs/usage.md");
 const ORGANIZATIONS: &str = include_str!("../../docs/organizations.md");
+const PLANS: &str = include_str!("../../docs/plans.md");
 const DEVICES: &str = include_str!("../../docs/devices.md");
 
 /// The line that the script prints after each step.
@@ -67,7 +68,15 @@ async fn the_commands_of_the_pages_print_what_the_pages_show() {
     let devices = DEVICES
         .replace("=8883 ", &format!("={} ", dev.ready["mqtts_port"]))
         .replace(":8084/", &format!(":{}/", dev.ready["wss_port"]));
-    for page in [README, TUTORIAL, ORGANIZATIONS, &devices, AUDIT, USAGE] {
+    for page in [
+        README,
+        TUTORIAL,
+        ORGANIZATIONS,
+        &devices,
+        AUDIT,
+        USAGE,
+        PLANS,
+    ] {
         follow(page, &sandbox.path("."), &clients).await;
     }
     dev.stop().await;

@@ -74,7 +74,7 @@ func (s *tenantSource) Read(ctx context.Context, req datasource.ReadRequest, res
 type plansSource struct{ source }
 
 func (*plansSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
-	resp.Schema.Description = "All plans."
+	resp.Schema.Description = "The plans that the API key may see."
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"limits": schema.MapAttribute{
 			Description: "For the slug of each plan, its limits by name. Null is unlimited.",
