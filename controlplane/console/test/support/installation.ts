@@ -14,25 +14,31 @@ export interface Ready {
   tenant: string;
   admin: { email: string };
   mqtt_ports: number[];
+  control_pid: number;
 }
 
-export function readReadyFile(): Ready {
-  return JSON.parse(readFileSync(process.env.TESSERA_TEST_READY_FILE ?? "", "utf8"));
+export function readReadyFile(path = process.env.TESSERA_TEST_READY_FILE ?? ""): Ready {
+  return JSON.parse(readFileSync(path, "utf8"));
 }
 
 /** Starts the one installation that all tests share, unless `TESSERA_TEST_READY_FILE` names one that runs. */
 export default async function startInstallation() {
   if (process.env.TESSERA_TEST_READY_FILE) return;
+  const { readyFile, mailFolder, stop } = await startDev("--nodes 3 --demo --mqtt-port 18860 --api-port 17860");
+  Object.assign(process.env, { TESSERA_TEST_READY_FILE: readyFile, TESSERA_TEST_MAIL: mailFolder });
+  return stop;
+}
+
+/** Starts `tessera dev` with these options, and a mail server for it. */
+export async function startDev(moreOptions: string) {
   const folder = mkdtempSync(join(tmpdir(), "tessera-console-"));
   chmodSync(folder, 0o700);
   const readyFile = join(folder, "ready.json");
   const mailFolder = join(folder, "mail");
   mkdirSync(mailFolder);
-  Object.assign(process.env, { TESSERA_TEST_READY_FILE: readyFile, TESSERA_TEST_MAIL: mailFolder });
-
   const mail = await startMailServer(mailFolder);
   // If a port is in use, dev takes the next free one.
-  const options = `--ephemeral --nodes 3 --demo --mqtt-port 18860 --api-port 17860 --smtp-url ${mail.url}`.split(" ");
+  const options = `--ephemeral ${moreOptions} --smtp-url ${mail.url}`.split(" ");
   const program = process.env.TESSERA_PROGRAM ?? "../../target/release/tessera";
   const dev = spawn(program, ["dev", ...options, "--ready-file", readyFile], {
     stdio: ["ignore", "ignore", "inherit"],
@@ -43,10 +49,11 @@ export default async function startInstallation() {
     if (dev.exitCode !== null || dev.signalCode !== null) throw new Error("tessera dev has ended before it was ready");
     await pause(100);
   }
-  return async () => {
+  const stop = async () => {
     dev.kill();
     await exited;
     mail.close();
     rmSync(folder, { recursive: true });
   };
+  return { readyFile, mailFolder, stop };
 }

@@ -28,12 +28,15 @@ export async function startMailServer(folder: string) {
 }
 
 /** Waits for a mail with a link to the console, and returns that link without its origin. */
-export async function mailedLink(recipient: string) {
-  const folder = process.env.TESSERA_TEST_MAIL ?? "";
+export async function mailedLink(
+  recipient: string,
+  folder = process.env.TESSERA_TEST_MAIL ?? "",
+  pattern = /\/console\/link#\S+/,
+) {
   const find = () =>
     readdirSync(folder)
       .filter((name) => name.startsWith(`${recipient} `))
-      .map((name) => /\/console\/link#\S+/.exec(readFileSync(join(folder, name), "utf8"))?.[0])
+      .map((name) => pattern.exec(readFileSync(join(folder, name), "utf8"))?.[0])
       .find((link) => link !== undefined);
   await expect.poll(find, { message: `a mail to ${recipient}`, intervals: [100] }).toBeDefined();
   return find() ?? "";

@@ -1,0 +1,22 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { expect } from "@playwright/test";
+import type { Ready } from "./installation";
+
+/** Chooses the date of billing in an installation that no other test uses. */
+export function billingCalendar({ control_pid }: Ready) {
+  const environment = readFileSync(`/proc/${control_pid}/environ`, "utf8");
+  const url = /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment)?.[1] ?? "";
+  const sql = (text: string) => execFileSync("psql", [url, "-XAtqc", text], { encoding: "utf8" }).trim();
+  sql(readFileSync("../api/tests/api/billing/calendar.sql", "utf8"));
+
+  /** Returns when the job that closes invoices has done all that is due on this date. */
+  return async (date: string) => {
+    const job = "name = 'close_invoices'";
+    sql(`select set_billing_time('${date}Z')`);
+    sql(`update jobs set due_at = now() where ${job}`);
+    await expect
+      .poll(() => sql(`select due_at = scheduled_at + interval '60 seconds' from jobs where ${job}`))
+      .toBe("t");
+  };
+}
