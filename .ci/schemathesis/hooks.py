@@ -95,7 +95,7 @@ def make_grantable(path: str, body: dict[str, Any]) -> None:
     elif path.endswith("/limits") and body.get("plans"):
         body["plans"] = ["free"]
     elif path.endswith("/platform/sign-up"):
-        body["plan"] = "free"
+        body.update(plan="free", other_plans=["pro"])
     elif "/identity-providers/" in path:
         # No request goes there: that would take a sign-in, and none has the header `Origin`.
         body.update(issuer="https://sso.example.com", organization=None)

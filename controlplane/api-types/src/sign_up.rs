@@ -26,8 +26,11 @@ pub struct SignUp {
 pub struct SignUpSettings {
     /// Whether sign-up is open.
     pub enabled: bool,
-    /// The one plan that a new organization may choose for its tenants.
+    /// The first plan that a new organization may choose for its tenants.
     pub plan: String,
+    /// The other plans that it may choose, or change to.
+    #[serde(default)]
+    pub other_plans: Vec<String>,
     /// The domains that mail addresses may have. If there is none, every domain is allowed.
     pub mail_domains: Vec<String>,
     /// The most sign-ups in 24 hours.
@@ -47,10 +50,14 @@ pub struct SignUpSettings {
 pub struct SignUpSettingsPut {
     /// Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization.
     pub enabled: bool,
-    /// The one plan that a new organization may choose for its tenants; `free` unless given.
+    /// The first plan that a new organization may choose for its tenants; `free` unless given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<PlanName>)]
     pub plan: Option<String>,
+    /// The other plans that it may choose, or change to. Organizations that exist keep their own list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<PlanName>, max_items = 19)]
+    pub other_plans: Vec<String>,
     /// The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<MailDomain>, max_items = 100)]

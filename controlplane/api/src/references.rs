@@ -1,6 +1,7 @@
 //! Finds the organization or plan that a request's body names. An unknown one is a violation of that member.
 
 use tessera_domain::Violation;
+use tessera_domain::text::check_plan;
 use tessera_store::Tx;
 use tessera_tenancy::{OrganizationId, PlanSlug};
 
@@ -41,4 +42,26 @@ pub(crate) async fn known_plan(
             Err(Violation::new(pointer, "unknown_plan", detail).into())
         }
     }
+}
+
+/// The plans of the list at `list`, in the order given, and each once.
+pub(crate) async fn known_plans(
+    tx: &mut Tx,
+    list: &str,
+    names: &[String],
+    max: usize,
+) -> Result<Vec<PlanSlug>, ApiError> {
+    if names.len() > max {
+        let detail = format!("must have at most {max} plans, has {}", names.len());
+        return Err(Violation::new(list, "too_long", detail).into());
+    }
+    let mut plans = Vec::new();
+    for (at, name) in names.iter().enumerate() {
+        let pointer = format!("{list}/{at}");
+        let plan = known_plan(tx, &pointer, check_plan(&pointer, name)?).await?;
+        if !plans.contains(&plan) {
+            plans.push(plan);
+        }
+    }
+    Ok(plans)
 }

@@ -100,7 +100,7 @@ pub(crate) async fn create_organization(
     name: &str,
 ) -> Result<(), ApiError> {
     let limits = OrganizationLimits {
-        plans: vec![rules.plan],
+        plans: rules.plans(),
         ..OrganizationLimits::default()
     };
     let organization = insert_with_free_slug(tx, name, limits).await?;

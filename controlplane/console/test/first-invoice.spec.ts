@@ -31,7 +31,7 @@ async function openForBusiness(platform: Tessera) {
   await platform.createPlanVersion("business", pricesOf(90, 0.25));
   await platform.putSeller({ name: "Example Cloud Ltd" });
   await platform.putSecondFactorSettings({ required_for_members: true, required_for_staff: false });
-  await platform.putSignUpSettings({ enabled: true, plan: "starter" });
+  await platform.putSignUpSettings({ enabled: true, plan: "starter", other_plans: ["business"] });
 }
 
 test("a stranger signs up with a second factor, upgrades in mid-month, and gets the right invoice", async ({
@@ -66,7 +66,6 @@ test("a stranger signs up with a second factor, upgrades in mid-month, and gets 
   await expect.poll(charged).toBe(3);
 
   await setDate("2100-04-16");
-  await platform.putOrganizationLimits("initech", { plans: ["starter", "business"] });
   await page.goto("/console/tenants/initech/billing");
   await page.getByRole("button", { name: "Change plan" }).click();
   const panel = page.getByRole("dialog", { name: "Change plan" });

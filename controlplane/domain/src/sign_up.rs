@@ -13,6 +13,8 @@ pub const PLAN_DEFAULT: &str = "free";
 pub const SIGN_UPS_PER_DAY_DEFAULT: u32 = 100;
 /// The largest such number.
 pub const SIGN_UPS_PER_DAY_MAX: u32 = 1_000;
+/// The most plans that a new organization may choose besides the first one. The console compares 20.
+pub const OTHER_PLANS_MAX: usize = 19;
 /// The most domains that can be allowed.
 pub const MAIL_DOMAINS_MAX: usize = 100;
 /// The longest domain (RFC 1035, 2.3.4).
@@ -38,8 +40,10 @@ pub const SIGN_UPS_PER_ADDRESS: Allowance = Allowance {
 pub struct SignUpRules {
     /// Whether sign-up is open.
     pub is_enabled: bool,
-    /// The one plan that a new organization may choose.
+    /// The first plan that a new organization may choose.
     pub plan: PlanSlug,
+    /// The others.
+    pub other_plans: Vec<PlanSlug>,
     /// In lower case. If there is none, every domain is allowed.
     pub mail_domains: Vec<String>,
     /// The most sign-ups in 24 hours.
@@ -70,6 +74,12 @@ impl SignUpRules {
         } else {
             Err(SignUpRefused::Domain(domain.to_owned()))
         }
+    }
+
+    /// All plans that a new organization may choose, each once.
+    pub fn plans(&self) -> Vec<PlanSlug> {
+        let others = self.other_plans.iter().filter(|plan| **plan != self.plan);
+        [&self.plan].into_iter().chain(others).cloned().collect()
     }
 
     /// The sign-ups of the whole installation.
@@ -152,6 +162,7 @@ mod tests {
     #[test]
     fn only_the_allowed_domains_themselves_may_sign_up() {
         let mut rules = SignUpRules {
+            other_plans: Vec::new(),
             is_enabled: true,
             plan: PLAN_DEFAULT.parse().unwrap(),
             mail_domains: Vec::new(),

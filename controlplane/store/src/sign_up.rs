@@ -18,13 +18,15 @@ pub struct SignUpRow {
 impl Tx {
     /// Reads the rules.
     pub async fn sign_up_rules(&mut self) -> Result<SignUpRow, StoreError> {
-        let row = sqlx::query!("select is_enabled, plan, mail_domains, sign_ups_per_day, revision from sign_up_settings")
+        let row = sqlx::query!("select is_enabled, plan, other_plans, mail_domains, sign_ups_per_day, revision from sign_up_settings")
             .fetch_one(&mut *self.sql)
             .await?;
+        let other_plans = row.other_plans.iter().map(|plan| parsed(plan, "plan"));
         Ok(SignUpRow {
             rules: SignUpRules {
                 is_enabled: row.is_enabled,
                 plan: parsed(&row.plan, "plan")?,
+                other_plans: other_plans.collect::<Result<_, _>>()?,
                 mail_domains: row.mail_domains,
                 sign_ups_per_day: row.sign_ups_per_day.unsigned_abs(),
             },
@@ -44,13 +46,15 @@ impl Tx {
         &mut self,
         rules: &SignUpRules,
     ) -> Result<SignUpRow, StoreError> {
+        let other_plans: Vec<String> = rules.other_plans.iter().map(ToString::to_string).collect();
         self.run(sqlx::query!(
             r#"update sign_up_settings
-            set is_enabled = $1, plan = $2, mail_domains = $3, sign_ups_per_day = $4::bigint, revision = default"#,
+            set is_enabled = $1, plan = $2, mail_domains = $3, sign_ups_per_day = $4::bigint, other_plans = $5, revision = default"#,
             rules.is_enabled,
             rules.plan.as_str(),
             &rules.mail_domains,
-            i64::from(rules.sign_ups_per_day)
+            i64::from(rules.sign_ups_per_day),
+&other_plans
         ))
         .await?;
         self.sign_up_rules().await

@@ -3,10 +3,8 @@
 use axum::response::Response;
 use tessera_api_types::{OrganizationLimits, OrganizationLimitsPut};
 use tessera_domain::organization::{PLANS_MAX, check_limit};
-use tessera_domain::text::check_plan;
-use tessera_domain::{self as domain, Scope, Violation};
+use tessera_domain::{self as domain, Scope};
 use tessera_store::{OrganizationRow, Tx};
-use tessera_tenancy::PlanSlug;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::audit::Audit;
@@ -15,7 +13,7 @@ use crate::extract::{At, Body};
 use crate::handler::routes;
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
-use crate::references::known_plan;
+use crate::references::known_plans;
 use crate::resource::Resource;
 use crate::shape;
 use crate::write::{Write, WriteParams};
@@ -93,24 +91,7 @@ async fn checked(
         limits.members = check_limit("/members", members)?;
     }
     if let Some(plans) = given.plans {
-        limits.plans = known_plans(tx, &plans).await?;
+        limits.plans = known_plans(tx, "/plans", &plans, PLANS_MAX).await?;
     }
     Ok(limits)
-}
-
-/// In the order given, and each once.
-async fn known_plans(tx: &mut Tx, names: &[String]) -> Result<Vec<PlanSlug>, ApiError> {
-    if names.len() > PLANS_MAX {
-        let detail = format!("must have at most {PLANS_MAX} plans, has {}", names.len());
-        return Err(Violation::new("/plans", "too_long", detail).into());
-    }
-    let mut plans = Vec::new();
-    for (at, name) in names.iter().enumerate() {
-        let pointer = format!("/plans/{at}");
-        let plan = known_plan(tx, &pointer, check_plan(&pointer, name)?).await?;
-        if !plans.contains(&plan) {
-            plans.push(plan);
-        }
-    }
-    Ok(plans)
 }

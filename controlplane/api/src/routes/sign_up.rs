@@ -4,7 +4,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use tessera_api_types::{ErrorCode, SignUp, SignUpSettings, SignUpSettingsPut};
 use tessera_domain::sign_up::{
-    MAILS_PER_MAILBOX, PLAN_DEFAULT, SIGN_UPS_PER_DAY_DEFAULT, SignUpRules, mailbox_of,
+    MAILS_PER_MAILBOX, OTHER_PLANS_MAX, PLAN_DEFAULT, SIGN_UPS_PER_DAY_DEFAULT, SignUpRules,
+    mailbox_of,
 };
 use tessera_domain::text::check_plan;
 use tessera_domain::user::check_email;
@@ -21,7 +22,7 @@ use crate::links;
 use crate::mail::Mail;
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
-use crate::references::known_plan;
+use crate::references::{known_plan, known_plans};
 use crate::resource::Resource;
 use crate::sign_up::{admit, count_for_address, count_for_installation, is_former_member};
 use crate::visitor::Visitor;
@@ -74,14 +75,11 @@ async fn put_sign_up_settings(
     write: Write,
     body: Body<SignUpSettingsPut>,
 ) -> Result<Response, ApiError> {
-    let (rules, app, precondition) = (
-        checked(body.value)?,
-        write.app.clone(),
-        write.precondition(),
-    );
+    let (given, app, precondition) = (body.value, write.app.clone(), write.precondition());
     write
         .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
             Box::pin(async move {
+                let rules = checked(tx, given).await?;
                 let before = shown(tx.lock_sign_up_rules().await?);
                 precondition.check(before.revision)?;
                 known_plan(tx, "/plan", rules.plan.clone()).await?;
@@ -163,10 +161,11 @@ async fn check_addresses_can_be_verified(tx: &mut Tx, app: &App) -> Result<(), A
     Err(ApiError::new(ErrorCode::MailOrProviderNeeded, detail))
 }
 
-fn checked(given: SignUpSettingsPut) -> Result<SignUpRules, ApiError> {
+async fn checked(tx: &mut Tx, given: SignUpSettingsPut) -> Result<SignUpRules, ApiError> {
     let rules = SignUpRules {
         is_enabled: given.enabled,
         plan: check_plan("/plan", given.plan.as_deref().unwrap_or(PLAN_DEFAULT))?,
+        other_plans: known_plans(tx, "/other_plans", &given.other_plans, OTHER_PLANS_MAX).await?,
         mail_domains: given.mail_domains,
         sign_ups_per_day: given.sign_ups_per_day.unwrap_or(SIGN_UPS_PER_DAY_DEFAULT),
     };
@@ -182,6 +181,7 @@ fn shown(SignUpRow { rules, revision }: SignUpRow) -> SignUpSettings {
     let mut settings = SignUpSettings::default();
     settings.enabled = rules.is_enabled;
     settings.plan = rules.plan.to_string();
+    settings.other_plans = rules.other_plans.iter().map(ToString::to_string).collect();
     settings.mail_domains = rules.mail_domains;
     settings.sign_ups_per_day = rules.sign_ups_per_day;
     settings.revision = revision;

@@ -15,7 +15,7 @@ async fn a_newcomer_gets_an_account_and_an_organization_when_the_address_is_prov
     sign_up(&rig, "ada@example.com")
         .refused(403, "sign_up_closed")
         .await;
-    let open = json!({"enabled": true, "plan": "pro", "mail_domains": ["example.com"]});
+    let open = json!({"enabled": true, "plan": "pro", "other_plans": ["free", "pro"], "mail_domains": ["example.com"]});
     rig.put(SETTINGS, &open).expect(200).await;
     sign_up(&rig, "ada@other.example")
         .refused(403, "sign_up_closed")
@@ -62,7 +62,7 @@ async fn a_newcomer_gets_an_account_and_an_organization_when_the_address_is_prov
     let limits = get("limits").expect(200).await.json();
     assert_eq!(
         [&limits["tenants"], &limits["members"], &limits["plans"]],
-        [&json!(3), &json!(10), &json!(["pro"])]
+        [&json!(3), &json!(10), &json!(["pro", "free"])]
     );
     let log = get("audit-log").expect(200).await;
     assert_eq!(

@@ -2,19 +2,17 @@ import { type ReactNode, useState } from "react";
 import type { Organization, OrganizationLimits, Versioned } from "tessera-sdk";
 import { useRead } from "../../../api/read";
 import { visible, visibleLines } from "../../../format/text";
-import { usePlans } from "../../../parts/limits/reads";
-import { PlanSummary } from "../../../parts/tenants/PlanSummary";
 import { ButtonLink } from "../../../ui/Button";
 import { Copyable } from "../../../ui/Copy";
-import { type Binding, useDraft } from "../../../ui/draft";
+import { useDraft } from "../../../ui/draft";
 import { Fact, Facts } from "../../../ui/Facts";
-import { FieldGroup } from "../../../ui/Field";
 import { Form } from "../../../ui/Form";
-import { Checkbox, TextField } from "../../../ui/fields";
+import { TextField } from "../../../ui/fields";
 import { Loaded, Skeleton } from "../../../ui/Loaded";
 import { Panel } from "../../../ui/Modal";
 import { Section, Toolbar } from "../../../ui/Page";
 import { Time } from "../../../ui/Time";
+import { PlansField } from "../PlansField";
 import { SuspensionSection } from "./SuspensionSection";
 
 export function OrganizationPanel({ slug, onClose }: { slug: string; onClose: () => void }): ReactNode {
@@ -100,29 +98,7 @@ function LimitsForm({ id, stored }: { id: string; stored: Versioned<Organization
         <TextField label="Tenants at most" {...COUNT} {...bind("tenants")} />
         <TextField label="Members at most" {...COUNT} {...bind("members")} />
       </div>
-      <AllowedPlansField {...bind("plans")} />
+      <PlansField label="Available plans" {...bind("plans")} />
     </Form>
-  );
-}
-
-function AllowedPlansField({ value, onChange, pointer }: Binding<string[]>): ReactNode {
-  return (
-    <FieldGroup label="Available plans" pointer={pointer}>
-      <Loaded read={usePlans()}>
-        {(plans) =>
-          plans.map((plan) => (
-            <Checkbox
-              key={plan.slug}
-              label={plan.slug}
-              hint={<PlanSummary plan={plan} />}
-              value={value.includes(plan.slug)}
-              onChange={(isAllowed) =>
-                onChange(isAllowed ? [...value, plan.slug] : value.filter((slug) => slug !== plan.slug))
-              }
-            />
-          ))
-        }
-      </Loaded>
-    </FieldGroup>
   );
 }

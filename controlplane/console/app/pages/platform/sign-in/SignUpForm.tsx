@@ -6,13 +6,15 @@ import { PlanSummary } from "../../../parts/tenants/PlanSummary";
 import { useDraft } from "../../../ui/draft";
 import { Form } from "../../../ui/Form";
 import { Checkbox, SelectField, TextArea, TextField } from "../../../ui/fields";
+import { PlansField } from "../PlansField";
 
 export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): ReactNode {
-  const { enabled, plan, mail_domains, sign_ups_per_day } = stored.data;
+  const { enabled, plan, other_plans = [], mail_domains, sign_ups_per_day } = stored.data;
   const [ifMatch, setIfMatch] = useState(stored.etag);
   const [draft, bind] = useDraft({
     enabled,
     plan,
+    other_plans,
     mail_domains: mail_domains.join("\n"),
     sign_ups_per_day: String(sign_ups_per_day),
   });
@@ -40,7 +42,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
       <div className="grid gap-4 sm:grid-cols-2">
         <SelectField
           label="Plan"
-          hint={<>The only one that a new organization may choose. {chosen && <PlanSummary plan={chosen} />}</>}
+          hint={<>New organizations start with it. {chosen && <PlanSummary plan={chosen} />}</>}
           choices={plans.map((slug) => ({ value: slug, label: slug }))}
           {...bind("plan")}
         />
@@ -52,6 +54,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
           {...bind("sign_ups_per_day")}
         />
       </div>
+      <PlansField label="Also available to new organizations" except={draft.plan} {...bind("other_plans")} />
       <TextArea
         label="Allowed email domains"
         isOptional
