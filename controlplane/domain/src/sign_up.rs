@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use tessera_tenancy::{PlanSlug, TenantSlug, encode_hex};
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
 
 use crate::text::{Violation, check_slug};
 use crate::user::{Allowance, EmailAddress};
@@ -130,7 +132,7 @@ pub fn mailbox_of(email: &EmailAddress) -> String {
 
 /// The slugs to try for an organization of this name: first without the random suffix, then with it.
 pub fn slugs_for(name: &str, random: [u8; 4]) -> impl Iterator<Item = TenantSlug> {
-    let name = name.to_ascii_lowercase();
+    let name = without_accents(name);
     let words = name.split(|c: char| !c.is_ascii_alphanumeric());
     let joined = words
         .filter(|word| !word.is_empty())
@@ -147,6 +149,26 @@ pub fn slugs_for(name: &str, random: [u8; 4]) -> impl Iterator<Item = TenantSlug
     [stem.to_owned(), suffixed]
         .into_iter()
         .filter_map(|slug| check_slug("", &slug).ok())
+}
+
+/// The name in lower case, and its Latin letters in ASCII.
+fn without_accents(name: &str) -> String {
+    // Unicode does not decompose these.
+    const SPELLINGS: [(char, &str); 7] = [
+        ('ß', "ss"),
+        ('æ', "ae"),
+        ('œ', "oe"),
+        ('ø', "o"),
+        ('ł', "l"),
+        ('đ', "d"),
+        ('ı', "i"),
+    ];
+    let bare: String = name.nfkd().filter(|c| !is_combining_mark(*c)).collect();
+    SPELLINGS
+        .iter()
+        .fold(bare.to_lowercase(), |name, (letter, spelling)| {
+            name.replace(*letter, spelling)
+        })
 }
 
 #[cfg(test)]
@@ -203,6 +225,10 @@ mod tests {
     fn a_slug_is_made_of_the_letters_and_digits_of_the_name() {
         for (name, expected) in [
             ("Acme Corp.", &["acme-corp", "acme-corp-01020304"][..]),
+            (
+                "Müller & Größe",
+                &["muller-grosse", "muller-grosse-01020304"],
+            ),
             ("3D & Co", &["d-co", "d-co-01020304"]),
             ("Admin", &["admin-01020304"]),
             ("株式会社", &["org-01020304"]),
