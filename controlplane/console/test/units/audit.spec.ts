@@ -1,8 +1,9 @@
 import { expect, test } from "@playwright/test";
 import type { AuditEntry } from "tessera-sdk";
 import { deedOf } from "../../app/pages/audit/deeds";
-import { aroundChanges, differenceOf, type Line } from "../../app/pages/audit/difference";
+import { aroundChanges, differenceOf } from "../../app/pages/audit/difference";
 import { queryOf } from "../../app/pages/audit/filters";
+import type { Line } from "../../app/parts/difference/lines";
 
 const SIGNS = { same: " ", added: "+", removed: "-" };
 const shown = (lines: Line[]) => lines.map(({ change, text }) => SIGNS[change] + text.trim());

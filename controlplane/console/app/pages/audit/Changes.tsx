@@ -1,17 +1,11 @@
 import { type ReactNode, useMemo } from "react";
 import type { AuditEntry } from "tessera-sdk";
 import { useChangeSearch, useSearchParam } from "../../api/search";
-import { visible } from "../../format/text";
+import { ChangedLines } from "../../parts/difference/ChangedLines";
 import { Notice } from "../../ui/Notice";
 import { Section } from "../../ui/Page";
 import { Segments } from "../../ui/Segments";
-import { aroundChanges, differenceOf, type Line } from "./difference";
-
-const LOOKS = {
-  same: { Tag: "span", sign: "", said: "", colors: "text-muted" },
-  added: { Tag: "ins", sign: "+", said: "Added: ", colors: "bg-good-soft text-good" },
-  removed: { Tag: "del", sign: "−", said: "Removed: ", colors: "bg-bad-soft text-bad" },
-} as const;
+import { aroundChanges, differenceOf } from "./difference";
 
 const EXTENTS = [
   { value: "", label: "Changes" },
@@ -27,7 +21,7 @@ export function Changes({ entry: { before, after } }: { entry: AuditEntry }): Re
   if (!before || !after) {
     return (
       <Section title={after ? "After" : "Before"}>
-        <Lines lines={lines} />
+        <ChangedLines lines={lines} />
       </Section>
     );
   }
@@ -39,40 +33,10 @@ export function Changes({ entry: { before, after } }: { entry: AuditEntry }): Re
       actions={<Segments label="Lines to show" choices={EXTENTS} value={extent} onChange={choose} />}
     >
       {shown.length > 0 ? (
-        <Lines lines={shown} />
+        <ChangedLines lines={shown} />
       ) : (
         <Notice>No value differs. Secrets are never recorded, so a new secret does not show here.</Notice>
       )}
     </Section>
-  );
-}
-
-function Lines({ lines }: { lines: readonly Line[] }): ReactNode {
-  return (
-    <div className="mono overflow-hidden rounded-lg border bg-canvas py-1.5">
-      {lines.map((line, position) => (
-        <div key={line.index}>
-          {line.index - 1 > (lines[position - 1]?.index ?? -1) && (
-            <div aria-hidden className="pl-7 text-muted">
-              …
-            </div>
-          )}
-          <ChangedLine line={line} />
-        </div>
-      ))}
-    </div>
-  );
-}
-
-function ChangedLine({ line: { change, text } }: { line: Line }): ReactNode {
-  const { Tag, sign, said, colors } = LOOKS[change];
-  return (
-    <div className={`relative flex pr-3 ${colors}`}>
-      <span aria-hidden className="w-7 shrink-0 select-none text-center">
-        {sign}
-      </span>
-      <span className="sr-only">{said}</span>
-      <Tag className="min-w-0 whitespace-pre-wrap no-underline wrap-anywhere">{visible(text)}</Tag>
-    </div>
   );
 }

@@ -1,8 +1,8 @@
 import { type KeyboardEvent, type ReactNode, useState } from "react";
-import { wayTo } from "./levels";
+import { wayTo } from "../../parts/mqtt/topics";
+import { type TreeRowState, treeMove } from "../../parts/tree/treeKeys";
 import { TreeLevels } from "./TreeLevels";
 import { type Tree, TreeContext } from "./TreeRow";
-import { type TreeRowState, treeMove } from "./treeKeys";
 
 interface Props {
   selected: string | undefined;

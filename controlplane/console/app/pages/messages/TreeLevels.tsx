@@ -1,13 +1,12 @@
-import { ChevronRight, Ellipsis, Pin } from "lucide-react";
+import { Ellipsis, Pin } from "lucide-react";
 import { type MouseEvent, type ReactNode, useState } from "react";
 import type { RetainedLevel } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { describeFailure } from "../../api/failure";
 import { useChangeSearch } from "../../api/search";
-import { None } from "../../ui/Facts";
-import { Mono } from "../../ui/Mono";
+import { isOnArrow, LevelName, rowId, TreeArrow } from "../../parts/tree/TreeItem";
 import { useLevel, useLevels } from "./levels";
-import { rowId, TreeRow, useTree } from "./TreeRow";
+import { TreeRow, useTree } from "./TreeRow";
 
 /** After so many pages of one level, the list takes over, which shows one page at a time. */
 const PAGES_MAX = 10;
@@ -79,10 +78,9 @@ function Level({ level, depth }: { level: RetainedLevel; depth: number }): React
   const id = rowId("topic", topic);
   const isOpen = has_children && tree.open.has(topic);
   const isSelected = tree.way.at(-1) === topic;
-  const click = ({ target }: MouseEvent): void => {
+  const click = (event: MouseEvent): void => {
     tree.activate(id);
-    const isOnArrow = target instanceof Element && target.closest("[data-arrow]") !== null;
-    if (has_children && (isOnArrow || isSelected)) tree.toggle(topic);
+    if (has_children && (isOnArrow(event) || isSelected)) tree.toggle(topic);
     else tree.select(topic);
   };
   return (
@@ -96,10 +94,10 @@ function Level({ level, depth }: { level: RetainedLevel; depth: number }): React
         aria-description={has_message ? "Has a retained message" : undefined}
         onClick={click}
       >
-        <span data-arrow className="grid size-7 shrink-0 place-items-center text-muted">
-          {has_children && <ChevronRight className={`size-4 ${isOpen ? "rotate-90" : ""}`} />}
+        <TreeArrow isOpen={has_children ? isOpen : undefined} />
+        <span className="max-w-60 truncate">
+          <LevelName name={name} />
         </span>
-        <span className="max-w-60 truncate">{name === "" ? <None>(empty level)</None> : <Mono text={name} />}</span>
         {has_message && <Pin className="ml-2 size-3 shrink-0 text-muted" />}
       </TreeRow>
       {isOpen && <TreeLevels prefix={`${topic}/`} depth={depth + 1} />}

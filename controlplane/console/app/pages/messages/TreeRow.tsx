@@ -1,6 +1,5 @@
 import { type ComponentProps, createContext, type ReactNode, useContext } from "react";
-
-const INDENT_REM = 1;
+import { TreeItem } from "../../parts/tree/TreeItem";
 
 /** What all rows of the topic tree share. */
 export interface Tree {
@@ -22,20 +21,7 @@ export function useTree(): Tree {
   return tree;
 }
 
-export function rowId(kind: "topic" | "note", topic: string): string {
-  return `tree-${kind}-${encodeURIComponent(topic)}`;
-}
-
 export function TreeRow({ depth, ...row }: ComponentProps<"div"> & { id: string; depth: number }): ReactNode {
   const isActive = useTree().activeId === row.id;
-  return (
-    // biome-ignore lint/a11y/useFocusableInteractive: the tree has the focus, and names its active row
-    <div
-      role="treeitem"
-      aria-level={depth + 1}
-      className={`flex h-8 w-max min-w-full cursor-pointer select-none items-center rounded-md pr-2 -outline-offset-2 outline-accent hover:bg-canvas aria-selected:bg-accent-soft aria-selected:text-accent ${isActive ? "group-focus-visible/tree:outline-2" : ""}`}
-      style={{ paddingLeft: `${depth * INDENT_REM}rem` }}
-      {...row}
-    />
-  );
+  return <TreeItem depth={depth} isActive={isActive} className="w-max" {...row} />;
 }

@@ -29,8 +29,3 @@ export function useLevel(tenant: string, topic: string): Read<RetainedLevel | nu
     };
   });
 }
-
-/** The topics on the way to one, and itself: `a`, `a/b` and `a/b/c` for `a/b/c`. */
-export function wayTo(topic: string): string[] {
-  return topic.split("/").map((_level, index, levels) => levels.slice(0, index + 1).join("/"));
-}

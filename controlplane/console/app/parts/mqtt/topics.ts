@@ -1,6 +1,10 @@
 /** What stands before the filter of a shared subscription. */
 const SHARED = /^\$(?:o?share\/[^/]+|queue)\//;
 
+export function isShared(filter: string): boolean {
+  return SHARED.test(filter);
+}
+
 export function hasWildcard(text: string): boolean {
   return /[+#]/.test(text);
 }
@@ -33,4 +37,9 @@ export function matches(filter: readonly string[], topic: readonly string[]): bo
     if (index >= topic.length || (level !== "+" && level !== topic[index])) return false;
   }
   return filter.length === topic.length;
+}
+
+/** The topics on the way to one, and itself: `a`, `a/b` and `a/b/c` for `a/b/c`. */
+export function wayTo(topic: string): string[] {
+  return topic.split("/").map((_level, index, levels) => levels.slice(0, index + 1).join("/"));
 }
