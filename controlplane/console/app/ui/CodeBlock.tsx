@@ -8,10 +8,12 @@ interface Props {
   what: string;
   /** Long lines wrap instead of scrolling. */
   wraps?: boolean;
+  /** The same text with syntax colours. */
+  children?: ReactNode;
 }
 
 /** Code, JSON or a payload, with a button that copies it. */
-export function CodeBlock({ text, what, wraps = false }: Props): ReactNode {
+export function CodeBlock({ text, what, wraps = false, children }: Props): ReactNode {
   return (
     <div className="relative min-w-0 rounded-lg border bg-canvas">
       <pre
@@ -19,7 +21,7 @@ export function CodeBlock({ text, what, wraps = false }: Props): ReactNode {
         tabIndex={0}
         className={`mono max-h-112 overflow-auto rounded-lg p-3 pr-10 ${wraps ? "whitespace-pre-wrap wrap-anywhere" : ""}`}
       >
-        {visibleLines(text)}
+        {children ?? visibleLines(text)}
       </pre>
       <div className="absolute top-2 right-2 flex rounded-md bg-canvas">
         <CopyButton text={text} what={what} />

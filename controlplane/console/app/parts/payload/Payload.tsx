@@ -5,6 +5,7 @@ import { CodeBlock } from "../../ui/CodeBlock";
 import { None } from "../../ui/Facts";
 import { Mono } from "../../ui/Mono";
 import { Segments } from "../../ui/Segments";
+import { ColoredJson } from "./ColoredJson";
 import { lineOf, type View, viewsOf } from "./views";
 
 interface LineProps {
@@ -47,7 +48,9 @@ export function Payload({ bytes, size = bytes.length, contentType, action }: Pro
         </p>
         {action}
       </div>
-      <CodeBlock text={view.text} what="the payload" wraps={view.format !== "Hex"} />
+      <CodeBlock text={view.text} what="the payload" wraps={view.format !== "Hex"}>
+        {view.format === "JSON" ? <ColoredJson json={view.text} /> : undefined}
+      </CodeBlock>
       {view.bytes < size && (
         <p className="text-muted text-xs">
           This is the first {formatBytes(view.bytes)} of {formatBytes(size)}.

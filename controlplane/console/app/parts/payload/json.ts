@@ -1,6 +1,9 @@
 /** A string, an empty object or array, a punctuation mark, or a number or literal. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
 
+/** A string, a number or literal, or all that stands between two of them. */
+const PIECE = /("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:]+)|[\s{}[\],:]+/g;
+
 /** Deeper levels are not indented further, or the result would grow with the square of the text. */
 const INDENTS_MAX = 20;
 
@@ -39,4 +42,18 @@ function isObjectOrArray(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+export interface JsonPiece {
+  start: number;
+  text: string;
+  kind: "name" | "string" | "literal" | "punctuation";
+}
+
+/** Splits the result of `indentJson` into pieces that together are the same text. */
+export function jsonPieces(json: string): JsonPiece[] {
+  return Array.from(json.matchAll(PIECE), ({ 0: text, 1: quoted, 2: literal, index: start }) => {
+    if (quoted) return { start, text, kind: json[start + text.length] === ":" ? "name" : "string" };
+    return { start, text, kind: literal ? "literal" : "punctuation" };
+  });
 }

@@ -2,7 +2,7 @@ import { hexDump, hexOf, printableOf, utf8Of } from "./bytes";
 import { indentJson } from "./json";
 
 /** More than this would make the page slow, and nobody would read it. */
-const TEXT_BYTES_MAX = 64 * 1024;
+export const TEXT_BYTES_MAX = 64 * 1024;
 const HEX_BYTES_MAX = 8 * 1024;
 const LINE_TEXT_BYTES_MAX = 200;
 const LINE_HEX_BYTES_MAX = 48;
