@@ -185,3 +185,26 @@ test("a burst of 5,000 messages is counted whole, and the last 1,000 are kept", 
   await click("Clear");
   await expect(page.getByText("No messages yet")).toBeVisible();
 });
+
+test("an idle workbench names the next step, pings within a minute, and notices silence", async ({
+  page,
+  customer,
+}) => {
+  const { status, subscription, click, subscribe } = workbenchOf(page);
+  const PINGRESP = 0xd0;
+  let swallowed = 0;
+  await page.routeWebSocket(/mqtt/, (socket) => {
+    socket.connectToServer().onMessage((frame) => (frame[0] === PINGRESP ? swallowed++ : socket.send(frame)));
+  });
+  await page.clock.install();
+  await page.goto(customer.path("workbench"));
+  await click("Connect");
+  await expect(page.getByText(/^Subscribe to a topic filter/)).toBeVisible();
+  await subscribe("up/#");
+  await expect(subscription("up/#")).toContainText("0 messages");
+  await expect(page.getByText("Waiting for messages")).toBeVisible();
+  await page.clock.fastForward(30_000);
+  await expect.poll(() => swallowed).toBeGreaterThan(0);
+  await page.clock.fastForward(30_000);
+  await expect(status).toContainText("It has reconnected");
+});

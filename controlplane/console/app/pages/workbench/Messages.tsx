@@ -64,7 +64,7 @@ function LiveMessages({ workbench, ...list }: LiveProps): ReactNode {
       </Empty>
     ) : (
       <Empty icon={Inbox} title="No messages yet">
-        Connect, and subscribe to a topic filter. The last {formatNumber(ENTRIES_MAX)} messages are kept here, up to{" "}
+        <NextStep workbench={workbench} /> The last {formatNumber(ENTRIES_MAX)} messages are kept here, up to{" "}
         {formatBytes(BYTES_MAX)}.
       </Empty>
     );
@@ -81,6 +81,13 @@ function LiveMessages({ workbench, ...list }: LiveProps): ReactNode {
       <MessageList key={`${clears} ${list.query}`} entries={entries} empty={empty} {...list} />
     </div>
   );
+}
+
+function NextStep({ workbench }: { workbench: Workbench }): ReactNode {
+  const isClosed = useStore(workbench.connection.state).kind === "closed";
+  const hasSubscription = useStore(workbench.subscriptions.list).some(({ answer }) => !(answer && "refusal" in answer));
+  if (isClosed) return hasSubscription ? "Connect to receive messages." : "Connect, then subscribe to a topic filter.";
+  return hasSubscription ? "Waiting for messages on your subscriptions." : "Subscribe to a topic filter.";
 }
 
 function Figure({ value, unit }: { value: number; unit: string }): ReactNode {

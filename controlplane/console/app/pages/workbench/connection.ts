@@ -6,7 +6,7 @@ import { connectMqtt } from "../../parts/mqtt/connect";
 import { MqttRefusal } from "../../parts/mqtt/reasons";
 import type { Identity, Lease } from "./logins";
 
-/** Browsers run the timers of a hidden tab only once a minute. With less, its pings would come too late. */
+/** The heartbeat pings far more often. This leaves room for a browser that delays the timers of a hidden tab. */
 const KEEP_ALIVE_SECONDS = 180;
 
 const RETRY_MS_MIN = 500;

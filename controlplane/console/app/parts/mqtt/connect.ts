@@ -1,5 +1,6 @@
 import type { IClientOptions, MqttClient } from "mqtt";
 import { type Endpoint, type Login, mqttOptions } from "tessera-sdk";
+import { startHeartbeat } from "./heartbeat";
 import { isFailure, MqttRefusal } from "./reasons";
 
 const CONNECT_TIMEOUT_MS = 20_000;
@@ -43,6 +44,7 @@ export async function connectMqtt(
       writeCache: false,
       ...options,
     });
+    client.on("connect", () => startHeartbeat(client));
     prepare?.(client, endpoint);
     const failure = await failureToConnect(client);
     if (!failure) return client;
