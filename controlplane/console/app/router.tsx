@@ -63,6 +63,7 @@ const tenantPages = tenant.addChildren([
   page(tenant, "refusals", lazy(load.access, "RefusalsPage")),
   page(tenant, "retained", lazy(load.messages, "RetainedPage")),
   page(tenant, "receivers", lazy(load.messages, "ReceiversPage")),
+  page(tenant, "explorer", lazy(load.workbench, "ExplorerPage")),
   page(tenant, "workbench", lazy(load.workbench, "WorkbenchPage")),
   page(tenant, "events", lazy(load.events, "EventsPage")),
   page(tenant, "webhooks", lazy(load.events, "WebhooksPage")),

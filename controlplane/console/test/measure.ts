@@ -1,12 +1,13 @@
-// Measures the figures of docs/console.md: npm run measure
+// Measures the figures of docs/console.md and docs/topic-explorer.md: npm run measure
 import { once } from "node:events";
-import { connect as connectTcp } from "node:net";
+import { connect as connectTcp, type Socket } from "node:net";
 import type { Locator, Page } from "@playwright/test";
 import { expectLoaded } from "./support/checks";
 import { expect, test } from "./support/fixtures";
 
 const TENANTS = 20_000;
 const CLIENTS = 50_000;
+const TOPICS = 10_000;
 const MESSAGES_PER_SECOND = 5_000;
 const SECONDS = 10;
 
@@ -57,16 +58,8 @@ async function timeList(page: Page, what: string, path: string, search: string, 
   await time(`${what}, search`, () => page.getByRole("searchbox", { name: search }).fill(nameOf(19_999)), row(19_999));
 }
 
-test("the workbench at a high rate", async ({ page, platform, ready, signInAs }) => {
-  await platform.createTenant({ slug: "rate", plan: "enterprise" });
-  const { secret = "" } = (await platform.createCredential("rate", { username: "m" }, { wait: "applied" })).data;
-  const device = await logIn(ready.mqtt_ports[0] ?? 0, "rate.m", secret, "meter");
-  await signInAs("platform-admin");
-  await page.goto("/console/tenants/rate/workbench");
-  await page.getByRole("button", { name: "Connect", exact: true }).click();
-  await page.getByRole("button", { name: "Subscribe", exact: true }).click();
-  await expect(page.getByText("QoS 0 · 0 messages")).toBeVisible();
-  await expectLoaded(page);
+/** @param counted The word that follows the page's count of messages. */
+async function measureFlood(page: Page, device: Socket, topicOf: (number: number) => string, counted: string) {
   const longTasks = await page.evaluateHandle(() => {
     const durations: number[] = [];
     const observer = new PerformanceObserver((list) => durations.push(...list.getEntries().map((one) => one.duration)));
@@ -82,15 +75,41 @@ test("the workbench at a high rate", async ({ page, platform, ready, signInAs })
   for (let sent = 0; sent < total; ) {
     await new Promise((next) => setTimeout(next, 2));
     const due = Math.min(total, ((performance.now() - start) * MESSAGES_PER_SECOND) / 1000);
-    for (; sent < due; sent++) device.write(packet(0x30, prefixed(`meters/${sent % 200}`), `{"sequence":${sent}}`));
+    for (; sent < due; sent++) device.write(packet(0x30, prefixed(topicOf(sent)), `{"sequence":${sent}}`));
   }
   await time(
     `all ${total} messages shown after the last`,
     async () => {},
-    page.getByText(`${total.toLocaleString("en")} received`),
+    page.getByText(`${total.toLocaleString("en")} ${counted}`),
   );
   report(`main thread busy: ${Math.round((100 * ((await busySeconds()) - before)) / SECONDS)} %`);
   report(`tasks of more than 50 ms: [${await longTasks.jsonValue()}]`);
+}
+
+test("the workbench at a high rate", async ({ page, platform, ready, signInAs }) => {
+  await platform.createTenant({ slug: "rate", plan: "enterprise" });
+  const { secret = "" } = (await platform.createCredential("rate", { username: "m" }, { wait: "applied" })).data;
+  const device = await logIn(ready.mqtt_ports[0] ?? 0, "rate.m", secret, "meter");
+  await signInAs("platform-admin");
+  await page.goto("/console/tenants/rate/workbench");
+  await page.getByRole("button", { name: "Connect", exact: true }).click();
+  await page.getByRole("button", { name: "Subscribe", exact: true }).click();
+  await expect(page.getByText("QoS 0 · 0 messages")).toBeVisible();
+  await expectLoaded(page);
+  await measureFlood(page, device, (number) => `meters/${number % 200}`, "received");
+  device.destroy();
+});
+
+test("the explorer with many topics at a high rate", async ({ page, platform, ready, signInAs }) => {
+  await platform.createTenant({ slug: "tree", plan: "enterprise" });
+  const { secret = "" } = (await platform.createCredential("tree", { username: "m" }, { wait: "applied" })).data;
+  const device = await logIn(ready.mqtt_ports[0] ?? 0, "tree.m", secret, "meter");
+  await signInAs("platform-admin");
+  await page.goto("/console/tenants/tree/explorer?topic=meters/0/state");
+  await expect(page.getByRole("status", { name: "Connection" })).toContainText("Live");
+  await page.getByRole("button", { name: "Expand all" }).click();
+  await measureFlood(page, device, (number) => `meters/${number % TOPICS}/state`, "messages");
+  await time("search", () => page.getByRole("searchbox").fill("/7777/"), page.getByText("7777", { exact: true }));
   device.destroy();
 });
 

@@ -1,1 +1,2 @@
+export { ExplorerPage } from "./workbench/explorer/ExplorerPage";
 export { WorkbenchPage } from "./workbench/WorkbenchPage";

@@ -6,6 +6,7 @@ import { visible } from "../format/text";
 import { UnmetRequirements } from "../parts/people/UnmetRequirements";
 import { Button } from "../ui/Button";
 import { Modal } from "../ui/Modal";
+import { BackgroundBar } from "./BackgroundBar";
 import { type Area, allowedTopics } from "./navigation";
 import { Palette } from "./Palette";
 import { Sidebar } from "./Sidebar";
@@ -61,6 +62,7 @@ export function Frame({ area: wholeArea, scopes, organization, children }: Props
         <Button variant="quiet" icon={Search} aria-label="Go to" onClick={sidebar.onSearch} />
       </header>
       <main ref={main} tabIndex={-1} className="outline-none lg:ml-60">
+        <BackgroundBar />
         <UnmetRequirements className="mx-auto w-full max-w-6xl px-4 pt-6 sm:px-8" />
         {children}
       </main>

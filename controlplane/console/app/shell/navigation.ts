@@ -10,6 +10,7 @@ import {
   Gauge,
   KeyRound,
   LayoutDashboard,
+  ListTree,
   type LucideIcon,
   MessagesSquare,
   Paintbrush,
@@ -96,6 +97,7 @@ export const TENANT_TOPICS: readonly Topic[] = [
       { title: "Trace", to: "/tenants/$tenant/trace", needs: "messages:read" },
     ],
   },
+  single("Topic explorer", ListTree, "/tenants/$tenant/explorer", "tokens:write"),
   single("Workbench", FlaskConical, "/tenants/$tenant/workbench"),
   {
     title: "Events",

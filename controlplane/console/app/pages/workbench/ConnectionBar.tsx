@@ -3,43 +3,24 @@ import type { ReactNode } from "react";
 import type { Endpoint } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { describeFailure } from "../../api/failure";
-import { useRead } from "../../api/read";
 import { useSearchParam } from "../../api/search";
 import { useStore } from "../../api/store";
 import { formatTimeOfDay } from "../../format/time";
-import { webSocketEndpoints } from "../../parts/mqtt/connect";
 import { MqttRefusal } from "../../parts/mqtt/reasons";
 import { Status } from "../../ui/Badge";
 import { Button, ButtonLink } from "../../ui/Button";
 import { Copyable } from "../../ui/Copy";
-import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
 import { Card, Toolbar } from "../../ui/Page";
 import type { ConnectionState } from "./connection";
 import { LoginDialog } from "./LoginDialog";
 import { tokenIdentity } from "./logins";
+import { WithEndpoints } from "./WithEndpoints";
 import type { Workbench } from "./workbench";
 
 export function ConnectionBar({ workbench }: { workbench: Workbench }): ReactNode {
-  const { id } = useTenant();
-  const read = useRead(["getEndpoints", id, "webSocket"], async (api, signal) =>
-    webSocketEndpoints((await api.getEndpoints(id, { signal })).data.data),
-  );
-  return (
-    <Loaded read={read} skeleton={<Skeleton className="h-16" />}>
-      {(endpoints) =>
-        endpoints.length > 0 ? (
-          <Controls workbench={workbench} endpoints={endpoints} />
-        ) : (
-          <Notice tone="warn" title="This page cannot reach the nodes">
-            A browser needs MQTT over WebSocket, with TLS if the console has it. The operator names such an address with{" "}
-            <Mono text="--device-url" />.
-          </Notice>
-        )
-      }
-    </Loaded>
-  );
+  return <WithEndpoints>{(endpoints) => <Controls workbench={workbench} endpoints={endpoints} />}</WithEndpoints>;
 }
 
 function Controls({ workbench, endpoints }: { workbench: Workbench; endpoints: readonly Endpoint[] }): ReactNode {
@@ -49,7 +30,8 @@ function Controls({ workbench, endpoints }: { workbench: Workbench; endpoints: r
   const mayUseTokens = useHasScope("tokens:write");
   const [login, setLogin] = useSearchParam("login");
   const isClosed = state.kind === "closed";
-  const connect = (): void => (mayUseTokens ? connection.open(endpoints, tokenIdentity(tenant.id)) : setLogin(""));
+  const connect = (): void =>
+    mayUseTokens ? connection.open(endpoints, tokenIdentity(tenant.id, "workbench")) : setLogin("");
   return (
     <div className="flex flex-col gap-3">
       <Card className="flex min-h-16 flex-wrap items-center gap-x-4 gap-y-3 py-2.5!">
@@ -134,23 +116,19 @@ function Summary({ state, mayUseTokens }: { state: ConnectionState; mayUseTokens
   );
 }
 
-function Trouble({ state }: { state: ConnectionState }): ReactNode {
+export function Trouble({ state }: { state: ConnectionState }): ReactNode {
   const { slug } = useTenant();
   if (state.kind === "open" || state.error === undefined) return null;
   const { title, detail, advice } = describeFailure(state.error);
   const text = advice ? `${title}. ${advice}` : detail;
-  if (state.kind === "opening") return <Notice tone="warn">{text} The workbench keeps trying.</Notice>;
+  if (state.kind === "opening") return <Notice tone="warn">{text} Retrying automatically.</Notice>;
   const refusals = state.error instanceof MqttRefusal && !state.wasOpen && (
     <ButtonLink isSmall link={{ to: "/tenants/$tenant/refusals", params: { tenant: slug } }}>
       See refused connections
     </ButtonLink>
   );
   return (
-    <Notice
-      tone="bad"
-      title={state.wasOpen ? "The connection has ended" : "The workbench could not connect"}
-      action={refusals}
-    >
+    <Notice tone="bad" title={state.wasOpen ? "The connection has ended" : "Could not connect"} action={refusals}>
       {text}
     </Notice>
   );

@@ -18,7 +18,7 @@ interface Props {
 
 /** "14:05:09.021" */
 export function formatInstant(at: number): string {
-  return `${formatTimeOfDay(at)}.${String(at % 1000).padStart(3, "0")}`;
+  return `${formatTimeOfDay(at)}.${String(Math.floor(at) % 1000).padStart(3, "0")}`;
 }
 
 /** One place in the list. It stays while the messages move through it. */

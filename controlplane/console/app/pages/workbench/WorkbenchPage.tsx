@@ -14,11 +14,11 @@ import { Workbench } from "./workbench";
 export function WorkbenchPage(): ReactNode {
   const { id: tenant } = useTenant();
   const [topic] = useSearchParam("topic");
-  const [workbench] = useState(() => new Workbench(initialWishes(tenant, topic)));
+  const [workbench] = useState(() => new Workbench(initialWishes("workbench", tenant, topic)));
   useEffect(() => workbench.start(), [workbench]);
   useEffect(() => {
     const { list } = workbench.subscriptions;
-    return list.subscribe(() => rememberWishes(tenant, list.get()));
+    return list.subscribe(() => rememberWishes("workbench", tenant, list.get()));
   }, [workbench, tenant]);
 
   // A message from the list replaces all that the form holds, so it gets a new key.

@@ -64,21 +64,24 @@ export class MessageLog {
 }
 
 /** About the bytes that a message has. Its properties can be as large as its payload. */
-function weightOf({ topic, payload, properties }: Message): number {
+export function weightOf({ topic, payload, properties }: Message): number {
   const { contentType = "", responseTopic = "", correlationData = "", userProperties = [] } = properties;
   const fixed = topic.length + payload.length + contentType.length + responseTopic.length + correlationData.length;
   return userProperties.reduce((sum, { name, value }) => sum + name.length + value.length, fixed);
 }
 
-/** The entries whose topic or payload has a text, in any case, or whose topic it matches as a filter. */
 export function search(entries: readonly Entry[], text: string): readonly Entry[] {
   if (text === "") return entries;
+  const isFound = messageMatcher(text);
+  return entries.filter(({ message }) => isFound(message));
+}
+
+/** Finds the messages whose topic or payload has a text, in any case, or whose topic it matches as a filter. */
+export function messageMatcher(text: string): (message: Message) => boolean {
   const filter = hasWildcard(text) && !filterFault(text) ? filterLevels(text) : undefined;
-  if (filter) return entries.filter(({ message }) => matches(filter, message.topic.split("/")));
+  if (filter) return ({ topic }) => matches(filter, topic.split("/"));
   const decoder = new TextDecoder();
   const lowered = text.toLowerCase();
   const has = (place: string): boolean => place.toLowerCase().includes(lowered);
-  return entries.filter(
-    ({ message }) => has(message.topic) || has(decoder.decode(message.payload.subarray(0, SEARCHED_BYTES_MAX))),
-  );
+  return ({ topic, payload }) => has(topic) || has(decoder.decode(payload.subarray(0, SEARCHED_BYTES_MAX)));
 }

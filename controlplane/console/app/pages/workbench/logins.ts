@@ -20,13 +20,18 @@ export interface Identity {
   lease: () => Promise<Lease>;
 }
 
+/** What the token of each tool allows. The tool's name is the user name, and begins the client identifier. */
+const ACTIONS = { workbench: ["publish", "subscribe"], explorer: ["subscribe"] } as const;
+
+export type Tool = keyof typeof ACTIONS;
+
 export function randomHex(): string {
   const [number = 0] = crypto.getRandomValues(new Uint32Array(1));
   return number.toString(16).padStart(8, "0");
 }
 
-export function newClientId(): string {
-  return `workbench-${randomHex()}`;
+export function newClientId(tool: Tool = "workbench"): string {
+  return `${tool}-${randomHex()}`;
 }
 
 export function deviceIdentity(username: string, password: string, clientId: string): Identity {
@@ -34,23 +39,23 @@ export function deviceIdentity(username: string, password: string, clientId: str
 }
 
 /** A token is used until its renewal, so that a reconnection does not depend on the API. */
-export function tokenIdentity(tenant: string): Identity {
+export function tokenIdentity(tenant: string, tool: Tool): Identity {
   let last: Required<Lease> | undefined;
   const lease = async (): Promise<Lease> => {
     if (last && Date.now() < last.renewsAt) return last;
     const renewsAt = Date.now() + RENEWED_AFTER_MS;
-    last = { login: await createToken(tenant), renewsAt };
+    last = { login: await createToken(tenant, tool), renewsAt };
     return last;
   };
-  return { clientId: newClientId(), lease };
+  return { clientId: newClientId(tool), lease };
 }
 
-async function createToken(tenant: string): Promise<Token> {
+async function createToken(tenant: string, tool: Tool): Promise<Token> {
   const { data } = await currentClient().createToken(tenant, {
-    username: "workbench",
+    username: tool,
     expires_in_seconds: TOKEN_SECONDS,
     // In a policy too, `#` leaves out topics that begin with `$`.
-    statements: [{ effect: "allow", actions: ["publish", "subscribe"], topics: ["#", "$SYS/#"] }],
+    statements: [{ effect: "allow", actions: [...ACTIONS[tool]], topics: ["#", "$SYS/#"] }],
   });
   return data;
 }

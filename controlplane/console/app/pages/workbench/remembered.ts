@@ -1,14 +1,15 @@
 import { qosOf } from "../../parts/message/message";
 import { filterFault } from "../../parts/mqtt/topics";
+import type { Tool } from "./logins";
 import { SUBSCRIPTIONS_MAX, type Wish } from "./subscriptions";
 
-function keyOf(tenant: string): string {
-  return `tessera.workbench.${tenant}`;
+function keyOf(tool: Tool, tenant: string): string {
+  return `tessera.${tool}.${tenant}`;
 }
 
-/** The subscriptions that this tab had when it last showed the workbench, and one to `topic` if that is given. */
-export function initialWishes(tenant: string, topic: string | undefined): Wish[] {
-  const qosByFilter = new Map(new URLSearchParams(stored(tenant)));
+/** The subscriptions that this tab had when it last showed the tool, and one to `topic` if that is given. */
+export function initialWishes(tool: Tool, tenant: string, topic: string | undefined): Wish[] {
+  const qosByFilter = new Map(new URLSearchParams(stored(tool, tenant)));
   if (topic !== undefined && !qosByFilter.has(topic)) qosByFilter.set(topic, "0");
   return [...qosByFilter]
     .filter(([filter]) => !filterFault(filter))
@@ -16,18 +17,18 @@ export function initialWishes(tenant: string, topic: string | undefined): Wish[]
     .slice(-SUBSCRIPTIONS_MAX);
 }
 
-export function rememberWishes(tenant: string, wishes: readonly Wish[]): void {
+export function rememberWishes(tool: Tool, tenant: string, wishes: readonly Wish[]): void {
   const text = new URLSearchParams(wishes.map(({ filter, qos }) => [filter, String(qos)])).toString();
   try {
-    sessionStorage.setItem(keyOf(tenant), text);
+    sessionStorage.setItem(keyOf(tool, tenant), text);
   } catch {
-    // The browser may forbid storage. The workbench then begins without subscriptions.
+    // The browser may forbid storage. The tool then begins without subscriptions.
   }
 }
 
-function stored(tenant: string): string {
+function stored(tool: Tool, tenant: string): string {
   try {
-    return sessionStorage.getItem(keyOf(tenant)) ?? "";
+    return sessionStorage.getItem(keyOf(tool, tenant)) ?? "";
   } catch {
     return "";
   }

@@ -45,6 +45,11 @@ export class Subscriptions {
     client?.unsubscribe(filter, () => {});
   }
 
+  /** Changes what the next connection asks for. */
+  replace(wishes: readonly Wish[]): void {
+    this.list.set(wishes.map(unanswered));
+  }
+
   /** Makes all of them on a new connection. */
   restore(client: MqttClient, wantsRetained: boolean): void {
     this.list.set(this.list.get().map(unanswered));

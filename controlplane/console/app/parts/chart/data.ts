@@ -30,12 +30,14 @@ export interface Measure {
   formatTick: (value: number) => string;
   /** The smallest round distance between two ticks that is at least this. */
   roundStep: (step: number) => number;
+  /** The ticks of an axis that follows the values. Without this, the axis begins at zero. */
+  fitTicks?: (lowest: number, highest: number) => number[];
 }
 
 const INTERVALS_MAX = 4;
 const twoDigits = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 
-function roundDecimal(step: number): number {
+export function roundDecimal(step: number): number {
   const power = 10 ** Math.floor(Math.log10(step));
   return ([1, 2, 5].find((factor) => factor * power >= step) ?? 10) * power;
 }

@@ -21,7 +21,11 @@ function themed(name: string, opacity = ""): () => string {
 export function plotOptions(look: Look, onHover: (index: number | undefined) => void): uPlot.Options {
   const { measure, seriesCount, isUtc = false } = look;
   const axis = { stroke: themed("muted"), font: "12px Geist, system-ui, sans-serif", ticks: { show: false } };
-  const ticks = (highest: number | null): number[] => ticksUpTo(highest ?? 0, measure);
+  let ticks = [0, 1];
+  const fitAxis = (_: uPlot, lowest: number | null, highest: number | null): [number, number] => {
+    ticks = measure.fitTicks?.(lowest ?? 0, highest ?? 0) ?? ticksUpTo(highest ?? 0, measure);
+    return [Math.min(...ticks), Math.max(...ticks)];
+  };
   return {
     width: 0,
     height: 0,
@@ -33,7 +37,7 @@ export function plotOptions(look: Look, onHover: (index: number | undefined) => 
     ...(isUtc && { tzDate: (at) => uPlot.tzDate(new Date(at), "Etc/UTC") }),
     scales: {
       x: { range: (_, from, to) => [from, to] },
-      y: { range: (_, __, highest) => [0, Math.max(...ticks(highest))] },
+      y: { range: fitAxis },
     },
     axes: [
       {
@@ -48,7 +52,7 @@ export function plotOptions(look: Look, onHover: (index: number | undefined) => 
         ...axis,
         size: (_, texts) => 12 + 7 * Math.max(2, ...(texts ?? []).map((text) => text.length)),
         grid: { stroke: themed("line"), width: 1 },
-        splits: (_, __, ___, highest) => ticks(highest),
+        splits: () => ticks,
         values: (_, values) => values.map(measure.formatTick),
       },
     ],
@@ -66,6 +70,8 @@ function seriesOptions({ shape }: Look, index: number): uPlot.Series {
   return {
     stroke,
     width: 1.5,
+    // The area would reach to zero, which lies above a negative line.
+    fillTo: (plot) => plot.scales.y?.min ?? 0,
     ...(index === 0 ? { fill: themed("accent", "14") } : { dash: DASHES.map((dash) => dash * devicePixelRatio) }),
     // A dot marks the newest value. It is all that there is to see of a line with one point.
     points: { show: false, size: END_DOT_PX, fill: stroke, filter: (plot) => [plot.data[0].length - 1] },
