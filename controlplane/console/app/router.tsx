@@ -52,6 +52,7 @@ const tenantPages = tenant.addChildren([
   page(tenant, "start", lazy(load.start, "StartPage")),
   page(tenant, "clients", lazy(load.clients, "ClientsPage")),
   page(tenant, "client", lazy(load.clients, "ClientPage")),
+  page(tenant, "drops", lazy(load.clients, "DropsPage")),
   page(tenant, "explain", lazy(load.clients, "ExplainPage")),
   page(tenant, "trace", lazy(load.clients, "TracePage")),
   page(tenant, "credentials", lazy(load.access, "CredentialsPage")),

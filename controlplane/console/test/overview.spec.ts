@@ -54,3 +54,56 @@ test("the platform sees which tenants cause the load", async ({ page, signInAs, 
   await page.getByRole("link", { name: ready.tenant, exact: true }).click();
   await expect(page.getByRole("img", { name: "Chart: Messages in" })).toBeVisible();
 });
+
+test("while no node responds, the last report is not shown as the present", async ({ page, customer, connect }) => {
+  const connections = page.getByRole("term").filter({ hasText: "Connections" }).locator("+ dd");
+  const banner = page.getByRole("alert").filter({ hasText: "The broker is not responding" });
+  await connect(await customer.addCredential("pump"), "pump");
+  await page.goto(customer.path());
+  await expect(connections).toHaveText("1");
+
+  // Other tests need the nodes. Without them, the API gives this answer, and goes on giving the last usage.
+  const problem = { status: 503, code: "nodes_unavailable", detail: "no node has answered", request_id: "1" };
+  await page.route(/\/v1\/tenants\/[^/]+\/(clients|explain)/, (route) => route.fulfill({ status: 503, json: problem }));
+  await expect(banner).toBeVisible();
+  await expect(connections).toHaveText("–");
+  await expect(page.getByText("1 of 10,000")).toBeHidden();
+  await page.getByRole("button", { name: "Connections as a table" }).click();
+  await expect(page.getByRole("table", { name: "Connections" }).getByRole("cell").nth(1)).toHaveText("No data");
+  await page.keyboard.press("Escape");
+  await page.getByRole("link", { name: "Limits", exact: true }).click();
+  await expect(
+    page
+      .getByRole("row", { name: /^Connections .*10,000$/ })
+      .first()
+      .getByRole("cell")
+      .nth(2),
+  ).toHaveText("–");
+  await expect(banner).toBeVisible();
+
+  await page.unrouteAll();
+  await page.goBack();
+  await expect(connections).toHaveText("1");
+  await expect(banner).toBeHidden();
+});
+
+test("denied publishes show on the overview and on their client", async ({ page, customer, platform, connect }) => {
+  const credential = { username: "camera", policy: { statements: [] } };
+  const { data: login } = await platform.createCredential(customer.tenant, credential, { wait: "applied" });
+  const camera = await connect(login, "camera");
+  await expect(camera.publishAsync("<b>video</b>", "frame", { qos: 1 })).rejects.toThrow("Not authorized");
+  const notice = page.getByRole("status").filter({ hasText: "Publishes were denied" });
+
+  await page.goto(customer.path());
+  await expect(page.getByRole("main").getByRole("heading", { level: 2 }).first()).toHaveText("Broker address");
+  await expect(notice).toContainText("from camera on <b>video</b>");
+  await notice.getByRole("link").click();
+  await page.getByRole("link", { name: "camera" }).click();
+  await expect(notice).toContainText("The policy does not allow publishing");
+  await expectAccessible(page);
+
+  await page.getByRole("link", { name: "Limits", exact: true }).click();
+  await page.getByRole("link", { name: "View recent drops" }).click();
+  await expect(page.getByRole("table", { name: "Recent drops" })).toContainText("Refused from camera");
+  await expectAccessible(page);
+});

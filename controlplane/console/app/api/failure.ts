@@ -50,6 +50,15 @@ function describeProblem({ status, problem }: ApiError): Failure {
     const advice = "Open the console at the public URL of this installation, or use an API key.";
     return { kind: "refused", title: "This does not work at this address", detail, advice };
   }
+  if (problem.code === "nodes_unavailable") {
+    return {
+      kind: "failed",
+      title: "The broker is not responding",
+      detail: "Devices may be unable to connect or send messages.",
+      advice: "Try again in a moment.",
+      requestId: problem.request_id,
+    };
+  }
   if (status === 404) return { kind: "missing", title: "This was not found", detail };
   if (status === 412) {
     const advice = "Reload the page to see their change, and then make yours again.";

@@ -35,6 +35,11 @@ export function formatTimeOfDay(moment: Moment): string {
   return timeOfDay.format(new Date(moment));
 }
 
+/** "CET" or "GMT-5": the browser's time zone, for times that are shown without one. */
+export function timeZoneName(): string {
+  return dateAndTime.formatToParts().find(({ type }) => type === "timeZoneName")?.value ?? "local time";
+}
+
 /** "1 h 30 min": the two largest units. */
 export function formatDuration(seconds: number): string {
   const parts: string[] = [];

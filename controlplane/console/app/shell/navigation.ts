@@ -73,6 +73,7 @@ export const TENANT_TOPICS: readonly Topic[] = [
     pages: [
       { title: "All clients", to: "/tenants/$tenant/clients", itemPath: "client" },
       { title: "Refused connections", to: "/tenants/$tenant/refusals" },
+      { title: "Dropped messages", to: "/tenants/$tenant/drops" },
       { title: "Why not delivered?", to: "/tenants/$tenant/explain" },
     ],
   },

@@ -2,6 +2,7 @@ import { CloudOff, Lock, RotateCw, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { describeFailure } from "../api/failure";
 import type { Read } from "../api/read";
+import { formatDateTime } from "../format/time";
 import { Button } from "./Button";
 import { Copyable } from "./Copy";
 import { Empty } from "./Empty";
@@ -43,7 +44,8 @@ export function Outdated({ read }: { read: Read<unknown> }): ReactNode {
   );
   return (
     <Notice tone="warn" action={retry}>
-      {describeFailure(read.error).title}, so this may be out of date.
+      {describeFailure(read.error).title}, so this may be out of date. Last updated {formatDateTime(read.dataUpdatedAt)}
+      .
     </Notice>
   );
 }

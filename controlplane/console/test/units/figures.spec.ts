@@ -3,7 +3,7 @@ import type { Quota, Usage } from "tessera-sdk";
 import { addMonths, monthsBetween } from "../../app/format/months";
 import { changeOf, limitPointer, textsOf } from "../../app/pages/billing/planDraft";
 import { groupLimits } from "../../app/pages/limits/groups";
-import { type Load, loadHistory, timelineOf, withSample } from "../../app/pages/overview/timeline";
+import { type Load, loadHistory, slowAverage, timelineOf, withSample } from "../../app/pages/overview/timeline";
 import { periodOf, rangeOf } from "../../app/pages/usage/periods";
 import { BYTES, COUNT, RATE, ticksUpTo } from "../../app/parts/chart/data";
 import { amountText, parseAmount } from "../../app/parts/limits/amounts";
@@ -97,6 +97,13 @@ test("samples are bounded, and there are none before a node has measured", () =>
   const samples = withSample(many, [quota("connections", { usage: 7, reported_at: "2027-03-01T12:00:00Z" })], NOON);
   expect(samples).toHaveLength(720);
   expect(samples.at(-1)).toMatchObject({ at: NOON, connections: 7 });
+});
+
+test("slow traffic has one average, whichever way a sample is rounded, and a burst has none", () => {
+  const averageAt = (inPerSecond: number) =>
+    slowAverage([step(-5, 900), step(0, 15), step(5, 6)], [{ ...load(6), inPerSecond }, load(7)], 0, NOON + 7 * MINUTE)
+      ?.inPerSecond;
+  expect([0, 1, 50].map(averageAt)).toEqual([0.05, 0.05, undefined]);
 });
 
 test("the ticks of an axis are round, and reach the highest value", () => {

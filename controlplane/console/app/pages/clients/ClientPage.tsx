@@ -2,6 +2,8 @@ import { Cpu } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Client } from "tessera-sdk";
 import { useSearchParam } from "../../api/search";
+import { DropNotices } from "../../parts/drops/DropNotices";
+import { useRecentDrops } from "../../parts/drops/reads";
 import { EventLog } from "../../parts/events/EventLog";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
@@ -17,6 +19,8 @@ import { Queue } from "./Queue";
 import { REFRESH_MS, useClient } from "./reads";
 import { Subscriptions } from "./Subscriptions";
 import { Trace } from "./trace/Trace";
+
+const DROPS_SHOWN_MS = 3_600_000;
 
 export function ClientPage(): ReactNode {
   const [clientId] = useSearchParam("id");
@@ -49,6 +53,7 @@ function OneClient({ clientId }: { clientId: string }): ReactNode {
       <Loaded read={read} skeleton={<Skeleton className="h-40" />}>
         {(client) => (
           <>
+            <ClientDrops clientId={clientId} />
             <ClientFacts clientId={clientId} client={client} />
             <Tabs label="Views of the client" tabs={tabsOf(clientId, client)} />
           </>
@@ -56,6 +61,14 @@ function OneClient({ clientId }: { clientId: string }): ReactNode {
       </Loaded>
     </Page>
   );
+}
+
+function ClientDrops({ clientId }: { clientId: string }): ReactNode {
+  const { data } = useRecentDrops(clientId);
+  const drops = data?.drops.filter(
+    ({ client_id, at }) => client_id === clientId && Date.parse(data.as_of) - Date.parse(at) < DROPS_SHOWN_MS,
+  );
+  return <DropNotices {...{ drops, clientId }} />;
 }
 
 function tabsOf(clientId: string, client: Client | null): Tab[] {

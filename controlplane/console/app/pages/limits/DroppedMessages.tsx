@@ -1,6 +1,8 @@
 import type { ReactNode } from "react";
+import { useTenant } from "../../api/context";
 import { formatCount } from "../../format/numbers";
 import { titleOf } from "../../format/text";
+import { ButtonLink } from "../../ui/Button";
 import { Section } from "../../ui/Page";
 import { type Column, Table } from "../../ui/Table";
 
@@ -25,12 +27,20 @@ const COLUMNS: readonly Column<Row>[] = [
 
 /** Shows nothing for a tenant that has never dropped a message. */
 export function DroppedMessages({ counts }: { counts: Record<string, number> }): ReactNode {
+  const params = { tenant: useTenant().slug };
   const rows = Object.entries(counts).sort(([, one], [, other]) => other - one);
   if (rows.length === 0) {
     return null;
   }
   return (
-    <Section title="Dropped messages">
+    <Section
+      title="Dropped messages"
+      actions={
+        <ButtonLink isSmall link={{ to: "/tenants/$tenant/drops", params }}>
+          View recent drops
+        </ButtonLink>
+      }
+    >
       <Table label="Dropped messages" columns={COLUMNS} rows={rows} rowKey={([reason]) => reason} />
     </Section>
   );

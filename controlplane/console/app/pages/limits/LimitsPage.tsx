@@ -3,6 +3,8 @@ import type { ReactNode } from "react";
 import type { Quota } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useFilter, useSearchParam } from "../../api/search";
+import { BrokerNotice } from "../../parts/broker/BrokerNotice";
+import { currentQuotas, useBrokerStatus } from "../../parts/broker/status";
 import { useQuotas } from "../../parts/limits/reads";
 import { ChangePlanButton } from "../../parts/tenants/ChangePlanButton";
 import { Empty } from "../../ui/Empty";
@@ -26,6 +28,7 @@ const SOURCES = [
 export function LimitsPage(): ReactNode {
   const { plan } = useTenant();
   const read = useQuotas({ refreshMs: REFRESH_MS });
+  const broker = useBrokerStatus({ refreshMs: REFRESH_MS });
   const [search, setSearch] = useFilter("q");
   const [source, setSource] = useFilter("source");
   const [openName, setOpenName] = useSearchParam("limit");
@@ -37,6 +40,7 @@ export function LimitsPage(): ReactNode {
       actions={<ChangePlanButton />}
       isLive
     >
+      <BrokerNotice status={broker} />
       <Toolbar>
         <SearchBox label="Search limits" value={search} onChange={setSearch} />
         <Segments label="Source" choices={SOURCES} value={source} onChange={setSource} />
@@ -45,12 +49,12 @@ export function LimitsPage(): ReactNode {
         {({ data: { data: quotas, dropped = {} }, etag }) => (
           <>
             {search === "" && source === "" && <DroppedMessages counts={dropped} />}
-            <LimitGroups quotas={quotas.filter(isShown)} isSearched={search !== ""} />
+            <LimitGroups quotas={currentQuotas(quotas, broker).filter(isShown)} isSearched={search !== ""} />
             {openName !== undefined && (
               <LimitPanel
                 key={openName}
                 name={openName}
-                quota={quotas.find(({ name }) => name === openName)}
+                quota={currentQuotas(quotas, broker).find(({ name }) => name === openName)}
                 etag={etag}
                 onClose={() => setOpenName(undefined)}
               />

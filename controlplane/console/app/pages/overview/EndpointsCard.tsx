@@ -1,8 +1,7 @@
 import type { ReactNode } from "react";
-import { useTenant } from "../../api/context";
-import { useRead } from "../../api/read";
+import { useEndpoints } from "../../parts/broker/endpoints";
+import { NoAddressNotice } from "../../parts/broker/NoAddressNotice";
 import { Copyable } from "../../ui/Copy";
-import { Fact, Facts } from "../../ui/Facts";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { SummaryCard } from "./SummaryCard";
 
@@ -14,26 +13,27 @@ const TRANSPORTS = new Map([
 ]);
 
 export function EndpointsCard(): ReactNode {
-  const { id } = useTenant();
-  const read = useRead(["getEndpoints", id], (api, signal) => api.getEndpoints(id, { signal }));
+  const read = useEndpoints();
+  if (read.data?.length === 0) return <NoAddressNotice />;
   return (
-    <SummaryCard title="Endpoints for devices">
-      <Loaded read={read} skeleton={<Skeleton className="h-27.5" />}>
-        {({ data: { data: endpoints } }) =>
-          endpoints.length === 0 ? (
-            <p className="text-muted">
-              The operator of this installation has not named any addresses. Ask them where devices connect.
-            </p>
-          ) : (
-            <Facts>
-              {endpoints.map(({ scheme, url }) => (
-                <Fact key={url} name={TRANSPORTS.get(scheme) ?? scheme}>
-                  <Copyable text={url} wraps />
-                </Fact>
-              ))}
-            </Facts>
-          )
-        }
+    <SummaryCard title="Broker address">
+      <Loaded read={read} skeleton={<Skeleton className="h-10" />}>
+        {(endpoints) => (
+          <dl className="flex flex-wrap gap-x-6 gap-y-2">
+            {Array.from(new Set(endpoints.map(({ scheme }) => scheme)), (scheme) => (
+              <div key={scheme} className="flex min-w-0 flex-col gap-1">
+                <dt className="text-muted text-xs">{TRANSPORTS.get(scheme) ?? scheme}</dt>
+                {endpoints
+                  .filter((endpoint) => endpoint.scheme === scheme)
+                  .map(({ url }) => (
+                    <dd key={url}>
+                      <Copyable text={url} wraps />
+                    </dd>
+                  ))}
+              </div>
+            ))}
+          </dl>
+        )}
       </Loaded>
     </SummaryCard>
   );

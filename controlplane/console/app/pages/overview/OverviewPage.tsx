@@ -2,19 +2,22 @@ import { Rocket } from "lucide-react";
 import type { ReactNode } from "react";
 import { useHasScope, useTenant } from "../../api/context";
 import { useFilter } from "../../api/search";
+import { BrokerNotice } from "../../parts/broker/BrokerNotice";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { Failed, isUnusable, Outdated } from "../../ui/Loaded";
 import { Card, Page } from "../../ui/Page";
 import { Segments } from "../../ui/Segments";
+import { Attention } from "./Attention";
 import { CostCard } from "./CostCard";
 import { EndpointsCard } from "./EndpointsCard";
+import { figuresOf } from "./figures";
 import { LimitsCard } from "./LimitsCard";
 import { LoadCharts } from "./LoadCharts";
 import { LoadStats } from "./LoadStats";
 import { RefusalsCard } from "./RefusalsCard";
 import { useLiveQuotas, useUsageHistory } from "./reads";
-import { hasUsage, isMeasured, loadHistory, type Timeline, timelineOf } from "./timeline";
+import { hasUsage, isMeasured } from "./timeline";
 
 const HOUR = { value: "1h", label: "1 hour", ms: 3_600_000 };
 const PERIODS = [
@@ -31,12 +34,8 @@ export function OverviewPage(): ReactNode {
   const period = PERIODS.find(({ value }) => value === periodName) ?? HOUR;
   const seesCost = useHasScope("billing:read");
 
-  let timeline: Timeline | undefined;
-  if (live.data && !history.isPending) {
-    const historyReadAt = live.data.at + history.dataUpdatedAt - live.dataUpdatedAt;
-    const steps = loadHistory(history.data ?? [], Date.parse(tenant.created_at), historyReadAt);
-    timeline = timelineOf(steps, live.data.samples, live.data.at, period.ms);
-  }
+  const figures = figuresOf(live, history, Date.parse(tenant.created_at), period.ms);
+  const isCurrent = !live.isError && live.data?.broker !== "down";
   const isUnused = live.data && history.data && !isMeasured(live.data.quotas) && !history.data.some(hasUsage);
 
   return (
@@ -47,6 +46,9 @@ export function OverviewPage(): ReactNode {
     >
       <Outdated read={live} />
       <div className="flex flex-col gap-4">
+        <BrokerNotice status={live.data?.broker} />
+        <EndpointsCard />
+        <Attention now={live.data?.at ?? Date.now()} quotas={isCurrent ? live.data?.quotas : undefined} />
         {isUnusable(live) ? (
           <Card>
             <Failed error={live.error} onRetry={live.refetch} />
@@ -55,15 +57,14 @@ export function OverviewPage(): ReactNode {
           <NoDeviceYet />
         ) : (
           <>
-            <LoadStats live={live.data} history={history.data} />
-            <LoadCharts timeline={timeline} lacksHistory={isUnusable(history)} />
+            <LoadStats figures={figures} live={live.data} history={history.data} />
+            <LoadCharts figures={figures} lacksHistory={isUnusable(history)} />
           </>
         )}
-        <div className="grid gap-4 md:grid-cols-2">
-          {!isUnusable(live) && <LimitsCard quotas={live.data?.quotas} />}
+        <div className="grid gap-4 md:grid-cols-2 md:*:odd:last:col-span-2">
+          {isCurrent && <LimitsCard quotas={live.data?.quotas} />}
           <RefusalsCard />
           {seesCost && <CostCard />}
-          <EndpointsCard />
         </div>
       </div>
     </Page>

@@ -1,7 +1,5 @@
 import type { ReactNode } from "react";
 import type { ConnectAttempt } from "tessera-sdk";
-import { useTenant } from "../../api/context";
-import { useRead } from "../../api/read";
 import { sentence } from "../../format/text";
 import { RefusalMend } from "../../parts/refusal/RefusalMend";
 import { None } from "../../ui/Facts";
@@ -9,19 +7,13 @@ import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { Prose } from "../../ui/Prose";
 import { Time } from "../../ui/Time";
+import { useRefusals } from "./reads";
 import { SummaryCard } from "./SummaryCard";
 
 const SHOWN = 3;
-const ATTEMPTS_READ = 50;
-const REFRESH_MS = 10_000;
 
 export function RefusalsCard(): ReactNode {
-  const { id } = useTenant();
-  const read = useRead(
-    ["listConnectAttempts", id, "newest for the overview"],
-    (api, signal) => api.listConnectAttempts(id, { limit: ATTEMPTS_READ, signal }).page(),
-    { refreshMs: REFRESH_MS },
-  );
+  const read = useRefusals();
   return (
     <SummaryCard title="Last refused connections" more={{ title: "All refusals", to: "/tenants/$tenant/refusals" }}>
       <Loaded read={read} skeleton={<Skeleton className="h-36" />}>

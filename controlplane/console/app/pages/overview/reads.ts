@@ -1,12 +1,16 @@
-import type { Quota, Usage } from "tessera-sdk";
+import type { ConnectAttempt, Page, Quota, Usage } from "tessera-sdk";
 import { cache } from "../../api/cache";
 import { useTenant } from "../../api/context";
 import { type Read, useRead } from "../../api/read";
-import { type Load, SAMPLE_MS, withSample } from "./timeline";
+import { type BrokerStatus, readBrokerStatus } from "../../parts/broker/status";
+import { type Load, SAMPLE_MS, withGap, withSample } from "./timeline";
 
-const HISTORY_REFRESH_MS = 60_000;
+const HISTORY_REFRESH_MS = 20_000;
+const REFUSALS_REFRESH_MS = 10_000;
+const REFUSALS_READ = 50;
 
 export interface LiveQuotas {
+  broker: BrokerStatus;
   quotas: readonly Quota[];
   /** What each read of the quotas has said, the oldest first. */
   samples: readonly Load[];
@@ -21,10 +25,12 @@ export function useLiveQuotas(): Read<LiveQuotas> {
   return useRead(
     key,
     async (api, signal) => {
+      const broker = await readBrokerStatus(api, id, signal);
       const { data, headers } = await api.getQuotas(id, { signal });
       const at = Date.parse(headers.get("date") ?? "") || Date.now();
       const former = cache.getQueryData<LiveQuotas>(key)?.samples ?? [];
-      return { quotas: data.data, samples: withSample(former, data.data, at), at };
+      const samples = broker === "down" ? withGap(former, at) : withSample(former, data.data, at);
+      return { broker, quotas: data.data, samples, at };
     },
     { refreshMs: SAMPLE_MS },
   );
@@ -37,5 +43,15 @@ export function useUsageHistory(): Read<Usage[]> {
     ["getTenantUsage", id, "last day in 5m"],
     async (api, signal) => (await api.getTenantUsage(id, { step: "5m", signal }).page()).data,
     { refreshMs: HISTORY_REFRESH_MS },
+  );
+}
+
+/** The last refused connections, the newest first. */
+export function useRefusals(): Read<Page<ConnectAttempt>> {
+  const { id } = useTenant();
+  return useRead(
+    ["listConnectAttempts", id, "newest for the overview"],
+    (api, signal) => api.listConnectAttempts(id, { limit: REFUSALS_READ, signal }).page(),
+    { refreshMs: REFUSALS_REFRESH_MS },
   );
 }

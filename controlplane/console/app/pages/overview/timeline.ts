@@ -16,11 +16,16 @@ const SAMPLE_GAP_MS = 3 * SAMPLE_MS;
 /** The time axis of a new tenant is at least this long. */
 const RANGE_MS_MIN = 10_000;
 
+/** Nodes round rates up to whole messages a second. A sample up to this one says little more than "not zero". */
+const COARSE_RATE_MAX = 2;
+
 /** The load of a tenant at one moment, or in one step of its history. */
 export interface Load {
   at: number;
   /** The period of a step. Its rates are averages, and its other figures are peaks. */
   period?: readonly [number, number];
+  /** The broker did not respond at this moment, so the figures mean nothing. */
+  isGap?: boolean;
   connections: number;
   inPerSecond: number;
   outPerSecond: number;
@@ -46,7 +51,15 @@ export function withSample(samples: readonly Load[], quotas: readonly Quota[], a
     outPerSecond: used("deliveries_per_second"),
     storedBytes: used("session_bytes") + used("retained_bytes"),
   };
-  return [...samples.filter((earlier) => earlier.at < at), sample].slice(-SAMPLES_MAX);
+  return appended(samples, sample);
+}
+
+export function withGap(samples: readonly Load[], at: number): readonly Load[] {
+  return appended(samples, { at, isGap: true, connections: 0, inPerSecond: 0, outPerSecond: 0, storedBytes: 0 });
+}
+
+function appended(samples: readonly Load[], sample: Load): readonly Load[] {
+  return [...samples.filter((earlier) => earlier.at < sample.at), sample].slice(-SAMPLES_MAX);
 }
 
 /**
@@ -65,6 +78,24 @@ export function loadHistory(steps: readonly Usage[], createdAt: number, readAt: 
       ? loadOf([step], createdAt, [createdAt, end])
       : loadOf([step], (start + end) / 2, [start, end]);
   });
+}
+
+/** The average of the running step and the one before it, if traffic is too slow for samples to measure it. */
+export function slowAverage(
+  steps: readonly Usage[],
+  samples: readonly Load[],
+  createdAt: number,
+  readAt: number,
+): Load | undefined {
+  const recent = steps.filter(({ start }) => Date.parse(start) <= readAt).slice(-2);
+  const sample = samples.findLast(({ isGap }) => !isGap);
+  if (!recent[0] || !sample) return undefined;
+  const start = Math.max(Date.parse(recent[0].start), createdAt);
+  const average = loadOf(recent, sample.at, [start, readAt]);
+  const rateOf = (load: Load): number => Math.max(load.inPerSecond, load.outPerSecond);
+  // The average of a burst would go on showing traffic after it has ended.
+  const hasBurst = samples.some((one) => one.at >= start && rateOf(one) > COARSE_RATE_MAX);
+  return rateOf(average) < 1 && !hasBurst ? average : undefined;
 }
 
 function loadOf(steps: readonly Usage[], at: number, period: readonly [number, number]): Load {

@@ -6,7 +6,7 @@ import { Skeleton } from "../../ui/Loaded";
 import { Panel } from "../../ui/Modal";
 import { Card } from "../../ui/Page";
 import { type Column, Table } from "../../ui/Table";
-import type { ChartData, Point } from "./data";
+import type { ChartData, Measure, Point } from "./data";
 import { Plot } from "./Plot";
 
 interface Props {
@@ -85,7 +85,7 @@ function Readout({ point, data: { series, measure, range } }: { point: Point; da
       <p className="text-muted">{point.label}</p>
       {series.map((name, index) => (
         <p key={name} className="mt-0.5 flex justify-between gap-4">
-          {name} <span className="font-medium">{measure.format(point.values[index] ?? 0)}</span>
+          {name} <span className="font-medium">{formatValue(point.values[index], measure)}</span>
         </p>
       ))}
     </div>
@@ -98,7 +98,7 @@ function PointTable({ title, data: { series, measure, points } }: { title: strin
     ...series.map((name, index) => ({
       title: name,
       isNumber: true,
-      cell: ({ values }: Point) => measure.format(values[index] ?? 0),
+      cell: ({ values }: Point) => formatValue(values[index], measure),
     })),
   ];
   return (
@@ -107,4 +107,8 @@ function PointTable({ title, data: { series, measure, points } }: { title: strin
       <Table label={title} columns={columns} rows={points.toReversed()} rowKey={({ at }) => at} />
     </div>
   );
+}
+
+function formatValue(value: number | undefined, measure: Measure): string {
+  return value === undefined ? "No data" : measure.format(value);
 }

@@ -45,7 +45,7 @@ export function Plot({ data: { series, measure, shape, isUtc, points, range }, o
 
   useEffect(() => {
     plot?.batch(() => {
-      const columns = plot.series.slice(1).map((_, index) => points.map(({ values }) => values[index]));
+      const columns = plot.series.slice(1).map((_, index) => points.map(({ values }) => values[index] ?? null));
       plot.setData([points.map(({ at }) => at), ...columns], false);
       plot.setScale("x", { min: from, max: to });
     });

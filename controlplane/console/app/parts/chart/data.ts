@@ -20,7 +20,7 @@ export interface Point {
   at: number;
   /** Says which moment or period it stands for. */
   label: string;
-  /** One for each series. */
+  /** One for each series. A point without any is a gap. */
   values: readonly number[];
 }
 
@@ -55,11 +55,17 @@ export const BYTES: Measure = {
 };
 
 /** A message every few minutes must not show as none. */
+export function formatRate(value: number): string {
+  return value < 1 ? twoDigits.format(value) : formatNumber(value);
+}
+
 export const RATE: Measure = {
-  format: (value) => `${value < 1 ? twoDigits.format(value) : formatNumber(value)}/s`,
+  format: (value) => `${formatRate(value)}/s`,
   formatTick: (value) => (value < 1 ? twoDigits.format(value) : formatCompact(value)),
   roundStep: roundDecimal,
 };
+
+export const RATE_PER_MINUTE: Measure = { ...RATE, format: (value) => `${formatRate(value)}/min` };
 
 /** Round values from zero to the highest one, or to just above it. */
 export function ticksUpTo(highest: number, measure: Measure): number[] {

@@ -4,7 +4,7 @@ import type { Event } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useOpenRow } from "../../api/openRow";
 import { searchLink } from "../../api/search";
-import { formatDate, formatDateTime, formatTimeOfDay } from "../../format/time";
+import { formatDate, formatDateTime, formatTimeOfDay, timeZoneName } from "../../format/time";
 import { Status } from "../../ui/Badge";
 import { ButtonLink } from "../../ui/Button";
 import { CodeBlock } from "../../ui/CodeBlock";
@@ -22,8 +22,8 @@ export const EVENT_TABLE: TableProps<Event> = {
   rowLink: (event) => searchLink({ event: event.id }),
   columns: [
     {
-      title: "Time",
-      width: "w-24 @2xl:w-46",
+      title: `Time (${timeZoneName()})`,
+      width: "w-30 @2xl:w-46",
       cell: ({ time }) => (
         <time dateTime={time} title={formatDateTime(time)} className="font-normal">
           <span className="@max-2xl:hidden text-muted">{formatDate(time)} </span>

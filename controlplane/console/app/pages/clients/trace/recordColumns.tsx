@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import type { TraceRecord } from "tessera-sdk";
 import { titleOf, visible } from "../../../format/text";
-import { formatTimeOfDay } from "../../../format/time";
+import { formatTimeOfDay, timeZoneName } from "../../../format/time";
 import { bytesOf } from "../../../parts/payload/bytes";
 import { PayloadLine } from "../../../parts/payload/Payload";
 import { Mono } from "../../../ui/Mono";
@@ -16,7 +16,7 @@ const CLIENT: Column<TraceRecord> = {
 };
 
 export const FILTER_TRACE_COLUMNS: readonly Column<TraceRecord>[] = [
-  { title: "Time", width: "w-24 @lg:w-32", cell: ({ at }) => <ExactTime at={at} /> },
+  { title: `Time (${timeZoneName()})`, width: "w-24 @lg:w-32", cell: ({ at }) => <ExactTime at={at} /> },
   { title: "Packet", width: "w-30 @lg:w-54", cell: (record) => <Packet record={record} /> },
   CLIENT,
   { title: "Details", wraps: true, cell: (record) => <Details record={record} /> },

@@ -6,7 +6,8 @@ import { isDown, isGone, machinesOf } from "./machines";
 
 export function ClusterFigures({ nodes, cluster }: Pick<Observations, "nodes" | "cluster">): ReactNode {
   const machines = machinesOf(nodes, cluster).filter((machine) => !isGone(machine));
-  const running = machines.filter((machine) => !isDown(machine)).length;
+  // A frozen node counts as live for some seconds after its cluster has lost it.
+  const running = machines.filter((machine) => !isDown(machine) && machine.member?.is_reachable !== false).length;
   const nodesFigure = (
     <Stat name="Nodes running" value={nodes || cluster ? `${running} of ${machines.length}` : undefined} note="" />
   );

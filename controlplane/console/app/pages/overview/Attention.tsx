@@ -1,0 +1,55 @@
+import type { ReactNode } from "react";
+import type { Quota } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { titleOf } from "../../format/text";
+import { DropNotices } from "../../parts/drops/DropNotices";
+import { useRecentDrops } from "../../parts/drops/reads";
+import { formatShare, fullestFirst, shareOf } from "../../parts/limits/shares";
+import { ButtonLink } from "../../ui/Button";
+import { Notice } from "../../ui/Notice";
+import { Time } from "../../ui/Time";
+import { useRefusals } from "./reads";
+
+/** What has not happened again for so long no longer needs attention. */
+const RECENT_MS = 15 * 60_000;
+const NEAR_SHARE = 0.8;
+
+/** What goes wrong for the tenant's devices. It shows nothing while all is well. */
+export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | undefined; now: number }): ReactNode {
+  const params = { tenant: useTenant().slug };
+  const isRecent = (at: string): boolean => now - Date.parse(at) < RECENT_MS;
+  const drops = useRecentDrops().data?.drops.filter(({ at }) => isRecent(at));
+  const refusal = useRefusals().data?.data.find(({ last_at }) => isRecent(last_at));
+  const near = fullestFirst(quotas).filter((quota) => !quota.observe && (shareOf(quota) ?? 0) >= NEAR_SHARE);
+  return (
+    <section aria-label="Needs attention" className="flex flex-col gap-2 empty:hidden">
+      <DropNotices drops={drops} />
+      {refusal && (
+        <Notice
+          tone="warn"
+          title="Connections were refused"
+          action={
+            <ButtonLink isSmall link={{ to: "/tenants/$tenant/refusals", params }}>
+              View refusals
+            </ButtonLink>
+          }
+        >
+          The last one was <Time at={refusal.last_at} />.
+        </Notice>
+      )}
+      {near.length > 0 && (
+        <Notice
+          tone="warn"
+          title="Usage is at or near a limit"
+          action={
+            <ButtonLink isSmall link={{ to: "/tenants/$tenant/limits", params }}>
+              View limits
+            </ButtonLink>
+          }
+        >
+          {near.map((quota) => `${titleOf(quota.name)}: ${formatShare(shareOf(quota) ?? 0)}`).join(", ")}
+        </Notice>
+      )}
+    </section>
+  );
+}
