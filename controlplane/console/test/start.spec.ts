@@ -5,6 +5,7 @@ import type { Tessera } from "tessera-sdk";
 import { expectAccessible } from "./support/checks";
 import { test as base, expect, PASSWORD, uniqueName } from "./support/fixtures";
 import { mailedLink } from "./support/mail";
+import { confirm } from "./support/people";
 
 /** Each of these characters ends or changes a string in one of the languages. */
 const AWKWARD_NAME = `o'neil "$(id)" \\n:<b> שלום🙂`;
@@ -47,7 +48,7 @@ async function codeIn(page: Page, language: string, mark: string) {
 }
 
 async function expectSubscriber(platform: Tessera, tenant: string, name: string) {
-  await expect.poll(async () => (await platform.getReceivers(tenant, `devices/${name}/commands`)).data.online).toBe(1);
+  await expect.poll(async () => (await platform.getReceivers(tenant, `down/${name}/commands`)).data.online).toBe(1);
 }
 
 test("the first five minutes lead from sign-up to a message and one back", async ({ page, platform, run }) => {
@@ -90,7 +91,7 @@ test("the first five minutes lead from sign-up to a message and one back", async
   await expectSubscriber(platform, tenant, "sensor-1");
   await page.getByLabel("Your message").fill("open the valve");
   await page.getByRole("button", { name: "Send one back" }).click();
-  await expect.poll(device.output).toBe("devices/sensor-1/commands open the valve\n");
+  await expect.poll(device.output).toBe("down/sensor-1/commands open the valve\n");
   await expect(page.getByRole("heading", { name: "Where to go next" })).toBeVisible();
   await expectAccessible(page);
 
@@ -100,6 +101,7 @@ test("the first five minutes lead from sign-up to a message and one back", async
   await page.getByRole("button", { name: "Show the code" }).click();
   await expect(code(page)).toContainText("YOUR_SECRET");
   await page.getByRole("button", { name: "Create a new secret" }).click();
+  await confirm(page, "Create a new secret");
   await expect(code(page)).toContainText("tsd_");
 });
 
@@ -117,8 +119,8 @@ test("the browser plays the device", async ({ page, customer, platform }) => {
 
   await page.reload();
   await page.getByRole("button", { name: "Try it here" }).click();
-  await expect(page.getByRole("log")).toContainText("published to devices/sensor-2/hello");
-  expect((await platform.getCredential(customer.tenant, "sensor-2")).data.secrets).toHaveLength(2);
+  await expect(page.getByRole("log")).toContainText("published to up/sensor-2/hello");
+  expect((await platform.getCredential(customer.tenant, "sensor-2")).data.secrets).toHaveLength(1);
 });
 
 test("the code quotes any name, and a message is found that came while the page was closed", async ({
@@ -166,4 +168,79 @@ test("a client with an identifier and a topic of its own ticks the steps off", a
     await device.publishAsync("readings/7", "21.5 kWh", { qos: 1 });
     expect(await step(page, "Exchange messages").innerText()).toContain("21.5 kWh");
   }).toPass({ intervals: [250] });
+});
+
+test("simulating a device again and again does not lock the real one out", async ({ page, customer, connect }) => {
+  const login = await customer.addCredential("pump");
+  for (let visit = 0; visit < 2; visit++) {
+    await page.goto(customer.path("start?device=pump"));
+    await page.getByRole("button", { name: "Try it here" }).click();
+    await expect(page.getByRole("log")).toContainText("published to");
+  }
+  expect((await connect(login, "pump")).connected).toBe(true);
+});
+
+test("the suggested policy keeps the first device working, and one that does not says so", async ({
+  page,
+  customer,
+  platform,
+  run,
+}) => {
+  const { tenant } = customer;
+  await page.goto(customer.path("start"));
+  await page.getByRole("button", { name: "Create the device" }).click();
+  const curl = await codeIn(page, "curl", "Hello from curl");
+  const node = await codeIn(page, "Node.js", "Hello from Node.js");
+  const device = run(process.execPath, "--input-type=module", "--eval", node);
+  await expectSubscriber(platform, tenant, "sensor-1");
+
+  await page.getByRole("link", { name: "Limit what it may do" }).click();
+  await page.getByRole("link", { name: "Edit", exact: true }).click();
+  await page.getByRole("radio", { name: "Own statements" }).click();
+  const preview = page.getByRole("status").filter({ hasText: "This policy" });
+  await page.getByRole("button", { name: "Backend" }).click();
+  await expect(preview).toContainText(/would deny.*up\/sensor-1\/hello.*down\/sensor-1\/commands/);
+  await expectAccessible(page);
+  await page.getByRole("button", { name: "Device", exact: true }).click();
+  await expect(preview).toContainText("still allows");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(page.getByText("The credential is saved.")).toBeVisible();
+
+  await run("sh", "-c", curl).exited;
+  await page.goto(customer.path("start"));
+  await expect(step(page, "Exchange messages (done)")).toContainText("Hello from curl");
+  await page.getByRole("button", { name: "Send one back" }).click();
+  await expect.poll(device.output).toContain("received: Hello from the console");
+
+  await platform.patchCredential(tenant, "sensor-1", { policy: { statements: [] } }, { wait: "applied" });
+  const restarted = run(process.execPath, "--input-type=module", "--eval", node);
+  await expect.poll(restarted.output).toContain("Publish error: Not authorized");
+  await expect(step(page, "Exchange messages")).toContainText("Publishes were denied");
+  await expect(step(page, "Exchange messages (done)")).toBeHidden();
+});
+
+test("an address that is missing, or that a board cannot reach, is pointed out", async ({
+  page,
+  customer,
+  signInAs,
+}) => {
+  await page.goto(customer.path("start"));
+  await page.getByRole("button", { name: "Create the device" }).click();
+  for (const board of ["ESP-IDF", "Arduino"]) {
+    await codeIn(page, board, `Hello from ${board}`);
+    await expect(page.getByText("A board cannot reach this address")).toBeVisible();
+  }
+  await expectAccessible(page);
+
+  await page.route("**/v1/tenants/*/endpoints", (route) => route.fulfill({ json: { data: [] } }));
+  await page.reload();
+  await page.getByRole("button", { name: "Show the code" }).click();
+  await expect(code(page)).toContainText("YOUR_BROKER_HOST");
+  await expect(page.getByText("The broker's address is not configured")).toBeVisible();
+  await expect(page.getByRole("button", { name: "Try it here" })).toBeHidden();
+
+  await signInAs("platform-viewer");
+  await page.goto("/console/platform");
+  await expect(page.getByRole("list", { name: "Setup" })).toContainText("--device-url mqtts://");
+  await expectAccessible(page);
 });

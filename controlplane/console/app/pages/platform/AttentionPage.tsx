@@ -9,6 +9,7 @@ import { FindingList } from "./attention/FindingList";
 import { worstFirst } from "./attention/finding";
 import { findingsOf } from "./attention/findings";
 import { findingsOfClusterRead, findingsOfRead } from "./attention/ofRead";
+import { SetupChecklist } from "./attention/SetupChecklist";
 import { ClusterFigures } from "./cluster/ClusterFigures";
 import { latestOf, useCluster, useNodes } from "./cluster/reads";
 
@@ -56,6 +57,7 @@ export function AttentionPage(): ReactNode {
         {isReading && <Skeleton className="h-15.5" />}
         <FindingList findings={findings} />
       </Section>
+      <SetupChecklist />
       <ClusterFigures nodes={latestOf(nodes)?.nodes} cluster={latestOf(cluster)} />
       {useHasScope("usage:read") && <BusiestTenants refreshMs={TENANTS_REFRESH_MS} />}
     </Page>

@@ -1,10 +1,11 @@
 import { Globe, Play, Square } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Credential, CredentialWithSecret } from "tessera-sdk";
+import { useEndpoints } from "../../parts/broker/endpoints";
+import { webSocketEndpoints } from "../../parts/mqtt/connect";
 import { Button } from "../../ui/Button";
 import { Mono } from "../../ui/Mono";
 import type { Run } from "./browserDevice";
-import { NewSecretButton } from "./NewSecretButton";
 
 /** What the device in the browser prints. */
 export function BrowserLog({ run, onStop }: { run: Run; onStop: () => void }): ReactNode {
@@ -33,27 +34,34 @@ export function BrowserLog({ run, onStop }: { run: Run; onStop: () => void }): R
 interface TryProps {
   credential: Credential;
   secret: string | undefined;
-  onSecret: (credential: CredentialWithSecret) => void;
   onPlay: (credential: CredentialWithSecret) => void;
 }
 
-export function TryButton({ credential, secret, onSecret, onPlay }: TryProps): ReactNode {
-  const playWithNew = (rotated: CredentialWithSecret): void => {
-    onSecret(rotated);
-    onPlay(rotated);
-  };
+export function TryButton({ credential, secret, onPlay }: TryProps): ReactNode {
   return (
-    <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
-      {secret ? (
-        <Button isSmall icon={Play} onClick={() => onPlay({ ...credential, secret })}>
+    <IfBrowserCanConnect>
+      <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
+        <Button
+          isSmall
+          icon={Play}
+          needs={secret ? undefined : "tokens:write"}
+          onClick={() => onPlay({ ...credential, secret })}
+        >
           Try it here
         </Button>
-      ) : (
-        <NewSecretButton icon={Play} name={credential.username} onSecret={playWithNew}>
-          Try it here
-        </NewSecretButton>
-      )}
-      <p className="text-muted text-xs">This browser then plays the device{secret ? "" : ", with a new secret"}.</p>
-    </div>
+        <p className="text-muted text-xs">
+          Simulates the device in this browser.{" "}
+          {!secret && "It uses a temporary token, so the device's secret stays valid."}
+        </p>
+      </div>
+    </IfBrowserCanConnect>
+  );
+}
+
+export function IfBrowserCanConnect({ children }: { children: ReactNode }): ReactNode {
+  const endpoints = useEndpoints().data;
+  if (!endpoints || webSocketEndpoints(endpoints).length > 0) return children;
+  return (
+    <p className="text-muted">Simulating a device needs a WebSocket address, and none is configured for this page.</p>
   );
 }

@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import type { Client, ConnectAttempt, CredentialWithSecret } from "tessera-sdk";
+import type { Client, ConnectAttempt, Credential, CredentialWithSecret } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { needsNewSecret } from "../../parts/refusal/mends";
 import { RefusalMend } from "../../parts/refusal/RefusalMend";
@@ -53,11 +53,12 @@ export function Connection({ name, client, hasConnected, nodesMissing, isPlayed 
 
 interface RefusalProps {
   attempt: ConnectAttempt;
-  name: string;
+  credential: Credential;
   onSecret: (credential: CredentialWithSecret) => void;
 }
 
-export function Refusal({ attempt, name, onSecret }: RefusalProps): ReactNode {
+export function Refusal({ attempt, credential, onSecret }: RefusalProps): ReactNode {
+  const name = credential.username;
   const isOwn = attempt.username === name;
   const title = (
     <>
@@ -65,7 +66,11 @@ export function Refusal({ attempt, name, onSecret }: RefusalProps): ReactNode {
     </>
   );
   const mend =
-    isOwn && needsNewSecret(attempt) ? <NewSecretButton {...{ name, onSecret }} /> : <RefusalMend attempt={attempt} />;
+    isOwn && needsNewSecret(attempt) ? (
+      <NewSecretButton {...{ credential, onSecret }} />
+    ) : (
+      <RefusalMend attempt={attempt} />
+    );
   return (
     <Notice tone="bad" title={title} action={mend}>
       <Prose text={attempt.explanation} />

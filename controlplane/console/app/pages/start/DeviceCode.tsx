@@ -1,13 +1,15 @@
 import { type ReactNode, useState } from "react";
 import type { Credential, CredentialWithSecret, Endpoint, TenantSettings } from "tessera-sdk";
 import { useTenant } from "../../api/context";
-import { useRead } from "../../api/read";
 import { useChangeSearch, useSearchParam } from "../../api/search";
+import { useEndpoints } from "../../parts/broker/endpoints";
+import { NoAddressNotice } from "../../parts/broker/NoAddressNotice";
 import { bestEndpoints, chooseEndpoint, hasTls, isLoopback } from "../../parts/mqtt/endpoints";
+import { commandTopic, helloTopic } from "../../parts/policy/firstDevice";
 import { Button, ButtonLink } from "../../ui/Button";
 import { CodeBlock } from "../../ui/CodeBlock";
 import { Copyable } from "../../ui/Copy";
-import { Fact, Facts, None } from "../../ui/Facts";
+import { Fact, Facts } from "../../ui/Facts";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
@@ -16,7 +18,6 @@ import { Prose } from "../../ui/Prose";
 import { Segments } from "../../ui/Segments";
 import type { Device } from "./code/device";
 import { LANGUAGES, type Language } from "./code/languages";
-import { commandTopic, helloTopic } from "./device";
 import { NewSecretButton } from "./NewSecretButton";
 
 const OTHER = { value: "other", label: "Other" };
@@ -24,6 +25,12 @@ const OTHER = { value: "other", label: "Other" };
 const TLS_CHOICES = [
   { value: "on", label: "TLS" },
   { value: "off", label: "No TLS" },
+];
+
+/** The code has these while the operator has named no address. */
+const PLACEHOLDERS: readonly Endpoint[] = [
+  { scheme: "mqtts", host: "YOUR_BROKER_HOST", port: 8883, url: "mqtts://YOUR_BROKER_HOST:8883" },
+  { scheme: "mqtt", host: "YOUR_BROKER_HOST", port: 1883, url: "mqtt://YOUR_BROKER_HOST:1883" },
 ];
 
 type Login = Omit<Device, "endpoint">;
@@ -40,7 +47,7 @@ interface Props {
 export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): ReactNode {
   const tenant = useTenant();
   const name = credential.username;
-  const endpoints = useRead(["getEndpoints", tenant.id], (api, signal) => api.getEndpoints(tenant.id, { signal }));
+  const endpoints = useEndpoints();
   const [isUnfolded, setIsUnfolded] = useState(false);
   const isShown = isUnfolded || !isFolded;
   const login = {
@@ -59,7 +66,7 @@ export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): R
           : "Its secret was shown only once. If you have lost it, create a new one; the last one stays valid too."}
       </p>
       <div className="flex flex-wrap gap-2 empty:hidden">
-        {!secret && <NewSecretButton {...{ name, onSecret }} />}
+        {!secret && <NewSecretButton {...{ credential, onSecret }} />}
         {isFolded && (
           <Button isSmall aria-expanded={isUnfolded} onClick={() => setIsUnfolded(!isUnfolded)}>
             {isUnfolded ? "Hide the code" : "Show the code"}
@@ -68,7 +75,12 @@ export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): R
       </div>
       {isShown && (
         <Loaded read={endpoints} skeleton={<Skeleton className="h-56" />}>
-          {({ data }) => <CodeChoice endpoints={data.data} login={login} />}
+          {(named) => (
+            <>
+              {named.length === 0 && <NoAddressNotice />}
+              <CodeChoice endpoints={named.length > 0 ? named : PLACEHOLDERS} login={login} />
+            </>
+          )}
         </Loaded>
       )}
       {!allowsCode(tenant.settings) && (
@@ -131,21 +143,22 @@ function CodeChoice({ endpoints, login }: { endpoints: readonly Endpoint[]; logi
 }
 
 function Code({ language, device }: { language: Language; device: Device }): ReactNode {
-  const { code, instruction, authorityVariable } = language;
+  const { code, instruction, trust, isForBoard } = language;
   const isSecure = hasTls(device.endpoint);
   return (
     <>
+      {isForBoard && isLoopback(device.endpoint) && (
+        <Notice tone="warn" title="A board cannot reach this address">
+          <Mono text={device.endpoint.host} /> works only on the computer that runs the broker. Forward a port of your
+          network to it, and put that address into the code.
+        </Notice>
+      )}
       {/* The next step stays in sight. */}
       <div className="[tab-size:4] [&_pre]:max-h-72">
         <CodeBlock key={language.id} text={code(device)} what="the code" />
       </div>
       <p className="text-muted text-xs">
-        <Prose text={instruction} />{" "}
-        {isSecure && authorityVariable && (
-          <Prose
-            text={`If a private authority has signed the server's certificate, name its file in \`${authorityVariable}\`.`}
-          />
-        )}
+        <Prose text={instruction} /> {isSecure && <Prose text={trust} />}
         {!isSecure && !isLoopback(device.endpoint) && "Without TLS, the network can read the secret."}
       </p>
     </>
@@ -164,7 +177,6 @@ function LoginFacts({ endpoints, login }: { endpoints: readonly Endpoint[]; logi
     <Card className="bg-canvas!">
       <Facts>
         <Fact name="Address">
-          {endpoints.length === 0 && <None>The operator has named none. Ask them where devices connect.</None>}
           {endpoints.map(({ url }) => (
             <div key={url} className="py-0.5 first:pt-0 last:pb-0">
               <Copyable text={url} wraps />

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { Credential, CredentialWithSecret } from "tessera-sdk";
+import { DropNotices } from "../../parts/drops/DropNotices";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { BrowserLog, TryButton } from "./BrowserLog";
 import type { BrowserDevice } from "./browserDevice";
@@ -7,7 +8,7 @@ import { Connection, Refusal } from "./Connection";
 import { DeviceCode } from "./DeviceCode";
 import { Exchange } from "./Exchange";
 import { NextSteps } from "./NextSteps";
-import { useProgress, useTracedMessage } from "./progress";
+import { useDenials, useProgress, useTracedMessage } from "./progress";
 import { STEP_TITLES, Step, Steps } from "./Step";
 
 interface Props {
@@ -26,6 +27,8 @@ export function DeviceSteps({ credential, secret, browser, onSecret }: Props): R
   const traced = useTracedMessage(client?.online && !hello ? client.client_id : undefined);
   const message = hello ?? traced;
   const hasConnected = Boolean(client ?? message ?? credential.last_used_at);
+  const denials = useDenials(credential, client, hello);
+  const hasExchanged = message !== undefined && denials.length === 0;
   const isPlayed = browser.run?.isActive ?? false;
   return (
     <>
@@ -38,16 +41,15 @@ export function DeviceSteps({ credential, secret, browser, onSecret }: Props): R
             {({ refusal, nodesMissing }) => (
               <>
                 <Connection {...{ name, client, hasConnected, nodesMissing, isPlayed }} />
-                {refusal && <Refusal attempt={refusal} {...{ name, onSecret }} />}
+                {refusal && <Refusal attempt={refusal} {...{ credential, onSecret }} />}
               </>
             )}
           </Loaded>
           {browser.run && <BrowserLog run={browser.run} onStop={browser.stop} />}
-          {read.data && !client?.online && !isPlayed && (
-            <TryButton {...{ credential, secret, onSecret }} onPlay={browser.play} />
-          )}
+          {read.data && !client?.online && !isPlayed && <TryButton {...{ credential, secret }} onPlay={browser.play} />}
         </Step>
-        <Step number={3} title={STEP_TITLES.message} state={message ? "done" : hasConnected ? "current" : "later"}>
+        <Step number={3} title={STEP_TITLES.message} state={hasExchanged ? "done" : hasConnected ? "current" : "later"}>
+          <DropNotices drops={denials} />
           <Exchange {...{ name, client, message, hasConnected }} />
         </Step>
       </Steps>

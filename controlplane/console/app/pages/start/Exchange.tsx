@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import type { Client } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { Payload } from "../../parts/payload/Payload";
+import { commandTopic } from "../../parts/policy/firstDevice";
 import { ButtonLink } from "../../ui/Button";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
@@ -9,7 +10,7 @@ import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
 import { Card } from "../../ui/Page";
 import { Time } from "../../ui/Time";
-import { commandTopic } from "./device";
+import { formerTopics } from "./device";
 import type { Message } from "./progress";
 import { StatusLine } from "./Step";
 
@@ -25,6 +26,7 @@ export function Exchange({ name, client, message, hasConnected }: Props): ReactN
   if (!useHasScope("messages:read")) return <Notice>Showing the message needs the scope messages:read.</Notice>;
   if (!hasConnected) return <p className="text-muted">Its first message appears here, and you send one back.</p>;
   if (!message) return <StatusLine state="waiting">Waiting for its first message.</StatusLine>;
+  const former = formerTopics(name);
   return (
     <div className="mt-1 grid gap-3 md:grid-cols-2">
       <Card className="flex flex-col gap-3">
@@ -39,15 +41,14 @@ export function Exchange({ name, client, message, hasConnected }: Props): ReactN
         <Payload bytes={message.bytes} size={message.size} />
       </Card>
       <Card className="flex flex-col gap-3">
-        <Reply {...{ name, client }} />
+        <Reply client={client} topic={message.topic === former.hello ? former.commands : commandTopic(name)} />
       </Card>
     </div>
   );
 }
 
-function Reply({ name, client }: Pick<Props, "name" | "client">): ReactNode {
+function Reply({ topic, client }: { topic: string; client?: Client }): ReactNode {
   const tenant = useTenant().id;
-  const topic = commandTopic(name);
   const [payload, setPayload] = useState("Hello from the console");
   const [outcome, setOutcome] = useState<string>();
   return (

@@ -5,11 +5,13 @@ import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { InvalidField } from "../../api/failure";
 import { useRead } from "../../api/read";
+import { LABEL } from "../../parts/policy/firstDevice";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
 import { Card } from "../../ui/Page";
 import { WriteButton } from "../../ui/WriteButton";
-import { LABEL, nameFault, proposeName } from "./device";
+import { IfBrowserCanConnect } from "./BrowserLog";
+import { nameFault, proposeName } from "./device";
 import { STEP_TITLES, Step, Steps } from "./Step";
 
 /** Enough to find a free number for those who need this page. */
@@ -51,15 +53,19 @@ export function NewDeviceSteps({ onSecret, onPlay }: Props): ReactNode {
           </Card>
           <Card className="flex flex-col items-start gap-1.5 bg-canvas!">
             <p className="font-medium">No device at hand?</p>
-            <p className="mb-2 grow text-muted">This browser can play one, over a real MQTT connection.</p>
-            <WriteButton icon={Play} send={create} onDone={play}>
-              Try it here
-            </WriteButton>
+            <IfBrowserCanConnect>
+              <p className="mb-2 grow text-muted">This browser can play one, over a real MQTT connection.</p>
+              <WriteButton icon={Play} send={create} onDone={play}>
+                Try it here
+              </WriteButton>
+            </IfBrowserCanConnect>
           </Card>
         </div>
       </Step>
       <Step number={2} title={STEP_TITLES.connect} state="later">
-        <p className="text-muted">You get code to copy, for mosquitto, Python, Node.js, Go, ESP-IDF and curl.</p>
+        <p className="text-muted">
+          You get code to copy, for mosquitto, Python, Node.js, Go, Arduino, ESP-IDF and curl.
+        </p>
       </Step>
       <Step number={3} title={STEP_TITLES.message} state="later">
         <p className="text-muted">Its first message appears here, and you send one back.</p>

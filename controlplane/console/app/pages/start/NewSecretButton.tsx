@@ -1,29 +1,37 @@
 import type { ReactNode } from "react";
-import type { CredentialWithSecret } from "tessera-sdk";
+import type { Credential, CredentialWithSecret, Tessera } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
-import type { ButtonLook } from "../../ui/Button";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import { WriteButton } from "../../ui/WriteButton";
 
-interface Props extends ButtonLook {
-  name: string;
+const LABEL = "Create a new secret";
+
+interface Props {
+  credential: Credential;
   onSecret: (credential: CredentialWithSecret) => void;
-  children?: ReactNode;
 }
 
-/** Rotates the device's credential. The secret before stays valid until the next rotation. */
-export function NewSecretButton({ name, onSecret, children = "Create a new secret", ...look }: Props): ReactNode {
+/** Rotates the device's credential. It asks first if that revokes a secret. */
+export function NewSecretButton({ credential: { username, secrets }, onSecret }: Props): ReactNode {
   const tenant = useTenant().id;
+  const rotation = {
+    needs: "credentials:write",
+    send: async (api: Tessera): Promise<CredentialWithSecret> =>
+      (await api.rotateCredentialByQuery(tenant, username, APPLIED)).data,
+    done: "The code has a new secret.",
+    onDone: onSecret,
+  };
+  if (secrets.length < 2)
+    return (
+      <WriteButton isSmall {...rotation}>
+        {LABEL}
+      </WriteButton>
+    );
   return (
-    <WriteButton
-      {...look}
-      isSmall
-      needs="credentials:write"
-      send={(api) => api.rotateCredentialByQuery(tenant, name, APPLIED)}
-      done="The code has a new secret."
-      onDone={({ data }) => onSecret(data)}
-    >
-      {children}
-    </WriteButton>
+    <ConfirmButton isSmall variant="secondary" label={LABEL} title="Revoke the older secret?" {...rotation}>
+      This device already has two secrets. A new one revokes the older of them, and a device that still uses it can no
+      longer connect.
+    </ConfirmButton>
   );
 }

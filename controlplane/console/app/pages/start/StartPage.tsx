@@ -4,13 +4,14 @@ import type { Credential, CredentialWithSecret, Tessera } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { searchLink, useChangeSearch, useSearchParam } from "../../api/search";
+import { LABEL } from "../../parts/policy/firstDevice";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Page } from "../../ui/Page";
 import { type BrowserDevice, useBrowserDevice } from "./browserDevice";
 import { DeviceSteps } from "./DeviceSteps";
-import { LABEL, nameFault } from "./device";
+import { nameFault } from "./device";
 import { NewDeviceSteps } from "./NewDeviceSteps";
 
 const TITLE = "Get started";

@@ -1,12 +1,13 @@
 import type { MqttClient } from "mqtt";
 import { useEffect, useRef, useState } from "react";
-import type { CredentialWithSecret } from "tessera-sdk";
+import type { CredentialWithSecret, Login } from "tessera-sdk";
 import { currentClient } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { describeFailure } from "../../api/failure";
 import { connectMqtt } from "../../parts/mqtt/connect";
 import { describeReason, withReason } from "../../parts/mqtt/reasons";
-import { commandTopic, helloTopic } from "./device";
+import { commandTopic, helloTopic } from "../../parts/policy/firstDevice";
+import { DEVICE_STATEMENTS } from "../../parts/policy/templates";
 
 const LINES_KEPT = 8;
 const LINE_LENGTH_MAX = 300;
@@ -73,7 +74,7 @@ async function playDevice(tenant: string, credential: CredentialWithSecret, outp
   const { data: endpoints } = await currentClient().getEndpoints(tenant, { signal });
   // With the name as its identifier, it would take over the session of the real device.
   const clientId = `browser-${Math.random().toString(36).slice(2, 8)}`;
-  const client = await connectMqtt(endpoints.data, credential, clientId);
+  const client = await connectMqtt(endpoints.data, await loginOf(tenant, credential, signal), clientId);
   if (signal.aborted) return client.endAsync();
   follow(client, output);
   print("connected");
@@ -81,6 +82,13 @@ async function playDevice(tenant: string, credential: CredentialWithSecret, outp
   print(`subscribed to ${commandTopic(credential.username)}`);
   await client.publishAsync(helloTopic(credential.username), "Hello from the browser", { qos: 1, retain: true });
   print(`published to ${helloTopic(credential.username)}`);
+}
+
+/** Once the secret is no longer known, a token stands in for it. A new secret could lock the real device out. */
+async function loginOf(tenant: string, credential: CredentialWithSecret, signal: AbortSignal): Promise<Login> {
+  if (credential.secret) return credential;
+  const token = { username: credential.username, statements: [...DEVICE_STATEMENTS] };
+  return (await currentClient().createToken(tenant, token, { signal })).data;
 }
 
 function follow(client: MqttClient, { print, end, signal }: Output): void {

@@ -1,19 +1,12 @@
 import type { Client, ConnectAttempt, Credential } from "tessera-sdk";
 import { isInnerConnection } from "../../parts/mqtt/clients";
 
-/** Marks the credentials of this page, so that it finds the last one again. */
-export const LABEL = { name: "created-with", value: "get-started" };
-
 /** The name is also the client identifier, which has at most so many bytes. */
 const NAME_BYTES_MAX = 256;
 
-/** The device retains its greeting. So the page finds it, whether it was sent just now or while the page was closed. */
-export function helloTopic(name: string): string {
-  return `devices/${name}/hello`;
-}
-
-export function commandTopic(name: string): string {
-  return `devices/${name}/commands`;
+/** Devices that run the code of version 0.3 use these topics. */
+export function formerTopics(name: string): { hello: string; commands: string } {
+  return { hello: `devices/${name}/hello`, commands: `devices/${name}/commands` };
 }
 
 /** Says why a user name cannot also be a client identifier and a level of a topic. */

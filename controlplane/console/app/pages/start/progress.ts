@@ -1,11 +1,13 @@
 import { useEffect, useState } from "react";
-import type { Client, ConnectAttempt, Credential, Tessera, TraceRecord } from "tessera-sdk";
+import type { Client, ConnectAttempt, Credential, RecentDrop, StoredMessage, Tessera, TraceRecord } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { useIsPaused } from "../../api/pause";
 import { type Read, useRead } from "../../api/read";
 import { useStream } from "../../api/stream";
+import { useRecentDrops } from "../../parts/drops/reads";
 import { bytesOf } from "../../parts/payload/bytes";
-import { chooseClient, currentRefusal, helloTopic } from "./device";
+import { helloTopic } from "../../parts/policy/firstDevice";
+import { chooseClient, currentRefusal, formerTopics } from "./device";
 
 const REFRESH_MS = 1_500;
 const TRACE_PAUSE_MS = 5_000;
@@ -45,6 +47,15 @@ export function useProgress(credential: Credential): Read<Progress> {
   return useRead(key, read, { refreshMs: REFRESH_MS, keepsFormer: true });
 }
 
+/** The device's publishes that were denied since its credential last changed, and since its last greeting. */
+export function useDenials({ username, updated_at }: Credential, client?: Client, hello?: Message): RecentDrop[] {
+  const since = Math.max(Date.parse(updated_at), hello ? Date.parse(hello.at) : 0);
+  const isOwn = ({ client_id, topic }: RecentDrop): boolean =>
+    client_id === (client?.client_id ?? username) || topic === helloTopic(username);
+  const drops = useRecentDrops().data?.drops ?? [];
+  return drops.filter((drop) => drop.refused && isOwn(drop) && Date.parse(drop.at) >= since);
+}
+
 async function findClient(
   api: Tessera,
   tenant: string,
@@ -59,13 +70,16 @@ async function findClient(
   return { client: chooseClient(page.data, username), nodesMissing: page.nodes_missing };
 }
 
+/** The device retains its greeting. So it is found, whether it was sent just now or while the page was closed. */
 async function findHello(
   api: Tessera,
   tenant: string,
   { username, created_at }: Credential,
   signal: AbortSignal,
 ): Promise<Message | undefined> {
-  const [stored] = (await api.listRetainedMessages(tenant, { filter: helloTopic(username), signal }).page()).data;
+  const retainedAt = async (filter: string): Promise<StoredMessage | undefined> =>
+    (await api.listRetainedMessages(tenant, { filter, signal }).page()).data[0];
+  const stored = (await retainedAt(helloTopic(username))) ?? (await retainedAt(formerTopics(username).hello));
   // An older one is from a deleted credential with the same name.
   if (!stored || Date.parse(stored.stored_at) < Date.parse(created_at) - CLOCK_TOLERANCE_MS) return undefined;
   return { topic: stored.topic, bytes: bytesOf(stored), size: stored.size, at: stored.stored_at };

@@ -1,4 +1,5 @@
 import type { Policy, PolicyAction } from "tessera-sdk";
+import { helloTopic } from "./firstDevice";
 
 /** A topic for which a statement allows `action` to a device whose client identifier is its user name. */
 export function exampleTopic(
@@ -6,7 +7,7 @@ export function exampleTopic(
   action: PolicyAction,
   username: string,
 ): string | undefined {
-  if (!policy) return "hello";
+  if (!policy) return /[/+#]/.test(username) ? "hello" : helloTopic(username);
   const statement = policy.statements.find(({ effect, actions }) => effect === "allow" && actions.includes(action));
   const fill = (level: string): string => {
     if (level === "{username}" || level === "{client_id}") return username;

@@ -9,6 +9,7 @@ import { type Bind, useDraft } from "../../../ui/draft";
 import { Form } from "../../../ui/Form";
 import { Checkbox } from "../../../ui/fields";
 import { withoutPrivateKeys } from "../pem";
+import { CredentialPreview } from "./CredentialPreview";
 import { CertificateField, CredentialLabelsField, PasswordField } from "./fields";
 
 interface Draft {
@@ -48,6 +49,7 @@ export function CredentialEditor({ former, onEnd }: { former: Versioned<Credenti
       onCancel={onEnd}
     >
       <PolicyField {...bind("policy")} />
+      <CredentialPreview credential={credential} choice={draft.policy} />
       <CredentialLabelsField {...bind("labels")} />
       <hr />
       <LoginFields {...{ credential, draft, bind }} />

@@ -14,3 +14,8 @@ export interface Device {
 export function quoted(text: string): string {
   return JSON.stringify(text);
 }
+
+/** A string literal of C, in which two question marks could begin a trigraph. Names have no control characters. */
+export function quotedForC(text: string): string {
+  return `"${text.replace(/["\\?]/g, "\\$&")}"`;
+}

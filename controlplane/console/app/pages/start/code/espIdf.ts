@@ -1,10 +1,5 @@
 import { hasTls } from "../../../parts/mqtt/endpoints";
-import type { Device } from "./device";
-
-/** A string literal of C, in which two question marks could begin a trigraph. Names have no control characters. */
-function quotedForC(text: string): string {
-  return `"${text.replace(/["\\?]/g, "\\$&")}"`;
-}
+import { type Device, quotedForC } from "./device";
 
 export function espIdf({ endpoint, clientId, username, password, helloTopic, commandTopic }: Device): string {
   const bundle = hasTls(endpoint) ? '#include "esp_crt_bundle.h"\n' : "";
@@ -25,6 +20,8 @@ static void on_event(void *argument, esp_event_base_t base, int32_t id, void *da
         esp_mqtt_client_publish(event->client, ${quotedForC(helloTopic)}, "Hello from ESP-IDF", 0, 1, true);
     } else if (id == MQTT_EVENT_DATA) {
         ESP_LOGI(TAG, "received: %.*s", event->data_len, event->data);
+    } else if (id == MQTT_EVENT_DISCONNECTED) {
+        ESP_LOGW(TAG, "disconnected");
     }
 }
 

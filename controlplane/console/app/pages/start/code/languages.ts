@@ -1,5 +1,6 @@
 import type { Endpoint } from "tessera-sdk";
 import { isTcp } from "../../../parts/mqtt/endpoints";
+import { arduino } from "./arduino";
 import type { Device } from "./device";
 import { espIdf } from "./espIdf";
 import { go } from "./go";
@@ -14,8 +15,14 @@ export interface Language {
   code: (device: Device) => string;
   /** How to run it. Commands and files are in backticks. */
   instruction: string;
-  /** The environment variable that names the file of a private certificate authority. */
-  authorityVariable?: string;
+  /** How it comes to trust the server's certificate. */
+  trust: string;
+  /** The code runs on a microcontroller, so never on the broker's machine. */
+  isForBoard?: boolean;
+}
+
+function trustBy(variable: string): string {
+  return `If a private authority has signed the server's certificate, name its file in \`${variable}\`.`;
 }
 
 const isMqtt = ({ scheme }: Endpoint): boolean => ["mqtt", "mqtts", "ws", "wss"].includes(scheme);
@@ -27,15 +34,16 @@ export const LANGUAGES: readonly Language[] = [
     canUse: isTcp,
     code: mosquitto,
     instruction: "Paste it into a shell. It needs the package `mosquitto-clients`, or `mosquitto` from Homebrew.",
-    authorityVariable: "SSL_CERT_FILE",
+    trust: trustBy("SSL_CERT_FILE"),
   },
   {
     id: "python",
     title: "Python",
     canUse: isMqtt,
     code: python,
-    instruction: "Save it as `device.py`, and run `pip install 'paho-mqtt>=2' && python3 device.py`.",
-    authorityVariable: "SSL_CERT_FILE",
+    instruction:
+      "Save it as `device.py`, and run `python3 -m venv .venv && .venv/bin/pip install 'paho-mqtt>=2' && .venv/bin/python device.py`. Debian and Ubuntu need the package `python3-venv`.",
+    trust: trustBy("SSL_CERT_FILE"),
   },
   {
     id: "node",
@@ -43,7 +51,7 @@ export const LANGUAGES: readonly Language[] = [
     canUse: isMqtt,
     code: node,
     instruction: "Save it as `device.mjs`, and run `npm install mqtt && node device.mjs`.",
-    authorityVariable: "NODE_EXTRA_CA_CERTS",
+    trust: trustBy("NODE_EXTRA_CA_CERTS"),
   },
   {
     id: "go",
@@ -51,7 +59,17 @@ export const LANGUAGES: readonly Language[] = [
     canUse: isMqtt,
     code: go,
     instruction: "Save it as `main.go` in a new folder, and run `go mod init device && go mod tidy && go run .` there.",
-    authorityVariable: "SSL_CERT_FILE",
+    trust: trustBy("SSL_CERT_FILE"),
+  },
+  {
+    id: "arduino",
+    title: "Arduino",
+    canUse: isTcp,
+    code: arduino,
+    instruction:
+      "This sketch is for an ESP32. Install the library `ArduinoMqttClient`, enter your Wi-Fi name and password, and upload it.",
+    trust: "Paste the root certificate of the server's authority, public or private, into `ROOT_CERTIFICATE`.",
+    isForBoard: true,
   },
   {
     id: "esp-idf",
@@ -59,6 +77,9 @@ export const LANGUAGES: readonly Language[] = [
     canUse: isMqtt,
     code: espIdf,
     instruction: "Add it to a project of ESP-IDF 5, and call `start_mqtt()` once the network is up.",
+    trust:
+      "If a private authority has signed the server's certificate, replace the line with `crt_bundle_attach` by `.broker.verification.certificate`, set to the authority's certificate as PEM text.",
+    isForBoard: true,
   },
   {
     id: "curl",
@@ -66,6 +87,6 @@ export const LANGUAGES: readonly Language[] = [
     canUse: ({ http_url }) => http_url != null,
     code: curl,
     instruction: "Paste it into a shell. HTTP only publishes, so a message back needs one of the MQTT clients.",
-    authorityVariable: "CURL_CA_BUNDLE",
+    trust: trustBy("CURL_CA_BUNDLE"),
   },
 ];

@@ -13,12 +13,15 @@ const client = mqtt.connect(${quoted(endpoint.url)}, {
   reconnectOnConnackError: true,
 });
 
+const report = (error) => error && console.error(error.message);
+
 client.on("connect", () => {
   console.log("connected");
-  client.subscribe(${quoted(commandTopic)}, { qos: 1 });
-  client.publish(${quoted(helloTopic)}, "Hello from Node.js", { qos: 1, retain: true });
+  client.subscribe(${quoted(commandTopic)}, { qos: 1 }, report);
+  client.publish(${quoted(helloTopic)}, "Hello from Node.js", { qos: 1, retain: true }, report);
 });
 client.on("message", (topic, payload) => console.log("received:", payload.toString()));
-client.on("error", (error) => console.error(error.message));
+client.on("offline", () => console.log("disconnected"));
+client.on("error", report);
 `;
 }

@@ -21,12 +21,29 @@ def on_connect(client, userdata, flags, reason, properties):
     client.publish(${quoted(helloTopic)}, "Hello from Python", qos=1, retain=True)
 
 
+def on_subscribe(client, userdata, mid, reasons, properties):
+    if reasons[0].is_failure:
+        print("subscribe failed:", reasons[0])
+
+
+def on_publish(client, userdata, mid, reason, properties):
+    if reason.is_failure:
+        print("publish failed:", reason)
+
+
+def on_disconnect(client, userdata, flags, reason, properties):
+    print("disconnected:", reason)
+
+
 def on_message(client, userdata, message):
     print("received:", message.payload.decode(errors="replace"))
 
 
 client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, ${quoted(clientId)}, protocol=mqtt.MQTTv5${transport})
 client.on_connect = on_connect
+client.on_subscribe = on_subscribe
+client.on_publish = on_publish
+client.on_disconnect = on_disconnect
 client.on_message = on_message
 client.username_pw_set(USERNAME, PASSWORD)
 ${tls}
