@@ -207,7 +207,7 @@ test("a login webhook shows each secret once", async ({ page, customer, platform
   await expect(page.getByText("whsec_")).toHaveCount(0);
 
   await panel.getByRole("link", { name: "Edit" }).click();
-  await panel.getByRole("spinbutton", { name: "Cache time in seconds" }).fill("0");
+  await panel.getByRole("textbox", { name: "Cache time in seconds" }).fill("0");
   await save(panel);
   expect((await platform.getLoginWebhook(customer.tenant, "logins")).data).toMatchObject({
     url,

@@ -34,6 +34,9 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("For how many messages").fill("1,000");
   await panel.getByLabel("Retained bytes").fill("1.5 GiB");
   await panel.getByLabel("Name", { exact: true }).fill(plan);
+  await page.keyboard.press("Enter");
+  await expect(panel.getByRole("alert")).toContainText("Enter 1005, or 1.0050");
+  await panel.getByLabel("Price of messages").fill("1.0050");
   await panel.getByRole("button", { name: "Create the plan" }).click();
   await expect(panel.getByRole("table", { name: "Prices" })).toContainText("€1.005 per 1,000 messages");
   expect((await platform.getPlanPrices(plan)).data.prices).toMatchObject({

@@ -22,3 +22,8 @@ export function formatBytes(bytes: number): string {
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), BYTE_UNITS.length - 1);
   return `${exact.format(bytes / 1024 ** power)}\u00a0${BYTE_UNITS[power]}`;
 }
+
+/** Whether a typed number is such as "20.000", which is twenty in English and twenty thousand in much of Europe. */
+export function hasAmbiguousDot(text: string): boolean {
+  return /^0*[1-9]\d*\.\d{3}(?!\d)/.test(text.trim());
+}

@@ -19,7 +19,7 @@ export interface Choice<V extends string> {
 /** Names, topics and secrets must reach the API as they were typed. */
 const VERBATIM = { autoComplete: "off", autoCapitalize: "off", spellCheck: false } as const;
 
-/** A line of text. For a number, a date or a password, give `type`. */
+/** A line of text. For a date or a password, give `type`. Not for a number: browsers would read "1,5" as 15. */
 export function TextField(props: FieldProps & Value<string> & Native<"input"> & { isMono?: boolean }): ReactNode {
   const { label, hint, pointer, isOptional, onChange, isMono = false, ...input } = props;
   return (

@@ -8,7 +8,7 @@ import { periodOf, rangeOf } from "../../app/pages/usage/periods";
 import { BYTES, COUNT, RATE, ticksUpTo } from "../../app/parts/chart/data";
 import { amountText, parseAmount } from "../../app/parts/limits/amounts";
 import { formatShare } from "../../app/parts/limits/shares";
-import { decimalOf, formatExactMoney, formatMoney, parseMoney } from "../../app/parts/money/millionths";
+import { decimalOf, formatExactMoney, formatMoney, moneyText, parseMoney } from "../../app/parts/money/millionths";
 
 const NOON = Date.parse("2027-03-01T12:00:00Z");
 const MINUTE = 60_000;
@@ -36,7 +36,7 @@ function load(minute: number): Load {
 }
 
 test("money is converted without floating-point errors", () => {
-  expect(["0", "8.2", "1.005", " 0.000001 ", "999999999.999999"].map(parseMoney)).toEqual([
+  expect(["0", "8.2", "1.0050", " 0.000001 ", "999999999.999999"].map(parseMoney)).toEqual([
     0, 8_200_000, 1_005_000, 1, 999_999_999_999_999,
   ]);
   for (const text of ["", "1,50", "-1", "1e3", "0.0000001", "99999999999"])
@@ -55,6 +55,16 @@ test("the amount of a limit is read with its unit, and nothing is rounded", () =
   expect(parseAmount("1 KiB", "connections")).toBeUndefined();
   for (const bytes of [1, 1025, 73_728, 2 ** 50]) expect(parseAmount(amountText(bytes, "bytes"), "bytes")).toBe(bytes);
   expect([0, 0.001, 29 / 100, 0.999].map(formatShare)).toEqual(["0%", "<1%", "29%", "99%"]);
+});
+
+test("a number that countries read differently is refused", () => {
+  for (const text of ["20.000", " 1.000 ", "1.000.000", "1000.000", "1.500 GiB", "1,500 GiB", "0,500", "1.000,00"]) {
+    expect(parseAmount(text, "bytes"), text).toBeUndefined();
+    expect(parseMoney(text), text).toBeUndefined();
+  }
+  expect(parseMoney("0.125")).toBe(125_000);
+  expect(parseMoney(moneyText(1_005_000))).toBe(1_005_000);
+  expect(parseAmount(amountText(1500 * 1024, "bytes"), "bytes")).toBe(1500 * 1024);
 });
 
 test("limits that are near or were exceeded come first, the fullest at the top", () => {

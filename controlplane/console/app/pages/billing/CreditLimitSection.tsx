@@ -4,7 +4,7 @@ import { useOrganization } from "../../api/context";
 import { unlessMissing } from "../../api/failure";
 import { useRead } from "../../api/read";
 import { Money } from "../../parts/money/Money";
-import { decimalOf, formatExactMoney, parseMoney } from "../../parts/money/millionths";
+import { formatExactMoney, moneyText, parseMoney } from "../../parts/money/millionths";
 import { Badge } from "../../ui/Badge";
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
@@ -99,7 +99,7 @@ interface DialogProps {
 function CreditLimitDialog({ invoice, limit, onClose }: DialogProps): ReactNode {
   const { id } = useOrganization();
   const [ifMatch] = useState(limit?.etag);
-  const [{ amount }, bind] = useDraft({ amount: limit ? decimalOf(limit.data.amount) : "" });
+  const [{ amount }, bind] = useDraft({ amount: limit ? moneyText(limit.data.amount) : "" });
   const spent = invoice.base_charges + invoice.usage_charges;
   const stopsAtOnce = spent > 0 && (parseMoney(amount) ?? Number.POSITIVE_INFINITY) <= spent;
   return (

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import type { Invoice, SpendAction, SpendLimit, Versioned } from "tessera-sdk";
-import { decimalOf, formatExactMoney, parseMoney } from "../../parts/money/millionths";
+import { formatExactMoney, moneyText, parseMoney } from "../../parts/money/millionths";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { type Choice, RadioField, TextField } from "../../ui/fields";
@@ -33,7 +33,7 @@ interface Props {
 export function SpendLimitDialog({ billed, invoice, limit, onClose }: Props): ReactNode {
   const [ifMatch] = useState(limit?.etag);
   const [{ amount, action }, bind] = useDraft({
-    amount: limit ? decimalOf(limit.data.amount) : "",
+    amount: limit ? moneyText(limit.data.amount) : "",
     action: limit?.data.action ?? "notify",
   });
   const spent = limit?.data.spent ?? invoice.usage_charges - invoice.waived;

@@ -1,7 +1,6 @@
 import type { Plan, PlanChange, PlanLimit, Price, Prices } from "tessera-sdk";
-import { InvalidField } from "../../api/failure";
-import { amountAdvice, amountText, parseAmount } from "../../parts/limits/amounts";
-import { decimalOf } from "../../parts/money/millionths";
+import { amountIn, amountText } from "../../parts/limits/amounts";
+import { moneyText } from "../../parts/money/millionths";
 import { moneyIn } from "./moneyIn";
 import { PRICED_ITEMS, type PricedItem } from "./prices";
 
@@ -23,11 +22,11 @@ export function pricePointer({ name }: PricedItem, member: keyof Price): string 
 export function textsOf({ limits, prices }: Plan, currency: string): PlanTexts {
   const texts: Record<string, string> = {
     [CURRENCY]: prices?.currency ?? currency,
-    [BASE_PRICE]: prices?.base ? decimalOf(prices.base) : "",
+    [BASE_PRICE]: prices?.base ? moneyText(prices.base) : "",
   };
   for (const item of PRICED_ITEMS) {
     const { price, per = 1, included } = prices?.[item.name] ?? {};
-    texts[pricePointer(item, "price")] = price ? decimalOf(price) : "";
+    texts[pricePointer(item, "price")] = price ? moneyText(price) : "";
     texts[pricePointer(item, "per")] = amountText(per, "units");
     texts[pricePointer(item, "included")] = included ? amountText(included, "units") : "";
   }
@@ -51,10 +50,7 @@ function limitOf({ name, unit }: PlanLimit, texts: PlanTexts): number | null {
 
 function amountAt(texts: PlanTexts, pointer: string, unit: string): number | undefined {
   const text = texts[pointer]?.trim();
-  if (!text) return undefined;
-  const amount = parseAmount(text, unit);
-  if (amount === undefined) throw new InvalidField(pointer, amountAdvice(unit));
-  return amount;
+  return text ? amountIn(text, unit, pointer) : undefined;
 }
 
 function pricesOf(texts: PlanTexts): Prices {

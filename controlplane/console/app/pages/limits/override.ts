@@ -1,6 +1,6 @@
 import type { Quota, QuotasPatch } from "tessera-sdk";
 import { InvalidField } from "../../api/failure";
-import { amountAdvice, amountText, parseAmount } from "../../parts/limits/amounts";
+import { amountIn, amountText } from "../../parts/limits/amounts";
 
 export interface OverrideDraft {
   limit: string;
@@ -26,8 +26,7 @@ function localTimeOf(moment: Date): string {
 }
 
 export function patchOf({ name, unit }: Quota, draft: OverrideDraft, now: number): QuotasPatch {
-  const limit = draft.isUnlimited ? null : parseAmount(draft.limit, unit);
-  if (limit === undefined) throw new InvalidField(`/quotas/${name}/limit`, amountAdvice(unit));
+  const limit = draft.isUnlimited ? null : amountIn(draft.limit, unit, `/quotas/${name}/limit`);
   const seconds = draft.endsAt ? Math.ceil((Date.parse(draft.endsAt) - now) / 1_000) : undefined;
   if (seconds !== undefined && !(seconds > 0)) {
     throw new InvalidField(`/quotas/${name}/ends_after_seconds`, "Choose a time in the future.");

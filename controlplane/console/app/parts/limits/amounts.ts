@@ -1,4 +1,5 @@
-import { formatBytes, formatNumber } from "../../format/numbers";
+import { InvalidField } from "../../api/failure";
+import { formatBytes, formatNumber, hasAmbiguousDot } from "../../format/numbers";
 import { formatDuration } from "../../format/time";
 
 type Multiples = readonly (readonly [name: string, factor: number])[];
@@ -20,7 +21,7 @@ const SECOND_MULTIPLES: Multiples = [
 ];
 
 /** A comma is taken only between thousands, since many languages write "1,5" for one and a half. */
-const AMOUNT = /^(\d+|\d{1,3}(?:,\d{3})+)(?:\.(\d+))?\s*([a-z]*)$/i;
+const AMOUNT = /^(\d+|[1-9]\d{0,2}(?:,\d{3})+)(?:\.(\d+))?\s*([a-z]*)$/i;
 
 function multiplesOf(unit: string): Multiples {
   if (unit.startsWith("bytes")) return BYTE_MULTIPLES;
@@ -42,7 +43,7 @@ export function formatLimit(limit: number | null | undefined, unit: string): str
 /** An amount for a field. Nothing is rounded, so `parseAmount` gives it back. */
 export function amountText(amount: number, unit: string): string {
   const multiple = multiplesOf(unit).find(([, factor]) => amount % factor === 0);
-  return multiple ? `${formatNumber(amount / multiple[1])} ${multiple[0]}` : formatNumber(amount);
+  return multiple ? `${amount / multiple[1]} ${multiple[0]}` : formatNumber(amount);
 }
 
 /** Reads a text such as "25,000", "1.5 GiB" or "7 d". Gives `undefined` unless it is a whole amount of the unit. */
@@ -50,10 +51,20 @@ export function parseAmount(text: string, unit: string): number | undefined {
   const [, whole, fraction = "", multiple = ""] = AMOUNT.exec(text.trim()) ?? [];
   const factor = multiple ? multiplesOf(unit).find(([name]) => name.toLowerCase() === multiple.toLowerCase())?.[1] : 1;
   if (whole === undefined || factor === undefined) return undefined;
+  // "1,500 GiB" may mean one and a half.
+  if (hasAmbiguousDot(text) || (factor > 1 && whole.includes(","))) return undefined;
   const scaled = BigInt(whole.replaceAll(",", "") + fraction) * BigInt(factor);
   const divisor = 10n ** BigInt(fraction.length);
   const amount = Number(scaled / divisor);
   return scaled % divisor === 0n && Number.isSafeInteger(amount) ? amount : undefined;
+}
+
+/** The amount that a field has. Throws `InvalidField` if it has none. */
+export function amountIn(text: string, unit: string, pointer: string): number {
+  const amount = parseAmount(text, unit);
+  if (amount !== undefined) return amount;
+  const separators = /[.,' ]\d{3}/.test(text) ? " Leave out thousands separators." : "";
+  throw new InvalidField(pointer, amountAdvice(unit) + separators);
 }
 
 /** Says what `parseAmount` takes. */

@@ -1,5 +1,6 @@
 import type { UserProperty } from "tessera-sdk";
 import { InvalidField } from "../../api/failure";
+import { amountIn } from "../limits/amounts";
 import { topicFault } from "../mqtt/topics";
 import { hexOf, parseHex, printableOf } from "../payload/bytes";
 import type { Message, Qos } from "./message";
@@ -95,7 +96,7 @@ function checkedBytes(pointer: string, draft: BytesDraft): Uint8Array {
 }
 
 function checkedExpiry(text: string): number {
-  const seconds = Number(text);
-  if (Number.isInteger(seconds) && seconds >= 1 && seconds <= EXPIRY_SECONDS_MAX) return seconds;
+  const seconds = amountIn(text, "seconds", "/expiry_seconds");
+  if (seconds >= 1 && seconds <= EXPIRY_SECONDS_MAX) return seconds;
   throw new InvalidField("/expiry_seconds", "Enter a whole number of seconds, from 1 to 4,294,967,295.");
 }

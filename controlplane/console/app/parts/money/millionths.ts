@@ -1,3 +1,5 @@
+import { hasAmbiguousDot } from "../../format/numbers";
+
 const DIGITS = 6;
 const MILLION = 1_000_000n;
 
@@ -11,10 +13,16 @@ export function decimalOf(millionths: number): string {
   return `${amount / MILLION}.${fraction}`.replace(/\.?0*$/, "");
 }
 
-/** The millionths of a text such as "12.50". Gives `undefined` for anything else, and for more than six decimals. */
+/** An amount for a field, which `parseMoney` gives back. */
+export function moneyText(millionths: number): string {
+  const text = decimalOf(millionths);
+  return hasAmbiguousDot(text) ? `${text}0` : text;
+}
+
+/** The millionths of a text such as "12.50". Gives `undefined` for anything else, such as "1.000" or seven decimals. */
 export function parseMoney(text: string): number | undefined {
   const [, whole, fraction = ""] = /^(\d+)(?:\.(\d{1,6}))?$/.exec(text.trim()) ?? [];
-  if (whole === undefined) return undefined;
+  if (whole === undefined || hasAmbiguousDot(text)) return undefined;
   const millionths = Number(whole + fraction.padEnd(DIGITS, "0"));
   return Number.isSafeInteger(millionths) ? millionths : undefined;
 }

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { LoginWebhook, LoginWebhookPut } from "tessera-sdk";
+import { amountIn } from "../../../parts/limits/amounts";
 import { choiceOf, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { useDraft } from "../../../ui/draft";
@@ -8,7 +9,6 @@ import type { EditorProps, Whole } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
 
 export const DEFAULT_CACHE_SECONDS = 60;
-const CACHE_SECONDS_MAX = 86_400;
 
 export function LoginWebhookEditor(props: EditorProps<LoginWebhook>): ReactNode {
   const former = props.former?.data;
@@ -19,7 +19,7 @@ export function LoginWebhookEditor(props: EditorProps<LoginWebhook>): ReactNode 
   });
   const request = (): Whole<LoginWebhookPut> => ({
     url: draft.url,
-    cache_seconds: Number(draft.cache_seconds),
+    cache_seconds: amountIn(draft.cache_seconds, "seconds", "/cache_seconds"),
     ...policyMembers(draft.policy),
   });
   return (
@@ -35,9 +35,7 @@ export function LoginWebhookEditor(props: EditorProps<LoginWebhook>): ReactNode 
       <TextField
         label="Cache time in seconds"
         hint="For so long after an allowed login, the same one is allowed without asking."
-        type="number"
-        min={0}
-        max={CACHE_SECONDS_MAX}
+        inputMode="numeric"
         {...bind("cache_seconds")}
       />
       <PolicyField {...bind("policy")} />

@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import type { Organization, OrganizationLimits, Versioned } from "tessera-sdk";
 import { useRead } from "../../../api/read";
 import { visible, visibleLines } from "../../../format/text";
+import { amountIn } from "../../../parts/limits/amounts";
 import { ButtonLink } from "../../../ui/Button";
 import { Copyable } from "../../../ui/Copy";
 import { useDraft } from "../../../ui/draft";
@@ -73,8 +74,7 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
 }
 
 const COUNT = {
-  type: "number",
-  min: 0,
+  inputMode: "numeric" as const,
   placeholder: "Unlimited",
   required: false,
   hint: "Leave it empty for no limit.",
@@ -84,13 +84,18 @@ function LimitsForm({ id, stored }: { id: string; stored: Versioned<Organization
   const [ifMatch, setIfMatch] = useState(stored.etag);
   const { tenants, members, plans } = stored.data;
   const [draft, bind] = useDraft({ tenants: String(tenants ?? ""), members: String(members ?? ""), plans });
-  const limitOf = (text: string): number | null => (text === "" ? null : Number(text));
-  const body = { tenants: limitOf(draft.tenants), members: limitOf(draft.members), plans: draft.plans };
+  const limitOf = (name: "tenants" | "members"): number | null =>
+    draft[name].trim() === "" ? null : amountIn(draft[name], name, `/${name}`);
+  const body = (): Omit<OrganizationLimits, "revision"> => ({
+    tenants: limitOf("tenants"),
+    members: limitOf("members"),
+    plans: draft.plans,
+  });
   return (
     <Form
       submit="Save limits"
       needs="organizations:write"
-      send={(api) => api.putOrganizationLimits(id, body, { ifMatch })}
+      send={(api) => api.putOrganizationLimits(id, body(), { ifMatch })}
       done="The limits are saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >

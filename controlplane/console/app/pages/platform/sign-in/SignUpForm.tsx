@@ -1,6 +1,7 @@
 import { type ReactNode, useState } from "react";
 import type { SignUpSettings, Versioned } from "tessera-sdk";
 import { linesOf } from "../../../format/text";
+import { amountIn } from "../../../parts/limits/amounts";
 import { usePlans } from "../../../parts/limits/reads";
 import { PlanSummary } from "../../../parts/tenants/PlanSummary";
 import { useDraft } from "../../../ui/draft";
@@ -21,16 +22,16 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
   const all = usePlans().data;
   const chosen = all?.find(({ slug }) => slug === draft.plan);
   const plans = all?.map(({ slug }) => slug) ?? [plan];
-  const body = {
+  const body = (): Omit<SignUpSettings, "revision"> => ({
     ...draft,
     mail_domains: linesOf(draft.mail_domains.toLowerCase()),
-    sign_ups_per_day: Number(draft.sign_ups_per_day),
-  };
+    sign_ups_per_day: amountIn(draft.sign_ups_per_day, "sign-ups", "/sign_ups_per_day"),
+  });
   return (
     <Form
       submit="Save"
       needs="users:write"
-      send={(api) => api.putSignUpSettings(body, { ifMatch })}
+      send={(api) => api.putSignUpSettings(body(), { ifMatch })}
       done="The sign-up settings are saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >
@@ -49,8 +50,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
         <TextField
           label="Sign-ups in 24 hours"
           hint="Further ones are refused."
-          type="number"
-          min={0}
+          inputMode="numeric"
           {...bind("sign_ups_per_day")}
         />
       </div>
