@@ -44,6 +44,7 @@ test("a session that has ended leads to the sign-in page, which remembers the ad
   await context.clearCookies();
   await page.keyboard.press("Control+k");
   await expect(page).toHaveURL(`/console/login?next=${encodeURIComponent(`/tenants/${customer.tenant}/limits`)}`);
+  await expect(page.getByText("Your session has ended")).toBeVisible();
 });
 
 test("signing out ends the session", async ({ page, customer }) => {

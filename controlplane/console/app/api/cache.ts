@@ -1,11 +1,11 @@
 import { MutationCache, QueryCache, QueryClient } from "@tanstack/react-query";
-import { ApiError } from "tessera-sdk";
+import { isUnauthenticated } from "./failure";
 
 export const CALLER_KEY = ["caller"] as const;
 
 /** A 401 may mean that the session has ended. Reading the caller again tells, and leads to the sign-in page. */
 function checkSession(error: Error): void {
-  if (error instanceof ApiError && error.status === 401) void cache.invalidateQueries({ queryKey: CALLER_KEY });
+  if (isUnauthenticated(error)) void cache.invalidateQueries({ queryKey: CALLER_KEY });
 }
 
 /** All that was read from the API. */

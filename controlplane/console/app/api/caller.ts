@@ -1,18 +1,49 @@
-import { type UseQueryResult, useQuery } from "@tanstack/react-query";
-import { ApiError, type Me, type UnmetRequirement, type Whoami } from "tessera-sdk";
+import { type QueryKey, type UseQueryResult, useQuery } from "@tanstack/react-query";
+import type { Me, UnmetRequirement, Whoami } from "tessera-sdk";
 import { BRANDING_KEY } from "./branding";
 import { CALLER_KEY, cache } from "./cache";
 import { currentClient, hasApiKey, setApiKey } from "./client";
+import { isUnauthenticated } from "./failure";
+import { Store } from "./store";
 
 /** Who uses the console. */
 export type Caller = { kind: "user"; user: Me } | { kind: "key"; key: Whoami };
 
-async function readCaller(): Promise<Caller | null> {
+/** The user whose session has ended under an open page, until somebody signs in. */
+export const expiredUser = new Store<Me | undefined>(undefined);
+
+/** The user for whom the cache has read. */
+let lastUser: Me | undefined;
+
+/** The session can end at any time, and another tab can sign in as anybody. */
+async function readCaller({ signal }: { signal: AbortSignal }): Promise<Caller | null> {
+  const caller = await requestCaller();
+  signal.throwIfAborted();
+  if (caller?.kind === "user") {
+    if (lastUser && lastUser.id !== caller.user.id) discardReads();
+    else if (expiredUser.get()) void cache.invalidateQueries({ predicate: isPrivate });
+    lastUser = caller.user;
+  }
+  // The page must never be without both, or it would be unmounted.
+  if (caller) cache.setQueryData(CALLER_KEY, caller);
+  expiredUser.set(caller ? undefined : lastUser);
+  return caller;
+}
+
+function isPrivate({ queryKey }: { queryKey: QueryKey }): boolean {
+  return queryKey[0] !== CALLER_KEY[0] && queryKey[0] !== BRANDING_KEY[0];
+}
+
+function discardReads(): void {
+  cache.removeQueries({ predicate: isPrivate });
+}
+
+async function requestCaller(): Promise<Caller | null> {
   try {
     if (hasApiKey()) return { kind: "key", key: (await currentClient().whoami()).data };
     return { kind: "user", user: (await currentClient().getMe()).data };
   } catch (error) {
-    if (error instanceof ApiError && error.status === 401) return null;
+    if (isUnauthenticated(error)) return null;
     throw error;
   }
 }
@@ -27,9 +58,8 @@ export async function changeCaller(apiKey?: string): Promise<void> {
   setApiKey(apiKey);
   // The branding is the same for everybody.
   await cache.cancelQueries({ predicate: ({ queryKey }) => queryKey[0] !== BRANDING_KEY[0] });
-  cache.removeQueries({
-    predicate: ({ queryKey }) => queryKey[0] !== CALLER_KEY[0] && queryKey[0] !== BRANDING_KEY[0],
-  });
+  lastUser = undefined;
+  discardReads();
   await cache.fetchQuery({ queryKey: CALLER_KEY, queryFn: readCaller, staleTime: 0 });
 }
 

@@ -69,6 +69,10 @@ function describeProblem({ status, problem }: ApiError): Failure {
   return { kind: "failed", title, detail, advice: "Try again in a moment.", requestId: problem.request_id };
 }
 
+export function isUnauthenticated(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 401;
+}
+
 /** Whether a request needs a session that has signed in in another way. */
 export function isRequirementUnmet(error: unknown): boolean {
   return error instanceof ApiError && error.code === "sign_in_requirement_unmet";

@@ -1,7 +1,9 @@
 import { keepPreviousData, type QueryKey, type UseQueryResult, useQuery } from "@tanstack/react-query";
 import type { Tessera } from "tessera-sdk";
+import { expiredUser } from "./caller";
 import { currentClient } from "./client";
 import { useIsPaused } from "./pause";
+import { useStore } from "./store";
 
 /** A result that no component shows is discarded after this time. */
 const KEPT_MS = 300_000;
@@ -29,7 +31,8 @@ export function useRead<T>(
   fetch: (api: Tessera, signal: AbortSignal) => Promise<T>,
   { refreshMs, enabled = true, keepsFormer = false, isKept = true }: ReadOptions = {},
 ): Read<T> {
-  const isPaused = useIsPaused();
+  const hasExpired = useStore(expiredUser) !== undefined;
+  const isPaused = useIsPaused() || hasExpired;
   return useQuery({
     queryKey: key,
     queryFn: ({ signal }) => fetch(currentClient(), signal),

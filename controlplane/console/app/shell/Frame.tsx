@@ -1,6 +1,7 @@
 import { useLocation } from "@tanstack/react-router";
 import { Menu, Search } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import { expiredUser } from "../api/caller";
 import { ScopesContext } from "../api/context";
 import { visible } from "../format/text";
 import { UnmetRequirements } from "../parts/people/UnmetRequirements";
@@ -39,7 +40,7 @@ export function Frame({ area: wholeArea, scopes, organization, children }: Props
 
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
-      if (event.key !== "k" || !(event.ctrlKey || event.metaKey)) return;
+      if (event.key !== "k" || !(event.ctrlKey || event.metaKey) || expiredUser.get()) return;
       event.preventDefault();
       setOpen((former) => (former === "palette" ? undefined : "palette"));
     };

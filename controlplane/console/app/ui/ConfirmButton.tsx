@@ -45,7 +45,14 @@ function Confirmation<R>(props: Props<R> & { onClose: () => void }): ReactNode {
   };
   return (
     <Dialog title={title} onClose={onClose}>
-      <Form {...{ send, check, done }} onDone={finish} submit={label} variant="destructive" onCancel={onClose}>
+      <Form
+        {...{ send, check, done }}
+        onDone={finish}
+        submit={label}
+        variant="destructive"
+        isDisposable
+        onCancel={onClose}
+      >
         <div className="flex flex-col gap-2 text-muted">{children}</div>
         {name !== undefined && (
           <TextField

@@ -1,14 +1,24 @@
 import { Terminal } from "lucide-react";
-import { createContext, type ReactNode, type SubmitEvent, useContext, useEffect, useRef, useState } from "react";
+import {
+  type ChangeEvent,
+  createContext,
+  type ReactNode,
+  type SubmitEvent,
+  useContext,
+  useEffect,
+  useRef,
+  useState,
+} from "react";
 import type { Tessera } from "tessera-sdk";
 import { curlCommand } from "../api/curl";
-import { describeFailure, fieldErrors } from "../api/failure";
+import { describeFailure, fieldErrors, isUnauthenticated } from "../api/failure";
 import { showToast } from "../api/toasts";
 import { useWrite, type WriteOptions } from "../api/write";
 import { sentence } from "../format/text";
 import { Button, type ButtonLook } from "./Button";
 import { copyText } from "./Copy";
 import { Notice } from "./Notice";
+import { EDITED } from "./unsaved";
 
 interface FormState {
   error: unknown;
@@ -59,22 +69,26 @@ interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"
   isForBrowser?: boolean;
   /** Its buttons and its failure stay at the lower edge of the window while the fields scroll. */
   hasStickyButtons?: boolean;
+  /** What is typed into it is not worth a question before it is discarded. */
+  isDisposable?: boolean;
   children: ReactNode;
 }
 
 /** Fields and the request that they make. Each error stands at the field whose `pointer` it has. */
 export function Form<R>(props: Props<R>): ReactNode {
   const { send, check, submit, variant = "primary", needs, onCancel, isForBrowser = false, children } = props;
-  const { hasStickyButtons = false } = props;
+  const { hasStickyButtons = false, isDisposable = isForBrowser || props.changesNothing } = props;
+  const element = useRef<HTMLFormElement>(null);
   const write = useWrite<R>({
     ...props,
     send: async (api) => {
       await check?.(api);
-      return send(api);
+      const result = await send(api);
+      element.current?.removeAttribute(EDITED);
+      return result;
     },
   });
   const [pointers] = useState(() => new Set<string>());
-  const element = useRef<HTMLFormElement>(null);
   useEffect(() => {
     if (write.error) element.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus();
   }, [write.error]);
@@ -83,22 +97,35 @@ export function Form<R>(props: Props<R>): ReactNode {
     event.stopPropagation();
     if (!write.isPending) write.mutate();
   };
+  const onChange = ({ currentTarget: form, target }: ChangeEvent<HTMLFormElement>): void => {
+    // React also passes on the events of a dialog that this form has opened.
+    if (form.contains(target)) form.setAttribute(EDITED, isDisposable ? "disposable" : "draft");
+  };
+  const cancel = (): void => {
+    element.current?.removeAttribute(EDITED);
+    onCancel?.();
+  };
   return (
     <form
       ref={element}
       className={`flex flex-col gap-4 ${hasStickyButtons ? "**:scroll-mb-20" : ""}`}
       onSubmit={onSubmit}
+      onChange={onChange}
     >
       <FormContext value={{ error: write.error, pointers, clearError: write.reset }}>{children}</FormContext>
       <div
         className={`flex flex-col ${hasStickyButtons ? "sticky bottom-3 gap-2 rounded-lg border bg-surface p-2 shadow-lg" : "gap-4"}`}
       >
-        {write.error && <FormFailure error={write.error} pointers={pointers} />}
+        {isUnauthenticated(write.error) && !isForBrowser ? (
+          <Notice tone="warn">This was not sent, because your session had ended. Try again.</Notice>
+        ) : (
+          write.error && <FormFailure error={write.error} pointers={pointers} />
+        )}
         <div className={`flex flex-wrap items-center gap-2 ${hasStickyButtons ? "" : "pt-1"}`}>
           <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
             {submit}
           </Button>
-          {onCancel && <Button onClick={onCancel}>Cancel</Button>}
+          {onCancel && <Button onClick={cancel}>Cancel</Button>}
           {!isForBrowser && <CurlButton send={send} />}
         </div>
       </div>

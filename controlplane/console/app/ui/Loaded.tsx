@@ -1,6 +1,6 @@
 import { CloudOff, Lock, RotateCw, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import { describeFailure } from "../api/failure";
+import { describeFailure, isUnauthenticated } from "../api/failure";
 import type { Read } from "../api/read";
 import { formatDateTime } from "../format/time";
 import { Button } from "./Button";
@@ -29,14 +29,15 @@ export function Loaded<T>({ read, skeleton = <Skeleton />, children }: Props<T>)
   );
 }
 
-/** A former result stays through an outage, but not when the resource is gone or forbidden. */
+/** A former result stays through an outage and a new sign-in, but not when the resource is gone or forbidden. */
 export function isUnusable(read: Read<unknown>): boolean {
-  return read.isError && (read.data === undefined || describeFailure(read.error).kind !== "failed");
+  if (!read.isError) return false;
+  return read.data === undefined || (describeFailure(read.error).kind !== "failed" && !isUnauthenticated(read.error));
 }
 
 /** Says that what is shown could not be read again. */
 export function Outdated({ read }: { read: Read<unknown> }): ReactNode {
-  if (!read.isError || isUnusable(read)) return null;
+  if (!read.isError || isUnusable(read) || isUnauthenticated(read.error)) return null;
   const retry = (
     <Button isSmall isBusy={read.isFetching} onClick={() => read.refetch()}>
       Try again

@@ -8,6 +8,8 @@ export function watchForFaults(context: BrowserContext) {
   const faults: string[] = [];
   context.on("weberror", (fault) => faults.push(String(fault.error().stack)));
   context.on("dialog", (dialog) => {
+    // The browser itself asks before a test leaves a form that it has filled in.
+    if (dialog.type() === "beforeunload") return void dialog.accept();
     faults.push(`a script has opened a dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });

@@ -1,18 +1,22 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import type { StoredMessage, Tessera } from "tessera-sdk";
 import { useTenant } from "../../api/context";
+import { InvalidField, unlessMissing } from "../../api/failure";
 import { useChangeSearch } from "../../api/search";
 import { BytesField } from "../../parts/message/BytesField";
 import { draftOf, EDITED_BYTES_MAX, messageOf } from "../../parts/message/draft";
 import type { Message } from "../../parts/message/message";
 import { PropertyFields } from "../../parts/message/PropertyFields";
 import { QosSelect } from "../../parts/message/QosSelect";
+import { bytesOf } from "../../parts/payload/bytes";
+import { Payload } from "../../parts/payload/Payload";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
 import { Loaded } from "../../ui/Loaded";
 import { Panel } from "../../ui/Modal";
 import { Notice } from "../../ui/Notice";
+import { Section } from "../../ui/Page";
 import { messageOfStored, putOf, useRetainedMessage } from "./retained";
 
 const CLOSED = { new: undefined, edit: undefined };
@@ -37,7 +41,10 @@ export function EditRetainedPanel({ topic }: { topic: string }): ReactNode {
             {stored && !isEditable(stored) && (
               <Notice tone="warn">This message is too large to edit here. What you save replaces all of it.</Notice>
             )}
-            <RetainedForm initial={stored && isEditable(stored) ? messageOfStored(stored, Date.now()) : { topic }} />
+            <RetainedForm
+              stored={stored}
+              initial={stored && isEditable(stored) ? messageOfStored(stored, Date.now()) : { topic }}
+            />
           </>
         )}
       </Loaded>
@@ -49,14 +56,35 @@ function isEditable({ size, next_offset, properties_omitted }: StoredMessage): b
   return size <= EDITED_BYTES_MAX && !next_offset && !properties_omitted;
 }
 
-function RetainedForm({ initial, isNew = false }: { initial: Partial<Message>; isNew?: boolean }): ReactNode {
+interface Props {
+  initial: Partial<Message>;
+  /** What the edited topic has now. */
+  stored?: StoredMessage | null;
+  isNew?: boolean;
+}
+
+function RetainedForm({ initial, stored, isNew = false }: Props): ReactNode {
   const { id } = useTenant();
   const change = useChangeSearch();
   const [draft, bind] = useDraft(draftOf(initial));
   const send = (api: Tessera): Promise<unknown> => api.putRetainedMessage(id, draft.topic, putOf(messageOf(draft)));
+  const [editedVersion] = useState(stored?.version);
+  const [conflict, setConflict] = useState<{ newer: StoredMessage | undefined }>();
+  // The API has no conditional write for a retained message. This leaves only the time between two requests.
+  const check = async (api: Tessera): Promise<void> => {
+    if (isNew || conflict) return;
+    const newer = (await unlessMissing(api.getRetainedMessage(id, draft.topic)))?.data;
+    if (newer?.version === editedVersion) return;
+    setConflict({ newer });
+    throw new InvalidField(
+      "/payload",
+      `The message was ${newer ? "replaced" : "deleted"} while you were editing. Nothing was saved.`,
+    );
+  };
   return (
     <Form
-      submit="Save and publish"
+      submit={conflict ? "Overwrite and publish" : "Save and publish"}
+      check={check}
       needs="messages:write"
       send={send}
       done="The message is retained."
@@ -68,6 +96,11 @@ function RetainedForm({ initial, isNew = false }: { initial: Partial<Message>; i
       </p>
       {isNew && <TextField label="Topic" isMono {...bind("topic")} />}
       <BytesField label="Payload" rows={8} {...bind("payload")} />
+      {conflict?.newer && (
+        <Section title="Newer message">
+          <Payload bytes={bytesOf(conflict.newer)} size={conflict.newer.size} />
+        </Section>
+      )}
       <QosSelect value={draft.qos} onChange={bind("qos").onChange} />
       <PropertyFields draft={draft} bind={bind} />
     </Form>

@@ -2,7 +2,7 @@ import { Link, useRouter } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useState } from "react";
 import type { SignInOptions } from "tessera-sdk";
 import { useBranding } from "../../api/branding";
-import { changeCaller, useCallerRead } from "../../api/caller";
+import { changeCaller, expiredUser, useCallerRead } from "../../api/caller";
 import { newClient } from "../../api/client";
 import { type Search, searchLink, useSearchParam } from "../../api/search";
 import { addressOfNext } from "../../parts/people/next";
@@ -84,6 +84,7 @@ function PasswordSignIn({ options, next }: { options: SignInOptions; next: strin
   return (
     <Entrance title="Sign in" footer={footer}>
       <OriginNotice />
+      {expiredUser.get() && <Notice>Your session has ended. Sign in again to continue.</Notice>}
       {options.providers.length > 0 && (
         <>
           <ProviderButtons providers={options.providers} next={next} />
