@@ -2,9 +2,9 @@ import { CircleStop, Play } from "lucide-react";
 import { type ReactNode, type SubmitEvent, useId, useState } from "react";
 import type { Endpoint } from "tessera-sdk";
 import { useIsPaused } from "../../../api/pause";
-import { useRead } from "../../../api/read";
 import { useStore } from "../../../api/store";
 import { formatTimeOfDay } from "../../../format/time";
+import { useRecentDrops } from "../../../parts/drops/reads";
 import { filterFault, isShared } from "../../../parts/mqtt/topics";
 import { Status } from "../../../ui/Badge";
 import { Button } from "../../../ui/Button";
@@ -16,7 +16,6 @@ import type { ConnectionState } from "../connection";
 import type { Subscription } from "../subscriptions";
 import type { Explorer } from "./explorer";
 
-const DROPS_REFRESH_MS = 15_000;
 const SHARED_FAULT = "A shared subscription would take messages away from your clients. Enter a plain topic filter.";
 
 interface Props {
@@ -59,7 +58,7 @@ export function ExplorerBar({ explorer, endpoints }: Props): ReactNode {
           {answer.refusal}
         </Notice>
       )}
-      {state.kind === "open" && <BrokerDrops tenantId={explorer.tenantId} clientId={state.identity.clientId} />}
+      {state.kind === "open" && <BrokerDrops clientId={state.identity.clientId} />}
     </>
   );
 }
@@ -112,14 +111,9 @@ function FilterForm({ initial, onApply }: { initial: string; onApply: (filter: s
   );
 }
 
-/** MQTT does not tell a client what was dropped for it. An explanation lists recent drops, whatever its topic is. */
-function BrokerDrops({ tenantId, clientId }: { tenantId: string; clientId: string }): ReactNode {
-  const { data: drops } = useRead(
-    ["explainDelivery", tenantId, clientId, "drops"],
-    async (api, signal) =>
-      (await api.explainDelivery(tenantId, { client_id: clientId, topic: clientId }, { signal })).data.drops,
-    { refreshMs: DROPS_REFRESH_MS, isKept: false },
-  );
+/** MQTT does not tell a client what was dropped for it. */
+function BrokerDrops({ clientId }: { clientId: string }): ReactNode {
+  const drops = useRecentDrops(clientId).data?.drops;
   const drop = drops?.find(({ client_id }) => client_id === clientId);
   if (!drop) return null;
   return (
