@@ -288,7 +288,7 @@ impl Discovered<'_> {
             .await
             .map_err(unusable)?;
         let profile: Value = read_json("the endpoint", &response)?;
-        if profile["sub"].as_str() != Some(subject) || !profile["email"].is_string() {
+        if !person::has_address_of(&profile, subject) {
             return Err(unusable("the response has no address of this subject"));
         }
         Ok(profile)

@@ -75,6 +75,11 @@ impl Person {
     }
 }
 
+/// Whether a response of `UserInfo` has an address, and is about the subject of the ID token.
+pub(super) fn has_address_of(user_info: &Value, subject: &str) -> bool {
+    user_info["sub"].as_str() == Some(subject) && user_info["email"].is_string()
+}
+
 fn email_trust(provider: &ProviderSettings, token: &Value, profile: &Value) -> EmailTrust {
     let is_entra = entra::directory(token).is_some();
     let is_open_to_all = admits_all_directories(provider, token);
@@ -120,6 +125,26 @@ mod tests {
     use tessera_tenancy::OrganizationId;
 
     use super::*;
+
+    #[test]
+    fn user_info_counts_only_for_its_own_subject() {
+        let user_info = json!({"sub": "ada", "email": "ada@example.com"});
+        assert!(has_address_of(&user_info, "ada"));
+        assert!(!has_address_of(&user_info, "eve"));
+    }
+
+    #[test]
+    fn a_truth_value_may_be_a_text() {
+        for (claim, expected) in [
+            (json!(true), Some(true)),
+            (json!("true"), Some(true)),
+            (json!(false), Some(false)),
+            (json!("false"), Some(false)),
+            (Value::Null, None),
+        ] {
+            assert_eq!(truth(&claim), expected, "{claim}");
+        }
+    }
 
     #[test]
     fn a_private_google_account_does_not_speak_for_a_company() {

@@ -1,8 +1,5 @@
 //! ID tokens (`OpenID` Connect Core 1.0, 3.1.3.7), with which an identity provider says who has signed in.
 
-use serde_json::Value;
-use tessera_tenancy::encoding::to_utf8;
-
 use super::claims::{Claims, Parts};
 use super::keys::KeySet;
 use super::{InvalidKeys, TokenError, check_time, wrong};
@@ -26,17 +23,6 @@ pub struct Expected<'a> {
 pub struct Identity {
     /// The claim `sub`, which the issuer never gives to somebody else.
     pub subject: String,
-    /// What it says besides.
-    pub profile: Profile,
-}
-
-/// The claims about a person that may change.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Profile {
-    /// The claim `email`, if `email_verified` is true.
-    pub verified_email: Option<String>,
-    /// The claim `name`.
-    pub name: Option<String>,
 }
 
 /// Why an ID token is not accepted.
@@ -94,31 +80,7 @@ pub fn verify(
     check_time(&claims, now_seconds)?;
     Ok(Identity {
         subject: subject(&claims)?,
-        profile: Profile::of(&claims),
     })
-}
-
-impl Identity {
-    /// Reads the response of the provider's `UserInfo` endpoint. `None` if it is about somebody else, or is no JSON object.
-    pub fn profile_in(&self, user_info: &[u8]) -> Option<Profile> {
-        let claims: Claims = serde_json::from_slice(&to_utf8(user_info)).ok()?;
-        (claims.text("sub") == Some(self.subject.as_str())).then(|| Profile::of(&claims))
-    }
-}
-
-impl Profile {
-    fn of(claims: &Claims) -> Self {
-        // Amazon Cognito writes the truth value as a text.
-        let is_true = |value: &Value| *value == true || *value == "true";
-        let is_verified = claims.value("email_verified").is_some_and(is_true);
-        Self {
-            verified_email: claims
-                .text("email")
-                .filter(|_| is_verified)
-                .map(str::to_owned),
-            name: claims.text("name").map(str::to_owned),
-        }
-    }
 }
 
 /// A token with several audiences must say in `azp` which of them asked for it.

@@ -614,28 +614,3 @@ fn an_id_token_needs_a_signature_by_a_public_key_of_the_provider() {
         assert!(refusal.contains(named), "{refusal}");
     }
 }
-
-#[test]
-fn a_mail_address_counts_only_if_it_is_verified_and_of_the_same_subject() {
-    let signer = Signer::es256();
-    let identity = |verified: Value| {
-        let token = signer.sign(&id_claims(&json!({"email_verified": verified})));
-        verify_id_token(&token, &signer.jwk()).unwrap()
-    };
-    for (verified, counts) in [
-        (json!(true), true),
-        (json!("true"), true),
-        (json!(false), false),
-        (json!("false"), false),
-        (Value::Null, false),
-    ] {
-        assert_eq!(identity(verified).profile.verified_email.is_some(), counts);
-    }
-    let ada = identity(json!(true));
-    let user_info = |subject: &str| id_claims(&json!({"sub": subject})).to_string();
-    assert_eq!(
-        ada.profile_in(user_info("ada").as_bytes()).as_ref(),
-        Some(&ada.profile)
-    );
-    assert_eq!(ada.profile_in(user_info("eve").as_bytes()), None);
-}
