@@ -110,8 +110,7 @@ async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
         "only owners get notices"
     );
 
-    pages::follow_in(&sandbox, PAGE).await;
-    pages::follow_in(&sandbox, INVOICES_PAGE).await;
+    pages::follow_in(&sandbox, &[PAGE, INVOICES_PAGE].concat()).await;
     dev.stop().await;
 }
 

@@ -418,6 +418,9 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
     assert_eq!(
         cascades.fetch_all(&mut owner).await.unwrap(),
         [
+            // Only keys and users of the platform are sponsors, so no customer decides how many rows these are.
+            "api_keys > links",
+            "api_keys > user_sessions",
             "credentials > credential_certificates",
             "credentials > credential_secrets",
             "deleted_tenants > tenant_erasures",
@@ -434,8 +437,11 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
             "tenants > tenant_restores",
             "users > links",
             "users > links",
+            "users > links",
             "users > members",
+            "users > second_factors",
             "users > user_identities",
+            "users > user_sessions",
             "users > user_sessions",
         ]
     );
