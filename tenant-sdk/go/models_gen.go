@@ -50,7 +50,7 @@ type APIKeyCreate struct {
 	// platform.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
-	// also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
 	Scopes []string `json:"scopes,omitzero"`
 }
 
@@ -172,6 +172,71 @@ type BanPut struct {
 type BatchResults struct {
 	// One for each message, in their order.
 	Results []PublishResult `json:"results"`
+}
+
+// Branding says what the console and mails call the product, and where they link to.
+type Branding struct {
+	Versioned
+	// In the response to a write: the newest configuration revision. Nodes are not told of the branding.
+	ConfigRevision *int64 `json:"config_revision,omitzero"`
+	// Its documentation.
+	DocumentationURL string `json:"documentation_url,omitzero"`
+	// The privacy policy.
+	PrivacyURL string `json:"privacy_url,omitzero"`
+	// The name of the product.
+	ProductName string `json:"product_name"`
+	// The number in its `ETag`.
+	Revision int64 `json:"revision"`
+	// Where customers get help.
+	SupportURL string `json:"support_url,omitzero"`
+	// The terms of service.
+	TermsURL string `json:"terms_url,omitzero"`
+}
+
+// BrandingPut is the body of PUT /v1/platform/branding. A link that is left out is removed.
+type BrandingPut struct {
+	// Its documentation.
+	DocumentationURL *string `json:"documentation_url,omitzero"`
+	// The privacy policy.
+	PrivacyURL *string `json:"privacy_url,omitzero"`
+	// The name of the product.
+	ProductName string `json:"product_name"`
+	// Where customers get help.
+	SupportURL *string `json:"support_url,omitzero"`
+	// The terms of service.
+	TermsURL *string `json:"terms_url,omitzero"`
+}
+
+// BrowserSignIn is a sign-in that waits, as the user sees it who is asked to approve it.
+type BrowserSignIn struct {
+	// The network address of the program.
+	Address string `json:"address"`
+	// When the sign-in expires.
+	ExpiresAt time.Time `json:"expires_at"`
+	// What the program calls itself. It can claim anything.
+	UserAgent string `json:"user_agent"`
+	// What the program shows.
+	UserCode string `json:"user_code"`
+}
+
+// BrowserSignInCodes is a sign-in that has begun, as its program sees it.
+type BrowserSignInCodes struct {
+	// How long the sign-in waits.
+	ExpiresInSeconds int64 `json:"expires_in_seconds"`
+	// How long the program is to wait between its attempts to finish.
+	IntervalSeconds int64 `json:"interval_seconds"`
+	// With this, the program finishes the sign-in. It shows it to nobody.
+	Token Secret `json:"token"`
+	// What the program shows to its user, such as `BCDF-GHJK`.
+	UserCode string `json:"user_code"`
+	// The page on which the user compares that code, and approves.
+	VerificationURL string `json:"verification_url"`
+}
+
+// BrowserSignInFinish is the body of POST /v1/login/browser/finish.
+type BrowserSignInFinish struct {
+	// The `token` from the beginning.
+	Token Secret `json:"token"`
 }
 
 // CertificateAuthority says who issues certificates for devices.
@@ -456,6 +521,74 @@ type CredentialWithSecret struct {
 	Secret Secret `json:"secret,omitzero"`
 }
 
+// Credit is an amount that pays an organization's invoices until it is used up.
+type Credit struct {
+	// What was granted, in millionths.
+	Amount int64 `json:"amount"`
+	// When it was granted.
+	CreatedAt time.Time `json:"created_at"`
+	// What it is for.
+	Description string `json:"description"`
+	// Its name in paths.
+	ID string `json:"id"`
+	// The first month whose invoice can use it, such as `2027-01`.
+	Month string `json:"month"`
+}
+
+// CreditCreate is the body of POST /v1/platform/organizations/{organization}/credits.
+type CreditCreate struct {
+	// In millionths.
+	Amount int64 `json:"amount"`
+	// What it is for. The customer sees this.
+	Description string `json:"description"`
+}
+
+// CreditLimit is the operator's bound on an organization's charges in each month. When it is reached, the tenants are
+// suspended.
+type CreditLimit struct {
+	Versioned
+	// In millionths.
+	Amount int64 `json:"amount"`
+	// After a write: the number of the newest configuration change.
+	ConfigRevision *int64 `json:"config_revision,omitzero"`
+	// A code of ISO 4217; null while no plan has had prices.
+	Currency string `json:"currency,omitzero"`
+	// The running month, such as `2027-01`.
+	Month string `json:"month"`
+	// Whether `spent` has reached `amount`.
+	Reached bool `json:"reached"`
+	// The number in its `ETag`.
+	Revision int64 `json:"revision"`
+	// Base prices and charges for usage in that month at the last check, in millionths, before caps and credits.
+	Spent int64 `json:"spent"`
+}
+
+// CreditLimitPut is the body of PUT /v1/platform/organizations/{organization}/credit-limit.
+type CreditLimitPut struct {
+	// Base prices and charges for usage in a month, in millionths. 0 allows only what is free.
+	Amount int64 `json:"amount"`
+}
+
+// CustomDomain is a host name of the customer. Devices that connect to it need no tenant in their user names.
+type CustomDomain struct {
+	Versioned
+	ObjectInfo
+	// The host name. It is unique among all tenants, and cannot be changed.
+	Host string `json:"host"`
+}
+
+// CustomDomainPut is the body of PUT /v1/tenants/{tenant}/domains/{domain}.
+type CustomDomainPut struct {
+	// The host name. It is unique among all tenants, and cannot be changed.
+	Host string `json:"host"`
+}
+
+// CustomerIDPut is the body of PUT /v1/platform/organizations/{organization}/customer-id.
+type CustomerIDPut struct {
+	// The organization's id in the operator's books; null removes it.
+	CustomerID *string `json:"customer_id"`
+}
+
 // DeliveryCheck is one step on the way of a message.
 type DeliveryCheck struct {
 	// What to do about them; null if there is nothing to do.
@@ -526,6 +659,24 @@ type DroppedMessages struct {
 	More bool `json:"more"`
 	// How many the queue still has.
 	Remaining int64 `json:"remaining"`
+}
+
+// EmailChange is a new address that waits to be confirmed.
+type EmailChange struct {
+	// The new address.
+	Email string `json:"email"`
+	// Until when its link can be used.
+	ExpiresAt time.Time `json:"expires_at"`
+}
+
+// EmailChangeRequest is the body of POST /v1/me/email.
+type EmailChangeRequest struct {
+	// The user's password. A user who has none must have signed in within the last ten minutes.
+	CurrentPassword *Secret `json:"current_password,omitzero"`
+	// The new address.
+	Email string `json:"email"`
+	// If the user has a second factor: the 6 digits from the authenticator app, or a recovery code.
+	SecondFactorCode *string `json:"second_factor_code,omitzero"`
 }
 
 // Endpoint is one address for devices.
@@ -650,7 +801,8 @@ type EventWebhook struct {
 	HeaderNames []string `json:"header_names,omitzero"`
 	// Signs the requests: `whsec_…`. Shown only when it is new.
 	Secret Secret `json:"secret,omitzero"`
-	// Its address: `https://…`
+	// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+	// query. Writing that form back keeps the address.
 	URL string `json:"url"`
 }
 
@@ -664,7 +816,8 @@ type EventWebhookPut struct {
 	// shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep its scheme,
 	// host and port.
 	Headers map[string]Secret `json:"headers,omitzero"`
-	// Its address: `https://…`
+	// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+	// query. Writing that form back keeps the address.
 	URL string `json:"url"`
 }
 
@@ -713,6 +866,8 @@ type IdentityProvider struct {
 	CreatedAt time.Time `json:"created_at"`
 	// Its name for people.
 	DisplayName string `json:"display_name"`
+	// The domains of Google Workspace that it admits. If there is none, it admits all.
+	HostedDomains []string `json:"hosted_domains,omitzero"`
 	// The `iss` of its ID tokens.
 	Issuer string `json:"issuer"`
 	// Its name in paths.
@@ -723,6 +878,8 @@ type IdentityProvider struct {
 	RedirectURI string `json:"redirect_uri,omitzero"`
 	// The number in its `ETag`.
 	Revision int64 `json:"revision"`
+	// Whether its addresses count as verified, whatever it says of them.
+	TrustEmail bool `json:"trust_email,omitzero"`
 }
 
 // IdentityProviderPut is the body of PUT /v1/platform/identity-providers/{identity_provider}.
@@ -733,11 +890,16 @@ type IdentityProviderPut struct {
 	ClientSecret Secret `json:"client_secret"`
 	// For people; the name unless given.
 	DisplayName *string `json:"display_name,omitzero"`
+	// Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs one.
+	HostedDomains []string `json:"hosted_domains,omitzero"`
 	// The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read from
 	// `/.well-known/openid-configuration` below it.
 	Issuer string `json:"issuer"`
 	// Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no other.
 	Organization *string `json:"organization,omitzero"`
+	// Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot choose
+	// their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
+	TrustEmail *bool `json:"trust_email,omitzero"`
 }
 
 // ImportResult says what became of one credential of an import.
@@ -807,6 +969,14 @@ type InvitationCreate struct {
 type Invoice struct {
 	// The sum of the base prices, in millionths.
 	BaseCharges int64 `json:"base_charges"`
+	// In the invoice of a payer: who pays. It is kept as it was at the closing.
+	Buyer *InvoiceParty `json:"buyer,omitzero"`
+	// When it got its number.
+	ClosedAt time.Time `json:"closed_at,omitzero"`
+	// What the organization's credits pay, in millionths.
+	Credit *int64 `json:"credit,omitzero"`
+	// In the invoice of an organization: the credit that is carried over to later months, in millionths.
+	CreditLeft *int64 `json:"credit_left,omitzero"`
 	// A code of ISO 4217; null while no plan has had prices.
 	Currency string `json:"currency,omitzero"`
 	// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
@@ -817,15 +987,20 @@ type Invoice struct {
 	Month string `json:"month"`
 	// The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants.
 	NextCursor string `json:"next_cursor,omitzero"`
+	// Consecutive in the installation, from 1. Only the closed invoice of a payer has one, unless version 0.3.0 has closed
+	// it.
+	Number *int64 `json:"number,omitzero"`
 	// The organization that pays; null for a tenant without one.
 	Organization string `json:"organization,omitzero"`
+	// In the invoice of a payer: who issues it, if the operator has set that. It is kept as it was at the closing.
+	Seller *InvoiceParty `json:"seller,omitzero"`
 	// The slug of the tenant, or else of the organization; null only if the organization was deleted under version 0.3.0.
 	Slug string `json:"slug,omitzero"`
 	// Whether it can still change.
 	Status InvoiceStatus `json:"status"`
 	// Null in the invoice of a whole organization.
 	Tenant string `json:"tenant,omitzero"`
-	// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`.
+	// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`.
 	Total int64 `json:"total"`
 	// The sum of all other lines, in millionths.
 	UsageCharges int64 `json:"usage_charges"`
@@ -864,6 +1039,20 @@ type InvoiceLine struct {
 	Used int64 `json:"used"`
 }
 
+// InvoiceParty is the seller or the buyer of an invoice.
+type InvoiceParty struct {
+	// Its postal address.
+	Address string `json:"address,omitzero"`
+	// Only of a buyer: its id in the operator's books.
+	CustomerID string `json:"customer_id,omitzero"`
+	// Its name; the slug for a tenant without an organization.
+	Name string `json:"name"`
+	// Only of the seller: a text below the invoice, such as how to pay.
+	Note string `json:"note,omitzero"`
+	// Such as a VAT number.
+	TaxID string `json:"tax_id,omitzero"`
+}
+
 // InvoiceStatus says whether an invoice can still change.
 type InvoiceStatus string
 
@@ -885,7 +1074,8 @@ type Link struct {
 
 // LinkDescription says what a link is for, and what its use needs.
 type LinkDescription struct {
-	// Whether an account has that address. The link of a sign-up is then refused: its user signs in instead.
+	// Whether it is for an account that exists. The link of a sign-up is refused if that account has a role, and then
+	// `needs` nothing: its user signs in instead.
 	AccountExists bool `json:"account_exists"`
 	// The mail address of the person who is to use it.
 	Email string `json:"email"`
@@ -910,6 +1100,7 @@ const (
 	LinkKindPasswordReset LinkKind = "password_reset"
 	LinkKindSignUp        LinkKind = "sign_up"
 	LinkKindSignIn        LinkKind = "sign_in"
+	LinkKindEmailChange   LinkKind = "email_change"
 	LinkKindUnknown       LinkKind = "unknown"
 )
 
@@ -934,9 +1125,11 @@ type LinkToken struct {
 type LinkUse struct {
 	// The name of a new user; the part of the address before the `@` unless given.
 	Name *string `json:"name,omitzero"`
-	// The password to set. An invitation of an existing account sets none: it needs the password of that account, or its
-	// cookie. A link that only signs in needs none.
+	// The password to set. An invitation of an existing account and a change of address set none: they need the password
+	// of that account, or its cookie. A link that only signs in needs none.
 	Password *Secret `json:"password,omitzero"`
+	// If the user has a second factor: the 6 digits from the authenticator app, or a recovery code.
+	SecondFactorCode *string `json:"second_factor_code,omitzero"`
 	// The token of the link: `tsl_…`.
 	Token Secret `json:"token"`
 }
@@ -971,7 +1164,8 @@ type LoginWebhook struct {
 	PolicyName string `json:"policy_name,omitzero"`
 	// Signs the requests: `whsec_…`. Shown only when it is new.
 	Secret Secret `json:"secret,omitzero"`
-	// Its address: `https://…`
+	// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+	// query. Writing that form back keeps the address.
 	URL string `json:"url"`
 }
 
@@ -983,8 +1177,27 @@ type LoginWebhookPut struct {
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
-	// Its address: `https://…`
+	// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
+	// query. Writing that form back keeps the address.
 	URL string `json:"url"`
+}
+
+// LoweredQuota is a quota that a change of plan would lower.
+type LoweredQuota struct {
+	// Its value now; null is unlimited.
+	Limit *int64 `json:"limit,omitzero"`
+	// Its name, such as `connections`.
+	Name string `json:"name"`
+	// Its value after the change.
+	NewLimit int64 `json:"new_limit"`
+	// The highest usage that nodes have reported.
+	Peak *int64 `json:"peak,omitzero"`
+	// What it counts.
+	Unit string `json:"unit"`
+	// What is used of it; null if that is not measured.
+	Usage *int64 `json:"usage,omitzero"`
+	// Whether `usage` is above `new_limit`.
+	WouldExceed bool `json:"would_exceed"`
 }
 
 // MQTTClient is a client that is connected or has a stored session.
@@ -1047,6 +1260,8 @@ type Me struct {
 	Memberships []Membership `json:"memberships"`
 	// What this session may do in the whole installation.
 	PlatformScopes []string `json:"platform_scopes"`
+	// The roles that this session lacks until it meets a requirement. They are not among the scopes and memberships.
+	UnmetRequirements []UnmetRequirement `json:"unmet_requirements,omitzero"`
 }
 
 // MePatch is the body of PATCH /v1/me.
@@ -1068,6 +1283,8 @@ type Member struct {
 	Email string `json:"email"`
 	// Whether the user has shown that mail to this address reaches them.
 	EmailVerified bool `json:"email_verified"`
+	// Whether the user has a second factor.
+	HasSecondFactor bool `json:"has_second_factor,omitzero"`
 	// The user's name.
 	Name string `json:"name"`
 	// The number in its `ETag`.
@@ -1315,6 +1532,9 @@ type OlderSecrets struct {
 	APIKeys int64 `json:"api_keys"`
 	// Generated secrets of credentials, counted up to 100,000.
 	CredentialSecrets int64 `json:"credential_secrets"`
+	// Second factors that still need a former key, whatever the moment. The control plane moves them to the first key by
+	// itself. Counted up to 100,000.
+	SecondFactors *int64 `json:"second_factors,omitzero"`
 }
 
 // Operation is work that goes on after its request was answered.
@@ -1371,11 +1591,13 @@ type Organization struct {
 	Versioned
 	// Its postal address for bills.
 	BillingAddress string `json:"billing_address,omitzero"`
-	// In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so there is
-	// nothing to wait for.
+	// In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so only a
+	// suspension and its end have something to wait for.
 	ConfigRevision *int64 `json:"config_revision,omitzero"`
 	// When it was created.
 	CreatedAt time.Time `json:"created_at"`
+	// Its id in the operator's books. Only the platform sets it.
+	CustomerID string `json:"customer_id,omitzero"`
 	// `org_…`
 	ID string `json:"id"`
 	// Its name for people.
@@ -1384,6 +1606,10 @@ type Organization struct {
 	Revision int64 `json:"revision"`
 	// Its name in paths, unique in the installation.
 	Slug string `json:"slug"`
+	// Why the operator has suspended it; absent while it is active.
+	SuspensionReason string `json:"suspension_reason,omitzero"`
+	// Its tax id for invoices, such as a VAT number.
+	TaxID string `json:"tax_id,omitzero"`
 }
 
 // OrganizationCreate is the body of POST /v1/organizations.
@@ -1405,7 +1631,7 @@ type OrganizationKeyCreate struct {
 	// platform.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
-	// also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
 	Scopes []string `json:"scopes,omitzero"`
 }
 
@@ -1418,7 +1644,7 @@ type OrganizationLimits struct {
 	ConfigRevision *int64 `json:"config_revision,omitzero"`
 	// Members at most; null is unlimited.
 	Members *int64 `json:"members,omitzero"`
-	// The plans that a new tenant may have.
+	// The plans that it may choose for its tenants.
 	Plans []string `json:"plans"`
 	// The number in its `ETag`, which is that of the organization.
 	Revision int64 `json:"revision"`
@@ -1431,7 +1657,7 @@ type OrganizationLimits struct {
 type OrganizationLimitsPut struct {
 	// Members at most: 10 unless given; null is unlimited.
 	Members Nullable[int] `json:"members,omitzero"`
-	// The plans that a new tenant may have: only `free` unless given.
+	// The plans that it may choose for its tenants: only `free` unless given.
 	Plans []string `json:"plans,omitzero"`
 	// Tenants at most: 3 unless given; null is unlimited.
 	Tenants Nullable[int] `json:"tenants,omitzero"`
@@ -1443,6 +1669,14 @@ type OrganizationPatch struct {
 	BillingAddress Nullable[string] `json:"billing_address,omitzero"`
 	// Its name for people.
 	Name *string `json:"name,omitzero"`
+	// Its tax id for invoices, such as a VAT number; null removes it.
+	TaxID Nullable[string] `json:"tax_id,omitzero"`
+}
+
+// OrganizationSuspend is the body of POST /v1/platform/organizations/{organization}/suspend.
+type OrganizationSuspend struct {
+	// Why, in words for the customer. 1 to 256 characters.
+	Reason string `json:"reason"`
 }
 
 // OverRate says whether devices wait or are refused above a rate limit, and while the server is busy or its disk is
@@ -1465,7 +1699,7 @@ type PasswordResetRequest struct {
 type Plan struct {
 	// What it grants: one row for every quota.
 	Limits []PlanLimit `json:"limits"`
-	// Its prices, if it has any. Only the routes under `/v1/platform` show them.
+	// Its prices, if it has any.
 	Prices *Prices `json:"prices,omitzero"`
 	// Its name, such as `free`.
 	Slug string `json:"slug"`
@@ -1495,6 +1729,20 @@ type PlanLimit struct {
 type PlanMove struct {
 	// A version of the tenant's plan; null or absent is the newest.
 	Version *int `json:"version,omitzero"`
+}
+
+// PlanPreview says what a change of plan would mean for a tenant.
+type PlanPreview struct {
+	// The quotas that would be lower. One that the operator has overridden stays as it is.
+	LoweredQuotas []LoweredQuota `json:"lowered_quotas"`
+	// The slug of the plan.
+	Plan string `json:"plan"`
+	// The prices of that version; null if it has none.
+	Prices *Prices `json:"prices,omitzero"`
+	// Whether the caller could change back to the tenant's present plan, in its present version.
+	Reversible bool `json:"reversible"`
+	// The version that the tenant would have.
+	Version int64 `json:"version"`
 }
 
 // PlanPrices is the prices of one version of a plan.
@@ -1536,7 +1784,7 @@ type PlatformKeyCreate struct {
 	// platform.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
-	// also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
 	Scopes []string `json:"scopes,omitzero"`
 }
 
@@ -1917,6 +2165,12 @@ type RecentDrop struct {
 	Topic string `json:"topic,omitzero"`
 }
 
+// RecoveryCodes is codes that stand in for the authenticator app. They are shown only here.
+type RecoveryCodes struct {
+	// Each is accepted once.
+	RecoveryCodes []Secret `json:"recovery_codes"`
+}
+
 // RelayedMember is a member that another one reaches only through a third.
 type RelayedMember struct {
 	// Its id.
@@ -2016,6 +2270,68 @@ const (
 	RoleTenantViewer   Role = "tenant-viewer"
 )
 
+// SecondFactor is the second factor of the user who is calling.
+type SecondFactor struct {
+	// Whether a sign-in needs a code.
+	Enabled bool `json:"enabled"`
+	// Recovery codes that were not used yet.
+	RecoveryCodesLeft int64 `json:"recovery_codes_left"`
+}
+
+// SecondFactorBegin is the body of POST /v1/me/second-factor/setup.
+type SecondFactorBegin struct {
+	// The user's password. It is not needed in the first ten minutes after a sign-in.
+	CurrentPassword *Secret `json:"current_password,omitzero"`
+}
+
+// SecondFactorProof is shows that the caller has the second factor.
+type SecondFactorProof struct {
+	// The 6 digits from the authenticator app, or a recovery code. Each is accepted once.
+	SecondFactorCode Secret `json:"second_factor_code"`
+}
+
+// SecondFactorRequirement says whether an organization requires a second factor.
+type SecondFactorRequirement struct {
+	Versioned
+	// Whether its members need one. The platform may require it all the same.
+	Required bool `json:"required"`
+	// The number in its `ETag`, which is that of the organization.
+	Revision int64 `json:"revision"`
+}
+
+// SecondFactorRequirementPut is the body of PUT /v1/organizations/{organization}/second-factor.
+type SecondFactorRequirementPut struct {
+	// Whether its members need a second factor.
+	Required bool `json:"required"`
+}
+
+// SecondFactorSettings is of whom the platform requires a second factor.
+type SecondFactorSettings struct {
+	Versioned
+	// Whether a role in any organization needs one.
+	RequiredForMembers bool `json:"required_for_members"`
+	// Whether a role of the platform needs one.
+	RequiredForStaff bool `json:"required_for_staff"`
+	// The number in its `ETag`.
+	Revision int64 `json:"revision"`
+}
+
+// SecondFactorSettingsPut is the body of PUT /v1/platform/second-factor.
+type SecondFactorSettingsPut struct {
+	// Whether a role in any organization needs one. Otherwise each organization decides.
+	RequiredForMembers bool `json:"required_for_members"`
+	// Whether a role of the platform needs a second factor.
+	RequiredForStaff bool `json:"required_for_staff"`
+}
+
+// SecondFactorSetup is a key for an authenticator app. It is shown only here.
+type SecondFactorSetup struct {
+	// The key in Base32, for TOTP with SHA-1, 6 digits and 30 seconds.
+	Secret Secret `json:"secret"`
+	// The same as `otpauth://totp/…`, which apps scan as a QR code.
+	URI Secret `json:"uri"`
+}
+
 // SecretForm says how long a generated secret is.
 type SecretForm string
 
@@ -2024,6 +2340,35 @@ const (
 	SecretFormLong  SecretForm = "long"
 	SecretFormShort SecretForm = "short"
 )
+
+// Seller says who issues the invoices that are not closed yet.
+type Seller struct {
+	Versioned
+	// Its postal address.
+	Address string `json:"address,omitzero"`
+	// After a write: the number of the newest configuration change.
+	ConfigRevision *int64 `json:"config_revision,omitzero"`
+	// Its legal name.
+	Name string `json:"name"`
+	// A text below each invoice, such as how to pay.
+	Note string `json:"note,omitzero"`
+	// The number in its `ETag`.
+	Revision int64 `json:"revision"`
+	// Such as a VAT number.
+	TaxID string `json:"tax_id,omitzero"`
+}
+
+// SellerPut is the body of PUT /v1/platform/seller. What is absent is removed.
+type SellerPut struct {
+	// Its postal address.
+	Address *string `json:"address,omitzero"`
+	// Its legal name.
+	Name string `json:"name"`
+	// A text below each invoice, such as how to pay.
+	Note *string `json:"note,omitzero"`
+	// Such as a VAT number.
+	TaxID *string `json:"tax_id,omitzero"`
+}
 
 // SessionHandover says which logins of one user name may take over each other's sessions. Others get CONNACK 0x85
 // (version 3: 0x02).
@@ -2071,6 +2416,8 @@ type SignIn struct {
 	Email string `json:"email"`
 	// The user's password.
 	Password Secret `json:"password"`
+	// If the user has a second factor: the 6 digits from the authenticator app, or a recovery code.
+	SecondFactorCode *string `json:"second_factor_code,omitzero"`
 }
 
 // SignInOptions says what a page for signing in can offer.
@@ -2085,6 +2432,15 @@ type SignInOptions struct {
 	// Whether newcomers may sign up through these providers.
 	SignUp bool `json:"sign_up"`
 }
+
+// SignInRequirement says what an organization or the platform can require of a session.
+type SignInRequirement string
+
+// The values of [SignInRequirement]. A newer server may send others.
+const (
+	SignInRequirementIdentityProvider SignInRequirement = "identity_provider"
+	SignInRequirementSecondFactor     SignInRequirement = "second_factor"
+)
 
 // SignUp is the body of POST /v1/sign-up.
 type SignUp struct {
@@ -2103,7 +2459,9 @@ type SignUpSettings struct {
 	Enabled bool `json:"enabled"`
 	// The domains that mail addresses may have. If there is none, every domain is allowed.
 	MailDomains []string `json:"mail_domains"`
-	// The one plan that a new organization may choose for its tenants.
+	// The other plans that it may choose, or change to.
+	OtherPlans []string `json:"other_plans,omitzero"`
+	// The first plan that a new organization may choose for its tenants.
 	Plan string `json:"plan"`
 	// The number in its `ETag`.
 	Revision int64 `json:"revision"`
@@ -2117,10 +2475,32 @@ type SignUpSettingsPut struct {
 	Enabled bool `json:"enabled"`
 	// The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed.
 	MailDomains []string `json:"mail_domains,omitzero"`
-	// The one plan that a new organization may choose for its tenants; `free` unless given.
+	// The other plans that it may choose, or change to. Organizations that exist keep their own list.
+	OtherPlans []string `json:"other_plans,omitzero"`
+	// The first plan that a new organization may choose for its tenants; `free` unless given.
 	Plan *string `json:"plan,omitzero"`
 	// The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent.
 	SignUpsPerDay *int `json:"sign_ups_per_day,omitzero"`
+}
+
+// SingleSignOn says how the members of an organization sign in.
+type SingleSignOn struct {
+	Versioned
+	// In the response to a write: the newest configuration revision. Nodes are not told of this.
+	ConfigRevision *int64 `json:"config_revision,omitzero"`
+	// The first 50 providers that are bound to the organization, by name.
+	Providers []OfferedProvider `json:"providers"`
+	// Whether a session has rights in the organization only if it came through one of `providers`. It has no effect while
+	// there is none.
+	Required bool `json:"required"`
+	// The number in its `ETag`.
+	Revision int64 `json:"revision"`
+}
+
+// SingleSignOnPut is the body of PUT /v1/organizations/{organization}/single-sign-on.
+type SingleSignOnPut struct {
+	// Whether a session has rights in the organization only if it came through its identity provider.
+	Required bool `json:"required"`
 }
 
 // SpendAction says what happens when a spend limit is reached. With either, owners are notified at 50, 80 and 100
@@ -2143,7 +2523,7 @@ type SpendLimit struct {
 	// After a write with `?wait=applied`.
 	Applied *Applied `json:"applied,omitzero"`
 	// With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when the limit
-	// was set.
+	// was set. What a downgrade charges back for included units comes on top.
 	Cap *int64 `json:"cap,omitzero"`
 	// After a write: the number of the newest configuration change.
 	ConfigRevision *int64 `json:"config_revision,omitzero"`
@@ -2224,8 +2604,10 @@ type SuspensionCause string
 // The values of [SuspensionCause]. A newer server may send others.
 const (
 	SuspensionCauseOperator               SuspensionCause = "operator"
+	SuspensionCauseOrganizationSuspended  SuspensionCause = "organization_suspended"
 	SuspensionCauseSpendLimit             SuspensionCause = "spend_limit"
 	SuspensionCauseOrganizationSpendLimit SuspensionCause = "organization_spend_limit"
+	SuspensionCauseCreditLimit            SuspensionCause = "credit_limit"
 	SuspensionCauseUnknown                SuspensionCause = "unknown"
 )
 
@@ -2562,6 +2944,22 @@ type UnknownTenantAdopt struct {
 	Slug string `json:"slug"`
 }
 
+// UnmetRequirement says why a session lacks a role that its user has.
+type UnmetRequirement struct {
+	// How to meet it, for people.
+	Detail string `json:"detail"`
+	// The name of that organization.
+	Name string `json:"name,omitzero"`
+	// The organization in which the session has no rights; null if it lacks the role of the platform.
+	Organization string `json:"organization,omitzero"`
+	// For `identity_provider`: what `POST /v1/login/oidc` takes as `provider`.
+	Provider string `json:"provider,omitzero"`
+	// What is required.
+	Requirement SignInRequirement `json:"requirement"`
+	// The slug of that organization.
+	Slug string `json:"slug,omitzero"`
+}
+
 // Usage says what was used in some time: one point of a time series, or with `by=tenant` the sum of one tenant.
 type Usage struct {
 	// Bytes of MQTT that were read from clients after their CONNECT, without TLS and WebSocket.
@@ -2604,6 +3002,8 @@ type User struct {
 	EmailVerified bool `json:"email_verified"`
 	// Whether the user can sign in with a password.
 	HasPassword bool `json:"has_password"`
+	// Whether the user has a second factor.
+	HasSecondFactor bool `json:"has_second_factor,omitzero"`
 	// `usr_…`
 	ID string `json:"id"`
 	// The name that others see.

@@ -10,6 +10,35 @@ import (
 	"time"
 )
 
+// ApproveBrowserSignIn approves the sign-in of a program, which gets a session like the calling one.
+//
+// It calls POST /v1/me/browser-sign-ins/{user_code}/approve. Options: [WaitApplied], [IdempotencyKey].
+//
+//   - userCode: The code that the program shows.
+func (c *Client) ApproveBrowserSignIn(ctx context.Context, userCode string, opts ...Option) (*BrowserSignIn, error) {
+	return call[BrowserSignIn](ctx, c.transport, request{
+		operation: "ApproveBrowserSignIn",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "browser-sign-ins", userCode, "approve"},
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
+// BeginSecondFactorSetup creates a key for an authenticator app, and shows it here only.
+//
+// It has no effect until the same session enables it. It replaces a setup that was not finished.
+//
+// It calls POST /v1/me/second-factor/setup. Options: [WaitApplied], [IdempotencyKey].
+func (c *Client) BeginSecondFactorSetup(ctx context.Context, body SecondFactorBegin, opts ...Option) (*SecondFactorSetup, error) {
+	return call[SecondFactorSetup](ctx, c.transport, request{
+		operation: "BeginSecondFactorSetup",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "second-factor", "setup"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
 // DeleteIdentity removes the calling user's identity at a provider.
 //
 // A user who has no other way to sign in then needs a password reset.
@@ -52,6 +81,67 @@ func (c *Client) DeleteUserSession(ctx context.Context, userSession string, opts
 	}, opts)
 }
 
+// DenyBrowserSignIn denies the sign-in of a program.
+//
+// It calls DELETE /v1/me/browser-sign-ins/{user_code}. Options: [WaitApplied].
+//
+//   - userCode: The code that the program shows.
+func (c *Client) DenyBrowserSignIn(ctx context.Context, userCode string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "DenyBrowserSignIn",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "me", "browser-sign-ins", userCode},
+		traits:    takesWait,
+	}, opts)
+}
+
+// DisableSecondFactor removes the second factor of the user who is calling.
+//
+// The user lacks the roles that require one until another is set up.
+//
+// It calls POST /v1/me/second-factor/disable. Options: [WaitApplied], [IdempotencyKey].
+func (c *Client) DisableSecondFactor(ctx context.Context, body SecondFactorProof, opts ...Option) (*SecondFactor, error) {
+	return call[SecondFactor](ctx, c.transport, request{
+		operation: "DisableSecondFactor",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "second-factor", "disable"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
+// EnableSecondFactor finishes the setup of a second factor with its first code, and shows the recovery codes here
+// only.
+//
+// It ends the user's other sessions.
+//
+// It calls POST /v1/me/second-factor/enable. Options: [WaitApplied], [IdempotencyKey].
+func (c *Client) EnableSecondFactor(ctx context.Context, body SecondFactorProof, opts ...Option) (*RecoveryCodes, error) {
+	return call[RecoveryCodes](ctx, c.transport, request{
+		operation: "EnableSecondFactor",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "second-factor", "enable"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
+// GetBrowserSignIn gets the sign-in of a program that waits for an approval.
+//
+// After 20 unknown codes in ten minutes, a user gets 429.
+//
+// It calls GET /v1/me/browser-sign-ins/{user_code}.
+//
+//   - userCode: The code that the program shows.
+func (c *Client) GetBrowserSignIn(ctx context.Context, userCode string, opts ...Option) (*BrowserSignIn, error) {
+	return call[BrowserSignIn](ctx, c.transport, request{
+		operation: "GetBrowserSignIn",
+		method:    http.MethodGet,
+		path:      []string{"v1", "me", "browser-sign-ins", userCode},
+		traits:    repeatable,
+	}, opts)
+}
+
 // GetMe gets the user who is calling, with the memberships and scopes of this session. An API key gets 403.
 //
 // It calls GET /v1/me.
@@ -60,6 +150,18 @@ func (c *Client) GetMe(ctx context.Context, opts ...Option) (*Me, error) {
 		operation: "GetMe",
 		method:    http.MethodGet,
 		path:      []string{"v1", "me"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetSecondFactor gets whether the user who is calling has a second factor, and how many recovery codes are left.
+//
+// It calls GET /v1/me/second-factor.
+func (c *Client) GetSecondFactor(ctx context.Context, opts ...Option) (*SecondFactor, error) {
+	return call[SecondFactor](ctx, c.transport, request{
+		operation: "GetSecondFactor",
+		method:    http.MethodGet,
+		path:      []string{"v1", "me", "second-factor"},
 		traits:    repeatable,
 	}, opts)
 }
@@ -114,6 +216,35 @@ func (p ListUserSessionsParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
 	return r.requireOperation("ListUserSessions")
+}
+
+// ReplaceRecoveryCodes replaces all recovery codes of the user who is calling, and shows the new ones here only.
+//
+// It calls POST /v1/me/second-factor/recovery-codes. Options: [WaitApplied], [IdempotencyKey].
+func (c *Client) ReplaceRecoveryCodes(ctx context.Context, body SecondFactorProof, opts ...Option) (*RecoveryCodes, error) {
+	return call[RecoveryCodes](ctx, c.transport, request{
+		operation: "ReplaceRecoveryCodes",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "second-factor", "recovery-codes"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
+}
+
+// RequestEmailChange mails a link with which the user who is calling confirms a new address.
+//
+// Nothing changes until the link is used. It replaces the user's other links that open or change the account. The
+// response does not tell whether another account has the address. A user can ask three times in an hour.
+//
+// It calls POST /v1/me/email. Options: [WaitApplied], [IdempotencyKey].
+func (c *Client) RequestEmailChange(ctx context.Context, body EmailChangeRequest, opts ...Option) (*EmailChange, error) {
+	return call[EmailChange](ctx, c.transport, request{
+		operation: "RequestEmailChange",
+		method:    http.MethodPost,
+		path:      []string{"v1", "me", "email"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIdempotencyKey,
+	}, opts)
 }
 
 // UpdateMe changes the name or the password of the user who is calling. A new password ends the user's other sessions.
@@ -206,6 +337,7 @@ func (c *Client) DeleteOrganizationAPIKey(ctx context.Context, organization stri
 
 // DeletePlatformAPIKey deletes an API key of the platform: requests with it are refused from then on.
 //
+// Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created stay.
 // The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 //
 // It calls DELETE /v1/platform/api-keys/{api_key}. Options: [WaitApplied], [IfMatch].
@@ -685,6 +817,53 @@ func (c *Client) PutBan(ctx context.Context, tenant string, ban string, body Ban
 	}, opts)
 }
 
+// CreateCredit grants an organization a credit.
+//
+// It pays the invoice of the running month, and what is left pays later ones.
+//
+// It calls POST /v1/platform/organizations/{organization}/credits. Options: [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+func (c *Client) CreateCredit(ctx context.Context, organization string, body CreditCreate, opts ...Option) (*Credit, error) {
+	return call[Credit](ctx, c.transport, request{
+		operation: "CreateCredit",
+		method:    http.MethodPost,
+		path:      []string{"v1", "platform", "organizations", organization, "credits"},
+		body:      body,
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// DeleteCredit withdraws a credit that was granted in the running month.
+//
+// 409 `credit_final` once that month has ended.
+//
+// It calls DELETE /v1/platform/organizations/{organization}/credits/{credit}.
+//
+//   - organization: Its id or slug.
+//   - credit: Its id.
+func (c *Client) DeleteCredit(ctx context.Context, organization string, credit string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "DeleteCredit",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "platform", "organizations", organization, "credits", credit},
+	}, opts)
+}
+
+// DeleteCreditLimit removes the credit limit of an organization, and ends its stop.
+//
+// It calls DELETE /v1/platform/organizations/{organization}/credit-limit. Options: [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) DeleteCreditLimit(ctx context.Context, organization string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "DeleteCreditLimit",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "platform", "organizations", organization, "credit-limit"},
+		traits:    takesIfMatch,
+	}, opts)
+}
+
 // DeleteOrganizationSpendLimit removes the spend limit of an organization.
 //
 // That ends its stop, and all usage of the running month is charged.
@@ -715,6 +894,20 @@ func (c *Client) DeleteTenantSpendLimit(ctx context.Context, tenant string, opts
 		method:    http.MethodDelete,
 		path:      []string{"v1", "tenants", tenant, "spend-limit"},
 		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
+// GetCreditLimit gets the credit limit of an organization.
+//
+// It calls GET /v1/organizations/{organization}/credit-limit.
+//
+//   - organization: Its id or slug.
+func (c *Client) GetCreditLimit(ctx context.Context, organization string, opts ...Option) (*CreditLimit, error) {
+	return call[CreditLimit](ctx, c.transport, request{
+		operation: "GetCreditLimit",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "credit-limit"},
+		traits:    repeatable,
 	}, opts)
 }
 
@@ -753,6 +946,23 @@ func (p GetOrganizationInvoiceParams) apply(r *request) error {
 	return r.requireOperation("GetOrganizationInvoice")
 }
 
+// GetOrganizationInvoiceCSV gets an organization's invoice of a month, as CSV.
+//
+// What is waived and what credits pay are rows with a negative `charge`, so that column adds up to the total.
+//
+// It calls GET /v1/organizations/{organization}/invoices/{month}/lines.csv. The caller must close the result.
+//
+//   - organization: Its id or slug.
+//   - month: Such as `2027-01`, or `current`.
+func (c *Client) GetOrganizationInvoiceCSV(ctx context.Context, organization string, month string, opts ...Option) (io.ReadCloser, error) {
+	return download(ctx, c.transport, request{
+		operation: "GetOrganizationInvoiceCSV",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "invoices", month, "lines.csv"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // GetOrganizationSpendLimit gets the spend limit of an organization.
 //
 // It calls GET /v1/organizations/{organization}/spend-limit.
@@ -763,6 +973,62 @@ func (c *Client) GetOrganizationSpendLimit(ctx context.Context, organization str
 		operation: "GetOrganizationSpendLimit",
 		method:    http.MethodGet,
 		path:      []string{"v1", "organizations", organization, "spend-limit"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetPlatformInvoice gets a closed invoice by its number.
+//
+// Its payer may have been deleted. The lines come in pages, and `limit` counts their tenants.
+//
+// It calls GET /v1/platform/invoices/{number}. Options: [GetPlatformInvoiceParams].
+//
+//   - number: Its number.
+func (c *Client) GetPlatformInvoice(ctx context.Context, number string, opts ...Option) (*Invoice, error) {
+	return call[Invoice](ctx, c.transport, request{
+		operation: "GetPlatformInvoice",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "invoices", number},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetPlatformInvoiceParams is the [Option] with the optional parameters of [Client.GetPlatformInvoice].
+type GetPlatformInvoiceParams struct {
+	// Items at most: 1 to 500, 50 unless given.
+	Limit *int64
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p GetPlatformInvoiceParams) apply(r *request) error {
+	setUnlessNil(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("GetPlatformInvoice")
+}
+
+// GetPlatformInvoiceCSV gets a closed invoice by its number, as CSV.
+//
+// It calls GET /v1/platform/invoices/{number}/lines.csv. The caller must close the result.
+//
+//   - number: Its number.
+func (c *Client) GetPlatformInvoiceCSV(ctx context.Context, number string, opts ...Option) (io.ReadCloser, error) {
+	return download(ctx, c.transport, request{
+		operation: "GetPlatformInvoiceCSV",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "invoices", number, "lines.csv"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetSeller gets who issues the invoices.
+//
+// It calls GET /v1/platform/seller.
+func (c *Client) GetSeller(ctx context.Context, opts ...Option) (*Seller, error) {
+	return call[Seller](ctx, c.transport, request{
+		operation: "GetSeller",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "seller"},
 		traits:    repeatable,
 	}, opts)
 }
@@ -795,6 +1061,21 @@ func (p GetTenantInvoiceParams) apply(r *request) error {
 	return r.requireOperation("GetTenantInvoice")
 }
 
+// GetTenantInvoiceCSV gets a tenant's invoice of a month, as CSV.
+//
+// It calls GET /v1/tenants/{tenant}/invoices/{month}/lines.csv. The caller must close the result.
+//
+//   - tenant: Its id or slug.
+//   - month: Such as `2027-01`, or `current`.
+func (c *Client) GetTenantInvoiceCSV(ctx context.Context, tenant string, month string, opts ...Option) (io.ReadCloser, error) {
+	return download(ctx, c.transport, request{
+		operation: "GetTenantInvoiceCSV",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "invoices", month, "lines.csv"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // GetTenantSpendLimit gets the spend limit of a tenant.
 //
 // It calls GET /v1/tenants/{tenant}/spend-limit.
@@ -807,6 +1088,36 @@ func (c *Client) GetTenantSpendLimit(ctx context.Context, tenant string, opts ..
 		path:      []string{"v1", "tenants", tenant, "spend-limit"},
 		traits:    repeatable,
 	}, opts)
+}
+
+// ListCredits lists the credits of an organization, the newest first.
+//
+// What is left of them is `credit_left` in the invoice of the running month.
+//
+// It calls GET /v1/organizations/{organization}/credits. Options: [ListCreditsParams].
+//
+//   - organization: Its id or slug.
+func (c *Client) ListCredits(ctx context.Context, organization string, opts ...Option) List[Credit] {
+	return newList[Credit](ctx, c.transport, request{
+		operation: "ListCredits",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "credits"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListCreditsParams is the [Option] with the optional parameters of [Client.ListCredits].
+type ListCreditsParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListCreditsParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListCredits")
 }
 
 // ListOrganizationInvoices lists the invoices of an organization, the newest first and without their lines.
@@ -872,6 +1183,63 @@ func (p ListPlatformInvoicesParams) apply(r *request) error {
 	return r.requireOperation("ListPlatformInvoices")
 }
 
+// ListPlatformInvoicesCSV lists the invoices of all payers in a month, as CSV.
+//
+// It calls GET /v1/platform/invoices.csv. The caller must close the result. Options: [ListPlatformInvoicesCSVParams].
+func (c *Client) ListPlatformInvoicesCSV(ctx context.Context, opts ...Option) (io.ReadCloser, error) {
+	return download(ctx, c.transport, request{
+		operation: "ListPlatformInvoicesCSV",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "invoices.csv"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListPlatformInvoicesCSVParams is the [Option] with the optional parameters of [Client.ListPlatformInvoicesCSV].
+type ListPlatformInvoicesCSVParams struct {
+	// Such as `2027-01`; the running one unless given.
+	Month string
+}
+
+func (p ListPlatformInvoicesCSVParams) apply(r *request) error {
+	setUnlessZero(r.query, "month", p.Month)
+	return r.requireOperation("ListPlatformInvoicesCSV")
+}
+
+// PutCreditLimit sets the credit limit of an organization.
+//
+// If the limit stops the tenants or ends their stop, that follows the response, in steps. It waives nothing.
+//
+// It calls PUT /v1/platform/organizations/{organization}/credit-limit. Options: [IfMatch], [IfNoneMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PutCreditLimit(ctx context.Context, organization string, body CreditLimitPut, opts ...Option) (*CreditLimit, error) {
+	return call[CreditLimit](ctx, c.transport, request{
+		operation: "PutCreditLimit",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "organizations", organization, "credit-limit"},
+		body:      body,
+		traits:    repeatable | takesIfMatch | takesIfNoneMatch,
+	}, opts)
+}
+
+// PutCustomerID sets the id that an organization has in the operator's books.
+//
+// The organization sees it, and its next invoices have it.
+//
+// It calls PUT /v1/platform/organizations/{organization}/customer-id. Options: [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PutCustomerID(ctx context.Context, organization string, body CustomerIDPut, opts ...Option) (*Organization, error) {
+	return call[Organization](ctx, c.transport, request{
+		operation: "PutCustomerID",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "organizations", organization, "customer-id"},
+		body:      body,
+		traits:    repeatable | takesIfMatch,
+	}, opts)
+}
+
 // PutOrganizationSpendLimit sets the spend limit for all tenants of an organization together.
 //
 // If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers what
@@ -887,6 +1255,21 @@ func (c *Client) PutOrganizationSpendLimit(ctx context.Context, organization str
 		path:      []string{"v1", "organizations", organization, "spend-limit"},
 		body:      body,
 		traits:    repeatable | takesIfMatch | takesIfNoneMatch,
+	}, opts)
+}
+
+// PutSeller sets who issues the invoices.
+//
+// Closed invoices keep the seller that they have.
+//
+// It calls PUT /v1/platform/seller. Options: [IfMatch].
+func (c *Client) PutSeller(ctx context.Context, body SellerPut, opts ...Option) (*Seller, error) {
+	return call[Seller](ctx, c.transport, request{
+		operation: "PutSeller",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "seller"},
+		body:      body,
+		traits:    repeatable | takesIfMatch,
 	}, opts)
 }
 
@@ -2054,7 +2437,8 @@ func (c *Client) ResendEvents(ctx context.Context, tenant string, eventWebhook s
 //
 // The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have left
 // the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in an event
-// named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already.
+// named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its organization has
+// its share.
 //
 // It calls GET /v1/tenants/{tenant}/events/stream. It returns when the stream is open. The caller must close the
 // stream, or range over it. Options: [StreamEventsParams], [LastEventID].
@@ -2085,6 +2469,44 @@ func (p StreamEventsParams) apply(r *request) error {
 	setUnlessZero(r.query, "type", p.Type)
 	setUnlessZero(r.query, "client_id", p.ClientID)
 	return r.requireOperation("StreamEvents")
+}
+
+// StreamOrganizationEvents follows the event logs of all tenants of an organization, as server-sent events.
+//
+// It is resumed like the stream of a tenant, but has cursors of its own, which grow by 19 characters with each tenant.
+// The `source` of an event names its tenant. Tenants without a log are left out, and one that gets a log later is
+// followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the organization has
+// 10 such streams already, or its share of all streams.
+//
+// It calls GET /v1/organizations/{organization}/events/stream. It returns when the stream is open. The caller must
+// close the stream, or range over it. Options: [StreamOrganizationEventsParams], [LastEventID].
+//
+//   - organization: Its id or slug.
+func (c *Client) StreamOrganizationEvents(ctx context.Context, organization string, opts ...Option) (*Stream[Event], error) {
+	return openStream[Event](ctx, c.transport, request{
+		operation: "StreamOrganizationEvents",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "events", "stream"},
+		traits:    repeatable | resumable,
+	}, opts)
+}
+
+// StreamOrganizationEventsParams is the [Option] with the optional parameters of [Client.StreamOrganizationEvents].
+type StreamOrganizationEventsParams struct {
+	// Begins after the event with this `cursor`. Without it, the stream begins now.
+	After string
+	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+	Type string
+	// Only those about this client.
+	ClientID string
+}
+
+func (p StreamOrganizationEventsParams) apply(r *request) error {
+	setUnlessZero(r.query, "after", p.After)
+	setUnlessZero(r.query, "type", p.Type)
+	setUnlessZero(r.query, "client_id", p.ClientID)
+	return r.requireOperation("StreamOrganizationEvents")
 }
 
 // TestEventWebhook sends one event of the type `tessera.webhook.test.v1` to an event webhook, and tells what became of
@@ -2375,7 +2797,8 @@ func (c *Client) CreateOrganization(ctx context.Context, body OrganizationCreate
 
 // DeleteOrganization deletes an organization with its API keys, memberships and invitations.
 //
-// 409 `organization_not_empty` while it has tenants.
+// 409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended. Only the
+// platform deletes one that has a credit limit.
 //
 // It calls DELETE /v1/organizations/{organization}. Options: [WaitApplied], [IfMatch].
 //
@@ -2413,6 +2836,34 @@ func (c *Client) GetOrganizationLimits(ctx context.Context, organization string,
 		operation: "GetOrganizationLimits",
 		method:    http.MethodGet,
 		path:      []string{"v1", "organizations", organization, "limits"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetSecondFactorRequirement gets whether an organization requires a second factor of its members.
+//
+// It calls GET /v1/organizations/{organization}/second-factor.
+//
+//   - organization: Its id or slug.
+func (c *Client) GetSecondFactorRequirement(ctx context.Context, organization string, opts ...Option) (*SecondFactorRequirement, error) {
+	return call[SecondFactorRequirement](ctx, c.transport, request{
+		operation: "GetSecondFactorRequirement",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "second-factor"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetSingleSignOn gets the identity providers of an organization, and whether it requires them.
+//
+// It calls GET /v1/organizations/{organization}/single-sign-on.
+//
+//   - organization: Its id or slug.
+func (c *Client) GetSingleSignOn(ctx context.Context, organization string, opts ...Option) (*SingleSignOn, error) {
+	return call[SingleSignOn](ctx, c.transport, request{
+		operation: "GetSingleSignOn",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "single-sign-on"},
 		traits:    repeatable,
 	}, opts)
 }
@@ -2478,11 +2929,83 @@ func (c *Client) PutOrganizationLimits(ctx context.Context, organization string,
 	}, opts)
 }
 
+// PutSecondFactorRequirement sets whether an organization requires a second factor of its members.
+//
+// Members without one lack their role at once, until they set one up. It binds neither API keys, nor sessions that
+// have come through the organization's own identity provider.
+//
+// It calls PUT /v1/organizations/{organization}/second-factor. Options: [WaitApplied], [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PutSecondFactorRequirement(ctx context.Context, organization string, body SecondFactorRequirementPut, opts ...Option) (*SecondFactorRequirement, error) {
+	return call[SecondFactorRequirement](ctx, c.transport, request{
+		operation: "PutSecondFactorRequirement",
+		method:    http.MethodPut,
+		path:      []string{"v1", "organizations", organization, "second-factor"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
+// PutSingleSignOn sets whether an organization requires its identity provider.
+//
+// It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can switch it
+// on only in a session that came through the provider.
+//
+// It calls PUT /v1/organizations/{organization}/single-sign-on. Options: [WaitApplied], [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PutSingleSignOn(ctx context.Context, organization string, body SingleSignOnPut, opts ...Option) (*SingleSignOn, error) {
+	return call[SingleSignOn](ctx, c.transport, request{
+		operation: "PutSingleSignOn",
+		method:    http.MethodPut,
+		path:      []string{"v1", "organizations", organization, "single-sign-on"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
+// ResumeOrganization resumes a suspended organization.
+//
+// A tenant that was suspended by itself, or that a limit stops, stays suspended.
+//
+// It calls POST /v1/platform/organizations/{organization}/resume. Options: [WaitApplied], [IfMatch], [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+func (c *Client) ResumeOrganization(ctx context.Context, organization string, opts ...Option) (*Organization, error) {
+	return call[Organization](ctx, c.transport, request{
+		operation: "ResumeOrganization",
+		method:    http.MethodPost,
+		path:      []string{"v1", "platform", "organizations", organization, "resume"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// SuspendOrganization suspends an organization with all its tenants.
+//
+// Their devices are refused and disconnected, and their data is kept. Members and keys can still read. They get 403
+// `suspended` if they create or delete a tenant, change a plan, or delete the organization. Up to 32 tenants stop with
+// this request, and the others soon after it. A second request replaces the reason.
+//
+// It calls POST /v1/platform/organizations/{organization}/suspend. Options: [WaitApplied], [IfMatch],
+// [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+func (c *Client) SuspendOrganization(ctx context.Context, organization string, body OrganizationSuspend, opts ...Option) (*Organization, error) {
+	return call[Organization](ctx, c.transport, request{
+		operation: "SuspendOrganization",
+		method:    http.MethodPost,
+		path:      []string{"v1", "platform", "organizations", organization, "suspend"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
 // CreatePlanVersion adds a version to a plan, or creates the plan.
 //
 // Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is as
-// in the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices have
-// another currency.
+// in the plan `dev`. Customers see it once they have it or may choose it. 409 `currency_mismatch` if earlier prices
+// have another currency.
 //
 // It calls POST /v1/platform/plans/{plan}/versions. Options: [IdempotencyKey].
 //
@@ -2566,7 +3089,9 @@ func (p ListPlanVersionsParams) apply(r *request) error {
 	return r.requireOperation("ListPlanVersions")
 }
 
-// ListPlans lists plans, by slug.
+// ListPlans lists plans with their prices, by slug.
+//
+// A customer sees only the plans that its tenants have, and those that its organization may choose.
 //
 // It calls GET /v1/plans. Options: [ListPlansParams].
 func (c *Client) ListPlans(ctx context.Context, opts ...Option) List[Plan] {
@@ -2590,6 +3115,23 @@ func (p ListPlansParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
 	return r.requireOperation("ListPlans")
+}
+
+// PreviewPlanChange shows what another plan would cost, and which of its quotas a tenant would exceed.
+//
+// It changes nothing, and needs the scope `plans:assign`. A customer gets 404 for a plan that it may not choose.
+//
+// It calls GET /v1/tenants/{tenant}/plan-previews/{plan}.
+//
+//   - tenant: Its id or slug.
+//   - plan: The slug of the other plan.
+func (c *Client) PreviewPlanChange(ctx context.Context, tenant string, plan string, opts ...Option) (*PlanPreview, error) {
+	return call[PlanPreview](ctx, c.transport, request{
+		operation: "PreviewPlanChange",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "plan-previews", plan},
+		traits:    repeatable,
+	}, opts)
 }
 
 // AdoptUnknownTenant makes an unknown tenant known again, with the id and the data that it had.
@@ -2664,6 +3206,20 @@ func (c *Client) DeleteUnknownTenant(ctx context.Context, tenant string, opts ..
 		method:    http.MethodDelete,
 		path:      []string{"v1", "platform", "unknown-tenants", tenant},
 		traits:    takesWait,
+	}, opts)
+}
+
+// GetBranding gets the product's name and links.
+//
+// Anybody may read them, because the console shows them before sign-in.
+//
+// It calls GET /v1/branding.
+func (c *Client) GetBranding(ctx context.Context, opts ...Option) (*Branding, error) {
+	return call[Branding](ctx, c.transport, request{
+		operation: "GetBranding",
+		method:    http.MethodGet,
+		path:      []string{"v1", "branding"},
+		traits:    repeatable,
 	}, opts)
 }
 
@@ -2760,6 +3316,21 @@ func (p ListUnknownTenantsParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
 	return r.requireOperation("ListUnknownTenants")
+}
+
+// PutBranding sets the product's name and links.
+//
+// The console and all further mail use them.
+//
+// It calls PUT /v1/platform/branding. Options: [WaitApplied], [IfMatch].
+func (c *Client) PutBranding(ctx context.Context, body BrandingPut, opts ...Option) (*Branding, error) {
+	return call[Branding](ctx, c.transport, request{
+		operation: "PutBranding",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "branding"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
 }
 
 // ReleaseSlug releases the slug of a deleted tenant, so that anybody can take it.
@@ -3142,6 +3713,20 @@ func (c *Client) PutRetainedMessage(ctx context.Context, tenant string, topic st
 	}, opts)
 }
 
+// BeginBrowserSignIn begins the sign-in of a program, which its user approves in a browser.
+//
+// It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in ten minutes.
+//
+// It calls POST /v1/login/browser. Options: [IdempotencyKey].
+func (c *Client) BeginBrowserSignIn(ctx context.Context, opts ...Option) (*BrowserSignInCodes, error) {
+	return call[BrowserSignInCodes](ctx, c.transport, request{
+		operation: "BeginBrowserSignIn",
+		method:    http.MethodPost,
+		path:      []string{"v1", "login", "browser"},
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
 // BeginOIDCSignIn begins a sign-in at an identity provider.
 //
 // It needs the header `Origin` with the public URL of the installation. It sets a cookie, with which the sign-in must
@@ -3155,6 +3740,23 @@ func (c *Client) BeginOIDCSignIn(ctx context.Context, body OIDCBegin, opts ...Op
 		path:      []string{"v1", "login", "oidc"},
 		body:      body,
 		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// ConfirmOIDCSignIn gives the second factor for a sign-in at an identity provider, and sets the cookie of the new
+// session.
+//
+// Call it within ten minutes after `/v1/login/oidc/finish` has responded with `second_factor_needed`. It needs the
+// header `Origin`, and the cookie of that response.
+//
+// It calls POST /v1/login/oidc/second-factor. Options: [IdempotencyKey].
+func (c *Client) ConfirmOIDCSignIn(ctx context.Context, body SecondFactorProof, opts ...Option) (*Me, error) {
+	return call[Me](ctx, c.transport, request{
+		operation: "ConfirmOIDCSignIn",
+		method:    http.MethodPost,
+		path:      []string{"v1", "login", "oidc", "second-factor"},
+		body:      body,
+		traits:    takesIdempotencyKey,
 	}, opts)
 }
 
@@ -3174,11 +3776,27 @@ func (c *Client) DescribeLink(ctx context.Context, body LinkToken, opts ...Optio
 	}, opts)
 }
 
+// FinishBrowserSignIn finishes the sign-in of a program, and sets the cookie of the new session.
+//
+// It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if the sign-in
+// was denied, is finished or is too old. The session has the rights and the age of the one that approved it.
+//
+// It calls POST /v1/login/browser/finish. Options: [IdempotencyKey].
+func (c *Client) FinishBrowserSignIn(ctx context.Context, body BrowserSignInFinish, opts ...Option) (*Me, error) {
+	return call[Me](ctx, c.transport, request{
+		operation: "FinishBrowserSignIn",
+		method:    http.MethodPost,
+		path:      []string{"v1", "login", "browser", "finish"},
+		body:      body,
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
 // FinishOIDCSignIn finishes a sign-in at an identity provider, and sets the cookie of the new session.
 //
-// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open or
-// the provider is bound to an organization. If another user has the newcomer's address, the response is 409: that user
-// can sign in first, and then join the two. Every fault of the sign-in itself is 401.
+// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open, the
+// newcomer is invited, or the provider is bound to an organization. If another user has the newcomer's address, the
+// response is 409: that user can sign in first, and then join the two. Every fault of the sign-in itself is 401.
 //
 // It calls POST /v1/login/oidc/finish. Options: [IdempotencyKey].
 func (c *Client) FinishOIDCSignIn(ctx context.Context, body OIDCFinish, opts ...Option) (*Me, error) {
@@ -3224,7 +3842,8 @@ func (c *Client) RequestPasswordReset(ctx context.Context, body PasswordResetReq
 // SignIn signs a user in with a password, and sets the cookie of the new session.
 //
 // It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes for an
-// account, or 50 from a network address, the response is 429.
+// account, or 50 from a network address, the response is 429. A user with a second factor also needs
+// `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
 //
 // It calls POST /v1/login. Options: [IdempotencyKey].
 func (c *Client) SignIn(ctx context.Context, body SignIn, opts ...Option) (*Me, error) {
@@ -3255,7 +3874,8 @@ func (c *Client) SignOut(ctx context.Context, opts ...Option) error {
 //
 // It needs the header `Origin` with the public URL of the installation. The response does not tell whether the address
 // has an account: only the mail does. A mailbox gets at most three such mails in a day. After 20 requests in a day
-// from a network address, or as many in all as the operator allows, the response is 429.
+// from a network address, or as many in all as the operator allows, the response is 429. An account without any role
+// can sign up too.
 //
 // It calls POST /v1/sign-up. Options: [IdempotencyKey].
 func (c *Client) SignUp(ctx context.Context, body SignUp, opts ...Option) error {
@@ -3268,10 +3888,13 @@ func (c *Client) SignUp(ctx context.Context, body SignUp, opts ...Option) error 
 	}, opts)
 }
 
-// UseLink uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
+// UseLink uses the link of an invitation, a password reset, a sign-up, a sign-in or a new address, and signs its user
+// in.
 //
 // It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
-// old gets 410. A request that is refused does not use the link up.
+// old gets 410. A request that is refused does not use the link up. A user with a second factor also needs
+// `second_factor_code`, unless the link accepts the account's cookie: without it, the response is 401
+// `second_factor_needed`.
 //
 // It calls POST /v1/login/link. Options: [IdempotencyKey].
 func (c *Client) UseLink(ctx context.Context, body LinkUse, opts ...Option) (*Me, error) {
@@ -3287,7 +3910,8 @@ func (c *Client) UseLink(ctx context.Context, body LinkUse, opts ...Option) (*Me
 // CreateTenant creates a tenant.
 //
 // A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
+// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
+// `suspended` while the organization is suspended.
 //
 // It calls POST /v1/tenants. Options: [WaitApplied], [IdempotencyKey].
 func (c *Client) CreateTenant(ctx context.Context, body TenantCreate, opts ...Option) (*Tenant, error) {
@@ -3300,12 +3924,29 @@ func (c *Client) CreateTenant(ctx context.Context, body TenantCreate, opts ...Op
 	}, opts)
 }
 
+// DeleteCustomDomain deletes one of the custom domains.
+//
+// It calls DELETE /v1/tenants/{tenant}/domains/{domain}. The result is nil if the response has no body. Options:
+// [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+//   - domain: Its name.
+func (c *Client) DeleteCustomDomain(ctx context.Context, tenant string, domain string, opts ...Option) (*WriteAccepted, error) {
+	return callForOptional[WriteAccepted](ctx, c.transport, request{
+		operation: "DeleteCustomDomain",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "domains", domain},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
 // DeleteTenant deletes a tenant and everything in it.
 //
 // At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
 // sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-// `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its slug stays
-// reserved for its organization.
+// `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended` while the operator
+// has suspended the tenant or its organization. If devices could ever log in, its slug stays reserved for its
+// organization.
 //
 // It calls DELETE /v1/tenants/{tenant}. The result is nil if the response has no body. Options: [WaitApplied],
 // [IfMatch].
@@ -3335,6 +3976,21 @@ func (c *Client) EnsureTenant(ctx context.Context, tenant string, body TenantEns
 	}, opts)
 }
 
+// GetCustomDomain gets one of the custom domains.
+//
+// It calls GET /v1/tenants/{tenant}/domains/{domain}.
+//
+//   - tenant: Its id or slug.
+//   - domain: Its name.
+func (c *Client) GetCustomDomain(ctx context.Context, tenant string, domain string, opts ...Option) (*CustomDomain, error) {
+	return call[CustomDomain](ctx, c.transport, request{
+		operation: "GetCustomDomain",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "domains", domain},
+		traits:    repeatable,
+	}, opts)
+}
+
 // GetEndpoints gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
 //
 // It calls GET /v1/tenants/{tenant}/endpoints.
@@ -3361,6 +4017,34 @@ func (c *Client) GetTenant(ctx context.Context, tenant string, opts ...Option) (
 		path:      []string{"v1", "tenants", tenant},
 		traits:    repeatable,
 	}, opts)
+}
+
+// ListCustomDomains lists the custom domains of a tenant, by name.
+//
+// It calls GET /v1/tenants/{tenant}/domains. Options: [ListCustomDomainsParams].
+//
+//   - tenant: Its id or slug.
+func (c *Client) ListCustomDomains(ctx context.Context, tenant string, opts ...Option) List[CustomDomain] {
+	return newList[CustomDomain](ctx, c.transport, request{
+		operation: "ListCustomDomains",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "domains"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListCustomDomainsParams is the [Option] with the optional parameters of [Client.ListCustomDomains].
+type ListCustomDomainsParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListCustomDomainsParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListCustomDomains")
 }
 
 // ListTenants lists the tenants that the caller may see, by slug.
@@ -3404,8 +4088,9 @@ func (p ListTenantsParams) apply(r *request) error {
 // PatchTenant changes a tenant's plan, labels, settings or protection against deletion.
 //
 // A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
-// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to the
-// next message of connected devices.
+// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
+// plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
+// devices.
 //
 // It calls PATCH /v1/tenants/{tenant}. Options: [WaitApplied], [IfMatch].
 //
@@ -3417,6 +4102,22 @@ func (c *Client) PatchTenant(ctx context.Context, tenant string, body TenantPatc
 		path:      []string{"v1", "tenants", tenant},
 		body:      body,
 		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
+// PutCustomDomain creates one of the custom domains, or replaces it whole.
+//
+// It calls PUT /v1/tenants/{tenant}/domains/{domain}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
+//
+//   - tenant: Its id or slug.
+//   - domain: Its name.
+func (c *Client) PutCustomDomain(ctx context.Context, tenant string, domain string, body CustomDomainPut, opts ...Option) (*CustomDomain, error) {
+	return call[CustomDomain](ctx, c.transport, request{
+		operation: "PutCustomDomain",
+		method:    http.MethodPut,
+		path:      []string{"v1", "tenants", tenant, "domains", domain},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 
@@ -3867,7 +4568,8 @@ func (c *Client) CreatePlatformInvitation(ctx context.Context, body PlatformInvi
 // CreateSignInLink creates a link that signs a user in without a password, and shows it here only.
 //
 // Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one
-// replaces the oldest.
+// replaces the oldest. The audit log shows what the session does as done by the caller, and the session ends with the
+// caller's key or role.
 //
 // It calls POST /v1/platform/users/{user}/sign-in-link. Options: [WaitApplied], [IdempotencyKey].
 //
@@ -3911,6 +4613,23 @@ func (c *Client) DeletePlatformInvitation(ctx context.Context, invitation string
 	}, opts)
 }
 
+// DeleteUser deletes a user with the user's memberships, sessions and links.
+//
+// The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the audit log
+// stay.
+//
+// It calls DELETE /v1/platform/users/{user}. Options: [WaitApplied], [IfMatch].
+//
+//   - user: The user's id or mail address.
+func (c *Client) DeleteUser(ctx context.Context, user string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "DeleteUser",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "platform", "users", user},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
 // GetIdentityProvider gets an identity provider.
 //
 // It calls GET /v1/platform/identity-providers/{identity_provider}.
@@ -3935,6 +4654,18 @@ func (c *Client) GetPlatformInvitation(ctx context.Context, invitation string, o
 		operation: "GetPlatformInvitation",
 		method:    http.MethodGet,
 		path:      []string{"v1", "platform", "invitations", invitation},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetSecondFactorSettings gets of whom the platform requires a second factor.
+//
+// It calls GET /v1/platform/second-factor.
+func (c *Client) GetSecondFactorSettings(ctx context.Context, opts ...Option) (*SecondFactorSettings, error) {
+	return call[SecondFactorSettings](ctx, c.transport, request{
+		operation: "GetSecondFactorSettings",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "second-factor"},
 		traits:    repeatable,
 	}, opts)
 }
@@ -4064,6 +4795,21 @@ func (c *Client) PutIdentityProvider(ctx context.Context, identityProvider strin
 	}, opts)
 }
 
+// PutSecondFactorSettings sets of whom the platform requires a second factor.
+//
+// Users without one lack those roles at once, until they set one up. It does not bind API keys.
+//
+// It calls PUT /v1/platform/second-factor. Options: [WaitApplied], [IfMatch].
+func (c *Client) PutSecondFactorSettings(ctx context.Context, body SecondFactorSettingsPut, opts ...Option) (*SecondFactorSettings, error) {
+	return call[SecondFactorSettings](ctx, c.transport, request{
+		operation: "PutSecondFactorSettings",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "second-factor"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
 // PutSignUpSettings opens or closes sign-up.
 //
 // The settings also hold for links that were mailed before. They change no organization that exists.
@@ -4079,9 +4825,27 @@ func (c *Client) PutSignUpSettings(ctx context.Context, body SignUpSettingsPut, 
 	}, opts)
 }
 
+// ResetSecondFactor removes the second factor of a user who has lost it.
+//
+// It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's
+// organizations an entry in its audit log.
+//
+// It calls DELETE /v1/platform/users/{user}/second-factor. Options: [WaitApplied], [IfMatch].
+//
+//   - user: The user's id or mail address.
+func (c *Client) ResetSecondFactor(ctx context.Context, user string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "ResetSecondFactor",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "platform", "users", user, "second-factor"},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
 // UpdateUser blocks or unblocks a user, or changes the user's role in the platform.
 //
-// A user who loses a role also loses the links that they have made with it.
+// A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in links
+// have opened.
 //
 // It calls PATCH /v1/platform/users/{user}. Options: [WaitApplied], [IfMatch].
 //

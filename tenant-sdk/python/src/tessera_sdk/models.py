@@ -98,7 +98,8 @@ class ApiKeyCreate(TypedDict):
     """
     scopes: NotRequired[list[Literal["plans:read", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "usage:read", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
-    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    organization may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and
+    `billing:write`.
     """
 
 
@@ -255,16 +256,17 @@ class BanPut(TypedDict):
 
 ErrorCode: TypeAlias = str
 """The fixed code of a refusal. More codes may come in v1. Known: `malformed_request`, `malformed_json`,
-`invalid_parameter`, `invalid_cursor`, `unauthenticated`, `forbidden`, `cross_origin`, `sign_up_closed`,
-`quota_exceeded`, `not_found`, `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`,
-`certificate_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
-`last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
-`idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
-`cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`,
-`events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
-`unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
-`rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`,
-`outcome_unknown`, `no_response`.
+`invalid_parameter`, `invalid_cursor`, `unauthenticated`, `second_factor_needed`, `forbidden`,
+`cross_origin`, `sign_in_requirement_unmet`, `sign_up_closed`, `quota_exceeded`, `suspended`, `not_found`,
+`method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`, `certificate_taken`,
+`domain_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
+`last_owner`, `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
+`mail_or_provider_needed`, `public_url_needed`, `idempotency_in_progress`, `history_lost`,
+`currency_mismatch`, `credit_final`, `client_offline`, `subscription_refused`, `cluster_refuses`,
+`restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`, `link_expired`,
+`stale_revision`, `already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
+`idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
+`store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
 """
 
 
@@ -299,6 +301,79 @@ class BatchResults(TypedDict):
 
     results: list[PublishResult]
     """One for each message, in their order."""
+
+
+class Branding(TypedDict):
+    """What the console and mails call the product, and where they link to."""
+
+    config_revision: NotRequired[int | None]
+    """In the response to a write: the newest configuration revision. Nodes are not told of the branding."""
+    documentation_url: NotRequired[str | None]
+    """Its documentation."""
+    privacy_url: NotRequired[str | None]
+    """The privacy policy."""
+    product_name: str
+    """The name of the product."""
+    revision: int
+    """The number in its `ETag`."""
+    support_url: NotRequired[str | None]
+    """Where customers get help."""
+    terms_url: NotRequired[str | None]
+    """The terms of service."""
+
+
+LinkUrl: TypeAlias = str
+"""The URL of a link for people. Its scheme is `https`, `http` or `mailto`."""
+
+
+class BrandingPut(TypedDict):
+    """`PUT /v1/platform/branding`. A link that is left out is removed."""
+
+    documentation_url: NotRequired[LinkUrl | None]
+    """Its documentation."""
+    privacy_url: NotRequired[LinkUrl | None]
+    """The privacy policy."""
+    product_name: DisplayName
+    """The name of the product."""
+    support_url: NotRequired[LinkUrl | None]
+    """Where customers get help."""
+    terms_url: NotRequired[LinkUrl | None]
+    """The terms of service."""
+
+
+class BrowserSignIn(TypedDict):
+    """A sign-in that waits, as the user sees it who is asked to approve it."""
+
+    address: str
+    """The network address of the program."""
+    expires_at: str
+    """When the sign-in expires."""
+    user_agent: str
+    """What the program calls itself. It can claim anything."""
+    user_code: str
+    """What the program shows."""
+
+
+class BrowserSignInCodes(TypedDict):
+    """A sign-in that has begun, as its program sees it."""
+
+    expires_in_seconds: int
+    """How long the sign-in waits."""
+    interval_seconds: int
+    """How long the program is to wait between its attempts to finish."""
+    token: Secret
+    """With this, the program finishes the sign-in. It shows it to nobody."""
+    user_code: str
+    """What the program shows to its user, such as `BCDF-GHJK`."""
+    verification_url: str
+    """The page on which the user compares that code, and approves."""
+
+
+class BrowserSignInFinish(TypedDict):
+    """`POST /v1/login/browser/finish`"""
+
+    token: Secret
+    """The `token` from the beginning."""
 
 
 PolicyEffect: TypeAlias = Literal["allow", "deny"]
@@ -780,6 +855,97 @@ class CredentialWithSecret(TypedDict):
     """What the device sends as MQTT password: `tsd_…`. Absent if none was generated."""
 
 
+class Credit(TypedDict):
+    """An amount that pays an organization's invoices until it is used up."""
+
+    amount: int
+    """What was granted, in millionths."""
+    created_at: str
+    """When it was granted."""
+    description: str
+    """What it is for."""
+    id: str
+    """Its name in paths."""
+    month: str
+    """The first month whose invoice can use it, such as `2027-01`."""
+
+
+class CreditCreate(TypedDict):
+    """`POST /v1/platform/organizations/{organization}/credits`"""
+
+    amount: int
+    """In millionths."""
+    description: DisplayName
+    """What it is for. The customer sees this."""
+
+
+class CreditLimit(TypedDict):
+    """The operator's bound on an organization's charges in each month. When it is reached, the tenants are
+    suspended.
+    """
+
+    amount: int
+    """In millionths."""
+    config_revision: NotRequired[int | None]
+    """After a write: the number of the newest configuration change."""
+    currency: NotRequired[str | None]
+    """A code of ISO 4217; null while no plan has had prices."""
+    month: str
+    """The running month, such as `2027-01`."""
+    reached: bool
+    """Whether `spent` has reached `amount`."""
+    revision: int
+    """The number in its `ETag`."""
+    spent: int
+    """Base prices and charges for usage in that month at the last check, in millionths, before caps and credits."""
+
+
+class CreditLimitPut(TypedDict):
+    """`PUT /v1/platform/organizations/{organization}/credit-limit`"""
+
+    amount: int
+    """Base prices and charges for usage in a month, in millionths. 0 allows only what is free."""
+
+
+HostName: TypeAlias = str
+"""A DNS name in lower case, without a scheme, a port or a wildcard."""
+
+
+class CustomDomain(TypedDict):
+    """A host name of the customer. Devices that connect to it need no tenant in their user names."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    host: HostName
+    """The host name. It is unique among all tenants, and cannot be changed."""
+
+
+class CustomDomainPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/domains/{domain}`"""
+
+    host: HostName
+    """The host name. It is unique among all tenants, and cannot be changed."""
+
+
+class CustomerIdPut(TypedDict):
+    """`PUT /v1/platform/organizations/{organization}/customer-id`"""
+
+    customer_id: DisplayName | None
+    """The organization's id in the operator's books; null removes it."""
+
+
 class DeliveryCheck(TypedDict):
     """One step on the way of a message."""
 
@@ -875,6 +1041,26 @@ class DroppedMessages(TypedDict):
 
 EmailAddress: TypeAlias = str
 """A mail address. Upper and lower case mean the same."""
+
+
+class EmailChange(TypedDict):
+    """A new address that waits to be confirmed."""
+
+    email: str
+    """The new address."""
+    expires_at: str
+    """Until when its link can be used."""
+
+
+class EmailChangeRequest(TypedDict):
+    """`POST /v1/me/email`"""
+
+    current_password: NotRequired[str | None]
+    """The user's password. A user who has none must have signed in within the last ten minutes."""
+    email: EmailAddress
+    """The new address."""
+    second_factor_code: NotRequired[str | None]
+    """If the user has a second factor: the 6 digits from the authenticator app, or a recovery code."""
 
 
 class Endpoint(TypedDict):
@@ -1028,7 +1214,9 @@ class EventWebhook(TypedDict):
     secret: NotRequired[Secret]
     """Signs the requests: `whsec_…`. Shown only when it is new."""
     url: str
-    """Its address: `https://…`"""
+    """Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path
+    and the query. Writing that form back keeps the address.
+    """
 
 
 class EventWebhookPut(TypedDict):
@@ -1044,7 +1232,9 @@ class EventWebhookPut(TypedDict):
     keep its scheme, host and port.
     """
     url: str
-    """Its address: `https://…`"""
+    """Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path
+    and the query. Writing that form back keeps the address.
+    """
 
 
 class WebhookAttempt(TypedDict):
@@ -1123,6 +1313,8 @@ class IdentityProvider(TypedDict):
     """When it was created."""
     display_name: str
     """Its name for people."""
+    hosted_domains: NotRequired[list[str]]
+    """The domains of Google Workspace that it admits. If there is none, it admits all."""
     issuer: str
     """The `iss` of its ID tokens."""
     name: str
@@ -1133,10 +1325,16 @@ class IdentityProvider(TypedDict):
     """Where the provider must send people back to. Null without `--public-url`."""
     revision: int
     """The number in its `ETag`."""
+    trust_email: NotRequired[bool]
+    """Whether its addresses count as verified, whatever it says of them."""
 
 
 TokenText: TypeAlias = str
 """What a token must hold, or the name of a claim in it."""
+
+
+MailDomain: TypeAlias = str
+"""The domain of mail addresses, in lower case."""
 
 
 OrganizationName: TypeAlias = str
@@ -1152,6 +1350,10 @@ class IdentityProviderPut(TypedDict):
     """The secret of that client."""
     display_name: NotRequired[DisplayName | None]
     """For people; the name unless given."""
+    hosted_domains: NotRequired[list[MailDomain]]
+    """Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google
+    needs one.
+    """
     issuer: str
     """The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read
     from `/.well-known/openid-configuration` below it.
@@ -1159,6 +1361,11 @@ class IdentityProviderPut(TypedDict):
     organization: NotRequired[OrganizationName | None]
     """Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no
     other.
+    """
+    trust_email: NotRequired[bool]
+    """Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot
+    choose their address. It has no effect on a bound provider, or on one for all directories of Microsoft
+    Entra.
     """
 
 
@@ -1229,6 +1436,21 @@ class InvitationCreate(TypedDict):
     """True shows the link instead of mailing it. It needs the scope `users:write` of the platform."""
 
 
+class InvoiceParty(TypedDict):
+    """The seller or the buyer of an invoice."""
+
+    address: NotRequired[str | None]
+    """Its postal address."""
+    customer_id: NotRequired[str | None]
+    """Only of a buyer: its id in the operator's books."""
+    name: str
+    """Its name; the slug for a tenant without an organization."""
+    note: NotRequired[str | None]
+    """Only of the seller: a text below the invoice, such as how to pay."""
+    tax_id: NotRequired[str | None]
+    """Such as a VAT number."""
+
+
 class InvoiceLine(TypedDict):
     """What one tenant is charged for one item, in a period with one plan."""
 
@@ -1273,6 +1495,14 @@ class Invoice(TypedDict):
 
     base_charges: int
     """The sum of the base prices, in millionths."""
+    buyer: NotRequired[InvoiceParty | None]
+    """In the invoice of a payer: who pays. It is kept as it was at the closing."""
+    closed_at: NotRequired[str | None]
+    """When it got its number."""
+    credit: NotRequired[int]
+    """What the organization's credits pay, in millionths."""
+    credit_left: NotRequired[int]
+    """In the invoice of an organization: the credit that is carried over to later months, in millionths."""
     currency: NotRequired[str | None]
     """A code of ISO 4217; null while no plan has had prices."""
     forecast: NotRequired[int | None]
@@ -1283,8 +1513,16 @@ class Invoice(TypedDict):
     """A calendar month in UTC, such as `2027-01`."""
     next_cursor: NotRequired[str | None]
     """The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants."""
+    number: NotRequired[int | None]
+    """Consecutive in the installation, from 1. Only the closed invoice of a payer has one, unless version 0.3.0
+    has closed it.
+    """
     organization: NotRequired[str | None]
     """The organization that pays; null for a tenant without one."""
+    seller: NotRequired[InvoiceParty | None]
+    """In the invoice of a payer: who issues it, if the operator has set that. It is kept as it was at the
+    closing.
+    """
     slug: NotRequired[str | None]
     """The slug of the tenant, or else of the organization; null only if the organization was deleted under
     version 0.3.0.
@@ -1294,11 +1532,15 @@ class Invoice(TypedDict):
     tenant: NotRequired[str | None]
     """Null in the invoice of a whole organization."""
     total: int
-    """What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`."""
+    """What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`."""
     usage_charges: int
     """The sum of all other lines, in millionths."""
     waived: int
     """The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`."""
+
+
+InvoiceNote: TypeAlias = str
+"""A text below an invoice. Line feeds are its only invisible characters."""
 
 
 class JsonWebKey(TypedDict):
@@ -1336,7 +1578,7 @@ LabelName: TypeAlias = str
 """The name of a label: a-z, 0-9 and . _ -, a letter first."""
 
 
-LinkKind: TypeAlias = Literal["invitation", "password_reset", "sign_up", "sign_in", "unknown"]
+LinkKind: TypeAlias = Literal["invitation", "password_reset", "sign_up", "sign_in", "email_change", "unknown"]
 """What using a link does. Read a value that you do not know as `unknown`."""
 
 
@@ -1348,7 +1590,9 @@ class LinkDescription(TypedDict):
     """What a link is for, and what its use needs."""
 
     account_exists: bool
-    """Whether an account has that address. The link of a sign-up is then refused: its user signs in instead."""
+    """Whether it is for an account that exists. The link of a sign-up is refused if that account has a role, and
+    then `needs` nothing: its user signs in instead.
+    """
     email: str
     """The mail address of the person who is to use it."""
     expires_at: str
@@ -1380,9 +1624,11 @@ class LinkUse(TypedDict):
     name: NotRequired[DisplayName | None]
     """The name of a new user; the part of the address before the `@` unless given."""
     password: NotRequired[UserPassword | None]
-    """The password to set. An invitation of an existing account sets none: it needs the password of that
-    account, or its cookie. A link that only signs in needs none.
+    """The password to set. An invitation of an existing account and a change of address set none: they need the
+    password of that account, or its cookie. A link that only signs in needs none.
     """
+    second_factor_code: NotRequired[str | None]
+    """If the user has a second factor: the 6 digits from the authenticator app, or a recovery code."""
     token: Secret
     """The token of the link: `tsl_…`."""
 
@@ -1415,7 +1661,9 @@ class LoginWebhook(TypedDict):
     secret: NotRequired[Secret]
     """Signs the requests: `whsec_…`. Shown only when it is new."""
     url: str
-    """Its address: `https://…`"""
+    """Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path
+    and the query. Writing that form back keeps the address.
+    """
 
 
 class LoginWebhookPut(TypedDict):
@@ -1428,11 +1676,28 @@ class LoginWebhookPut(TypedDict):
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     url: str
-    """Its address: `https://…`"""
+    """Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path
+    and the query. Writing that form back keeps the address.
+    """
 
 
-MailDomain: TypeAlias = str
-"""The domain of mail addresses, in lower case."""
+class LoweredQuota(TypedDict):
+    """A quota that a change of plan would lower."""
+
+    limit: NotRequired[int | None]
+    """Its value now; null is unlimited."""
+    name: str
+    """Its name, such as `connections`."""
+    new_limit: int
+    """Its value after the change."""
+    peak: NotRequired[int | None]
+    """The highest usage that nodes have reported."""
+    unit: str
+    """What it counts."""
+    usage: NotRequired[int | None]
+    """What is used of it; null if that is not measured."""
+    would_exceed: bool
+    """Whether `usage` is above `new_limit`."""
 
 
 MaxInflight: TypeAlias = Literal["auto", "1", "5", "10", "20", "100", "1000"]
@@ -1466,6 +1731,27 @@ class Membership(TypedDict):
     """The slug of the organization."""
 
 
+SignInRequirement: TypeAlias = Literal["identity_provider", "second_factor"]
+"""What an organization or the platform can require of a session."""
+
+
+class UnmetRequirement(TypedDict):
+    """Why a session lacks a role that its user has."""
+
+    detail: str
+    """How to meet it, for people."""
+    name: NotRequired[str | None]
+    """The name of that organization."""
+    organization: NotRequired[str | None]
+    """The organization in which the session has no rights; null if it lacks the role of the platform."""
+    provider: NotRequired[str | None]
+    """For `identity_provider`: what `POST /v1/login/oidc` takes as `provider`."""
+    requirement: SignInRequirement
+    """What is required."""
+    slug: NotRequired[str | None]
+    """The slug of that organization."""
+
+
 class Me(TypedDict):
     """The user who is calling, and what this session may do."""
 
@@ -1479,6 +1765,8 @@ class Me(TypedDict):
     """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
     has_password: bool
     """Whether the user can sign in with a password."""
+    has_second_factor: NotRequired[bool]
+    """Whether the user has a second factor."""
     id: str
     """`usr_…`"""
     name: str
@@ -1491,6 +1779,10 @@ class Me(TypedDict):
     """The organizations that this session reaches as a member, by slug."""
     platform_scopes: list[str]
     """What this session may do in the whole installation."""
+    unmet_requirements: NotRequired[list[UnmetRequirement]]
+    """The roles that this session lacks until it meets a requirement. They are not among the scopes and
+    memberships.
+    """
 
 
 class MePatch(TypedDict):
@@ -1513,6 +1805,8 @@ class Member(TypedDict):
     """The user's mail address."""
     email_verified: bool
     """Whether the user has shown that mail to this address reaches them."""
+    has_second_factor: NotRequired[bool]
+    """Whether the user has a second factor."""
     name: str
     """The user's name."""
     revision: int
@@ -1716,6 +2010,10 @@ class OlderSecrets(TypedDict):
     """API keys, of tenants and of the platform, counted up to 100,000."""
     credential_secrets: int
     """Generated secrets of credentials, counted up to 100,000."""
+    second_factors: NotRequired[int]
+    """Second factors that still need a former key, whatever the moment. The control plane moves them to the
+    first key by itself. Counted up to 100,000.
+    """
 
 
 OperationKind: TypeAlias = Literal["delete_tenant"]
@@ -1766,11 +2064,13 @@ class Organization(TypedDict):
     billing_address: NotRequired[str | None]
     """Its postal address for bills."""
     config_revision: NotRequired[int | None]
-    """In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so there
-    is nothing to wait for.
+    """In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so only
+    a suspension and its end have something to wait for.
     """
     created_at: str
     """When it was created."""
+    customer_id: NotRequired[str | None]
+    """Its id in the operator's books. Only the platform sets it."""
     id: str
     """`org_…`"""
     name: str
@@ -1779,6 +2079,10 @@ class Organization(TypedDict):
     """The number in its `ETag`."""
     slug: str
     """Its name in paths, unique in the installation."""
+    suspension_reason: NotRequired[str | None]
+    """Why the operator has suspended it; absent while it is active."""
+    tax_id: NotRequired[str | None]
+    """Its tax id for invoices, such as a VAT number."""
 
 
 Slug: TypeAlias = str
@@ -1805,9 +2109,10 @@ class OrganizationKeyCreate(TypedDict):
     """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
     under the platform.
     """
-    scopes: NotRequired[list[Literal["organizations:read", "plans:read", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "tenants:create", "tenants:delete", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    scopes: NotRequired[list[Literal["organizations:read", "plans:read", "plans:assign", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "tenants:create", "tenants:delete", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
-    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    organization may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and
+    `billing:write`.
     """
 
 
@@ -1821,7 +2126,7 @@ class OrganizationLimits(TypedDict):
     members: NotRequired[int | None]
     """Members at most; null is unlimited."""
     plans: list[str]
-    """The plans that a new tenant may have."""
+    """The plans that it may choose for its tenants."""
     revision: int
     """The number in its `ETag`, which is that of the organization."""
     tenants: NotRequired[int | None]
@@ -1838,7 +2143,7 @@ class OrganizationLimitsPut(TypedDict):
     members: NotRequired[int | None]
     """Members at most: 10 unless given; null is unlimited."""
     plans: NotRequired[list[PlanName]]
-    """The plans that a new tenant may have: only `free` unless given."""
+    """The plans that it may choose for its tenants: only `free` unless given."""
     tenants: NotRequired[int | None]
     """Tenants at most: 3 unless given; null is unlimited."""
 
@@ -1854,6 +2159,19 @@ class OrganizationPatch(TypedDict):
     """Its postal address for bills; null removes it."""
     name: NotRequired[DisplayName]
     """Its name for people."""
+    tax_id: NotRequired[DisplayName | None]
+    """Its tax id for invoices, such as a VAT number; null removes it."""
+
+
+Reason: TypeAlias = str
+"""Why it is so, for people."""
+
+
+class OrganizationSuspend(TypedDict):
+    """`POST /v1/platform/organizations/{organization}/suspend`"""
+
+    reason: Reason
+    """Why, in words for the customer. 1 to 256 characters."""
 
 
 OverRate: TypeAlias = Literal["refuse", "wait"]
@@ -1912,7 +2230,7 @@ class Plan(TypedDict):
     limits: list[PlanLimit]
     """What it grants: one row for every quota."""
     prices: NotRequired[Prices | None]
-    """Its prices, if it has any. Only the routes under `/v1/platform` show them."""
+    """Its prices, if it has any."""
     slug: str
     """Its name, such as `free`."""
     version: NotRequired[int]
@@ -2032,6 +2350,21 @@ class PlanMove(TypedDict):
     """A version of the tenant's plan; null or absent is the newest."""
 
 
+class PlanPreview(TypedDict):
+    """What a change of plan would mean for a tenant."""
+
+    lowered_quotas: list[LoweredQuota]
+    """The quotas that would be lower. One that the operator has overridden stays as it is."""
+    plan: str
+    """The slug of the plan."""
+    prices: NotRequired[Prices | None]
+    """The prices of that version; null if it has none."""
+    reversible: bool
+    """Whether the caller could change back to the tenant's present plan, in its present version."""
+    version: int
+    """The version that the tenant would have."""
+
+
 class PlanPrices(TypedDict):
     """The prices of one version of a plan."""
 
@@ -2067,7 +2400,8 @@ class PlatformKeyCreate(TypedDict):
     """
     scopes: NotRequired[list[Literal["organizations:read", "organizations:write", "plans:read", "plans:assign", "tenants:read", "tenants:write", "tenants:manage", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "quotas:write", "platform:read", "platform_api_keys:read", "platform_api_keys:write", "tenants:create", "tenants:delete", "organization_api_keys:read", "organization_api_keys:write", "members:read", "members:write", "users:read", "users:write", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
-    organization may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+    organization may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and
+    `billing:write`.
     """
 
 
@@ -2392,10 +2726,6 @@ class Quotas(TypedDict):
     """Their number: the `ETag`. A change of plan moves it too; usage does not."""
 
 
-Reason: TypeAlias = str
-"""Why it is so, for people."""
-
-
 class QuotasPatch(TypedDict):
     """`PATCH /v1/platform/tenants/{tenant}/quotas`: a merge patch over the names of quotas. A name that is
     absent stays, `null` removes its override (back to the plan), `{"limit": null}` makes it unlimited.
@@ -2457,6 +2787,13 @@ class Receivers(TypedDict):
     """How many are not. Their sessions keep messages of QoS 1 and 2 for them."""
     online: int
     """How many of them are connected."""
+
+
+class RecoveryCodes(TypedDict):
+    """Codes that stand in for the authenticator app. They are shown only here."""
+
+    recovery_codes: list[Secret]
+    """Each is accepted once."""
 
 
 class ReservedSlug(TypedDict):
@@ -2527,6 +2864,104 @@ class RetainedPurge(TypedDict):
     """The topic filter, of at most 1,900 bytes. `#` does not match topics that begin with `$`."""
 
 
+class SecondFactor(TypedDict):
+    """The second factor of the user who is calling."""
+
+    enabled: bool
+    """Whether a sign-in needs a code."""
+    recovery_codes_left: int
+    """Recovery codes that were not used yet."""
+
+
+class SecondFactorBegin(TypedDict):
+    """`POST /v1/me/second-factor/setup`"""
+
+    current_password: NotRequired[str | None]
+    """The user's password. It is not needed in the first ten minutes after a sign-in."""
+
+
+class SecondFactorProof(TypedDict):
+    """Shows that the caller has the second factor."""
+
+    second_factor_code: Secret
+    """The 6 digits from the authenticator app, or a recovery code. Each is accepted once."""
+
+
+class SecondFactorRequirement(TypedDict):
+    """Whether an organization requires a second factor."""
+
+    required: bool
+    """Whether its members need one. The platform may require it all the same."""
+    revision: int
+    """The number in its `ETag`, which is that of the organization."""
+
+
+class SecondFactorRequirementPut(TypedDict):
+    """`PUT /v1/organizations/{organization}/second-factor`"""
+
+    required: bool
+    """Whether its members need a second factor."""
+
+
+class SecondFactorSettings(TypedDict):
+    """Of whom the platform requires a second factor."""
+
+    required_for_members: bool
+    """Whether a role in any organization needs one."""
+    required_for_staff: bool
+    """Whether a role of the platform needs one."""
+    revision: int
+    """The number in its `ETag`."""
+
+
+class SecondFactorSettingsPut(TypedDict):
+    """`PUT /v1/platform/second-factor`"""
+
+    required_for_members: bool
+    """Whether a role in any organization needs one. Otherwise each organization decides."""
+    required_for_staff: bool
+    """Whether a role of the platform needs a second factor."""
+
+
+class SecondFactorSetup(TypedDict):
+    """A key for an authenticator app. It is shown only here."""
+
+    secret: Secret
+    """The key in Base32, for TOTP with SHA-1, 6 digits and 30 seconds."""
+    uri: Secret
+    """The same as `otpauth://totp/…`, which apps scan as a QR code."""
+
+
+class Seller(TypedDict):
+    """Who issues the invoices that are not closed yet."""
+
+    address: NotRequired[str | None]
+    """Its postal address."""
+    config_revision: NotRequired[int | None]
+    """After a write: the number of the newest configuration change."""
+    name: str
+    """Its legal name."""
+    note: NotRequired[str | None]
+    """A text below each invoice, such as how to pay."""
+    revision: int
+    """The number in its `ETag`."""
+    tax_id: NotRequired[str | None]
+    """Such as a VAT number."""
+
+
+class SellerPut(TypedDict):
+    """`PUT /v1/platform/seller`. What is absent is removed."""
+
+    address: NotRequired[PostalAddress | None]
+    """Its postal address."""
+    name: DisplayName
+    """Its legal name."""
+    note: NotRequired[InvoiceNote | None]
+    """A text below each invoice, such as how to pay."""
+    tax_id: NotRequired[DisplayName | None]
+    """Such as a VAT number."""
+
+
 SessionHandover: TypeAlias = Literal["same_login", "credentials_and_authorities", "all_logins"]
 """Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3:
 0x02).
@@ -2573,6 +3008,8 @@ class SignIn(TypedDict):
     """The user's mail address."""
     password: Secret
     """The user's password."""
+    second_factor_code: NotRequired[str | None]
+    """If the user has a second factor: the 6 digits from the authenticator app, or a recovery code."""
 
 
 class SignInOptions(TypedDict):
@@ -2608,8 +3045,10 @@ class SignUpSettings(TypedDict):
     """Whether sign-up is open."""
     mail_domains: list[str]
     """The domains that mail addresses may have. If there is none, every domain is allowed."""
+    other_plans: NotRequired[list[str]]
+    """The other plans that it may choose, or change to."""
     plan: str
-    """The one plan that a new organization may choose for its tenants."""
+    """The first plan that a new organization may choose for its tenants."""
     revision: int
     """The number in its `ETag`."""
     sign_ups_per_day: int
@@ -2627,10 +3066,34 @@ class SignUpSettingsPut(TypedDict):
     """The domains that mail addresses may have, without their subdomains. If there is none, every domain is
     allowed.
     """
+    other_plans: NotRequired[list[PlanName]]
+    """The other plans that it may choose, or change to. Organizations that exist keep their own list."""
     plan: NotRequired[PlanName | None]
-    """The one plan that a new organization may choose for its tenants; `free` unless given."""
+    """The first plan that a new organization may choose for its tenants; `free` unless given."""
     sign_ups_per_day: NotRequired[int | None]
     """The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent."""
+
+
+class SingleSignOn(TypedDict):
+    """How the members of an organization sign in."""
+
+    config_revision: NotRequired[int | None]
+    """In the response to a write: the newest configuration revision. Nodes are not told of this."""
+    providers: list[OfferedProvider]
+    """The first 50 providers that are bound to the organization, by name."""
+    required: bool
+    """Whether a session has rights in the organization only if it came through one of `providers`. It has no
+    effect while there is none.
+    """
+    revision: int
+    """The number in its `ETag`."""
+
+
+class SingleSignOnPut(TypedDict):
+    """`PUT /v1/organizations/{organization}/single-sign-on`"""
+
+    required: bool
+    """Whether a session has rights in the organization only if it came through its identity provider."""
 
 
 SpendAction: TypeAlias = Literal["notify", "stop"]
@@ -2648,7 +3111,7 @@ class SpendLimit(TypedDict):
     """After a write with `?wait=applied`."""
     cap: NotRequired[int | None]
     """With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when
-    the limit was set.
+    the limit was set. What a downgrade charges back for included units comes on top.
     """
     config_revision: NotRequired[int | None]
     """After a write: the number of the newest configuration change."""
@@ -2721,7 +3184,7 @@ class SubscriptionPut(TypedDict):
     """The highest QoS with which messages are sent to it: 0, 1 or 2."""
 
 
-SuspensionCause: TypeAlias = Literal["operator", "spend_limit", "organization_spend_limit", "unknown"]
+SuspensionCause: TypeAlias = Literal["operator", "organization_suspended", "spend_limit", "organization_spend_limit", "credit_limit", "unknown"]
 """Why a tenant is suspended. More causes may come in v1."""
 
 
@@ -3140,6 +3603,8 @@ class User(TypedDict):
     """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
     has_password: bool
     """Whether the user can sign in with a password."""
+    has_second_factor: NotRequired[bool]
+    """Whether the user has a second factor."""
     id: str
     """`usr_…`"""
     name: str

@@ -68,7 +68,7 @@ export interface ApiKeyCreate {
   role: "tenant-admin" | "tenant-viewer";
   /**
    * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
-   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   * may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
    */
   scopes?: ("plans:read" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "usage:read" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
 }
@@ -211,6 +211,70 @@ export interface BanPut {
 export interface BatchResults {
   /** One for each message, in their order. */
   results: PublishResult[];
+}
+
+/** What the console and mails call the product, and where they link to. */
+export interface Branding {
+  /** In the response to a write: the newest configuration revision. Nodes are not told of the branding. */
+  config_revision?: number | null | undefined;
+  /** Its documentation. */
+  documentation_url?: string | null | undefined;
+  /** The privacy policy. */
+  privacy_url?: string | null | undefined;
+  /** The name of the product. */
+  product_name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Where customers get help. */
+  support_url?: string | null | undefined;
+  /** The terms of service. */
+  terms_url?: string | null | undefined;
+}
+
+/** `PUT /v1/platform/branding`. A link that is left out is removed. */
+export interface BrandingPut {
+  /** Its documentation. */
+  documentation_url?: LinkUrl | null | undefined;
+  /** The privacy policy. */
+  privacy_url?: LinkUrl | null | undefined;
+  /** The name of the product. */
+  product_name: DisplayName;
+  /** Where customers get help. */
+  support_url?: LinkUrl | null | undefined;
+  /** The terms of service. */
+  terms_url?: LinkUrl | null | undefined;
+}
+
+/** A sign-in that waits, as the user sees it who is asked to approve it. */
+export interface BrowserSignIn {
+  /** The network address of the program. */
+  address: string;
+  /** When the sign-in expires. */
+  expires_at: string;
+  /** What the program calls itself. It can claim anything. */
+  user_agent: string;
+  /** What the program shows. */
+  user_code: string;
+}
+
+/** A sign-in that has begun, as its program sees it. */
+export interface BrowserSignInCodes {
+  /** How long the sign-in waits. */
+  expires_in_seconds: number;
+  /** How long the program is to wait between its attempts to finish. */
+  interval_seconds: number;
+  /** With this, the program finishes the sign-in. It shows it to nobody. */
+  token: Secret;
+  /** What the program shows to its user, such as `BCDF-GHJK`. */
+  user_code: string;
+  /** The page on which the user compares that code, and approves. */
+  verification_url: string;
+}
+
+/** `POST /v1/login/browser/finish` */
+export interface BrowserSignInFinish {
+  /** The `token` from the beginning. */
+  token: Secret;
 }
 
 /** Who issues certificates for devices. */
@@ -579,6 +643,84 @@ export interface CredentialWithSecret {
   secret?: Secret | undefined;
 }
 
+/** An amount that pays an organization's invoices until it is used up. */
+export interface Credit {
+  /** What was granted, in millionths. */
+  amount: number;
+  /** When it was granted. */
+  created_at: string;
+  /** What it is for. */
+  description: string;
+  /** Its name in paths. */
+  id: string;
+  /** The first month whose invoice can use it, such as `2027-01`. */
+  month: string;
+}
+
+/** `POST /v1/platform/organizations/{organization}/credits` */
+export interface CreditCreate {
+  /** In millionths. */
+  amount: number;
+  /** What it is for. The customer sees this. */
+  description: DisplayName;
+}
+
+/** The operator's bound on an organization's charges in each month. When it is reached, the tenants are suspended. */
+export interface CreditLimit {
+  /** In millionths. */
+  amount: number;
+  /** After a write: the number of the newest configuration change. */
+  config_revision?: number | null | undefined;
+  /** A code of ISO 4217; null while no plan has had prices. */
+  currency?: string | null | undefined;
+  /** The running month, such as `2027-01`. */
+  month: string;
+  /** Whether `spent` has reached `amount`. */
+  reached: boolean;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Base prices and charges for usage in that month at the last check, in millionths, before caps and credits. */
+  spent: number;
+}
+
+/** `PUT /v1/platform/organizations/{organization}/credit-limit` */
+export interface CreditLimitPut {
+  /** Base prices and charges for usage in a month, in millionths. 0 allows only what is free. */
+  amount: number;
+}
+
+/** A host name of the customer. Devices that connect to it need no tenant in their user names. */
+export interface CustomDomain {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** The host name. It is unique among all tenants, and cannot be changed. */
+  host: HostName;
+}
+
+/** `PUT /v1/tenants/{tenant}/domains/{domain}` */
+export interface CustomDomainPut {
+  /** The host name. It is unique among all tenants, and cannot be changed. */
+  host: HostName;
+}
+
+/** `PUT /v1/platform/organizations/{organization}/customer-id` */
+export interface CustomerIdPut {
+  /** The organization's id in the operator's books; null removes it. */
+  customer_id: DisplayName | null;
+}
+
 /** One step on the way of a message. */
 export interface DeliveryCheck {
   /** What to do about them; null if there is nothing to do. */
@@ -652,6 +794,24 @@ export interface DroppedMessages {
 /** A mail address. Upper and lower case mean the same. */
 export type EmailAddress = string;
 
+/** A new address that waits to be confirmed. */
+export interface EmailChange {
+  /** The new address. */
+  email: string;
+  /** Until when its link can be used. */
+  expires_at: string;
+}
+
+/** `POST /v1/me/email` */
+export interface EmailChangeRequest {
+  /** The user's password. A user who has none must have signed in within the last ten minutes. */
+  current_password?: string | null | undefined;
+  /** The new address. */
+  email: EmailAddress;
+  /** If the user has a second factor: the 6 digits from the authenticator app, or a recovery code. */
+  second_factor_code?: string | null | undefined;
+}
+
 /** One address for devices. */
 export interface Endpoint {
   /** A name or an IP address. */
@@ -674,15 +834,17 @@ export interface Endpoints {
 
 /**
  * The fixed code of a refusal. More codes may come in v1. Known: `malformed_request`, `malformed_json`,
- * `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `forbidden`, `cross_origin`, `sign_up_closed`,
- * `quota_exceeded`, `not_found`, `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`,
- * `certificate_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
- * `last_owner`, `email_taken`, `identity_taken`, `mail_or_provider_needed`, `public_url_needed`,
- * `idempotency_in_progress`, `history_lost`, `currency_mismatch`, `client_offline`, `subscription_refused`,
- * `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`,
- * `link_expired`, `stale_revision`, `already_exists`, `body_too_large`, `unsupported_media_type`,
- * `validation_failed`, `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`,
- * `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+ * `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `second_factor_needed`, `forbidden`, `cross_origin`,
+ * `sign_in_requirement_unmet`, `sign_up_closed`, `quota_exceeded`, `suspended`, `not_found`,
+ * `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`, `certificate_taken`, `domain_taken`,
+ * `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`, `last_owner`,
+ * `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
+ * `mail_or_provider_needed`, `public_url_needed`, `idempotency_in_progress`, `history_lost`, `currency_mismatch`,
+ * `credit_final`, `client_offline`, `subscription_refused`, `cluster_refuses`, `restore_in_progress`,
+ * `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`, `link_expired`, `stale_revision`,
+ * `already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`, `idempotency_key_reused`,
+ * `precondition_required`, `rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`,
+ * `overloaded`, `outcome_unknown`, `no_response`.
  */
 export type ErrorCode = string;
 
@@ -800,7 +962,10 @@ export interface EventWebhook {
   header_names?: string[] | undefined;
   /** Signs the requests: `whsec_…`. Shown only when it is new. */
   secret?: Secret | undefined;
-  /** Its address: `https://…` */
+  /**
+   * Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and
+   * the query. Writing that form back keeps the address.
+   */
   url: string;
 }
 
@@ -816,7 +981,10 @@ export interface EventWebhookPut {
    * its scheme, host and port.
    */
   headers?: Record<string, Secret> | null | undefined;
-  /** Its address: `https://…` */
+  /**
+   * Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and
+   * the query. Writing that form back keeps the address.
+   */
   url: string;
 }
 
@@ -855,6 +1023,9 @@ export interface Health {
 /** A state of health. */
 export type HealthStatus = "ok" | "unavailable";
 
+/** A DNS name in lower case, without a scheme, a port or a wildcard. */
+export type HostName = string;
+
 /** An account at an identity provider with which a user can sign in. */
 export interface Identity {
   /** When it was joined to the user. */
@@ -875,6 +1046,8 @@ export interface IdentityProvider {
   created_at: string;
   /** Its name for people. */
   display_name: string;
+  /** The domains of Google Workspace that it admits. If there is none, it admits all. */
+  hosted_domains?: string[] | undefined;
   /** The `iss` of its ID tokens. */
   issuer: string;
   /** Its name in paths. */
@@ -885,6 +1058,8 @@ export interface IdentityProvider {
   redirect_uri?: string | null | undefined;
   /** The number in its `ETag`. */
   revision: number;
+  /** Whether its addresses count as verified, whatever it says of them. */
+  trust_email?: boolean | undefined;
 }
 
 /** `PUT /v1/platform/identity-providers/{identity_provider}` */
@@ -896,6 +1071,11 @@ export interface IdentityProviderPut {
   /** For people; the name unless given. */
   display_name?: DisplayName | null | undefined;
   /**
+   * Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs
+   * one.
+   */
+  hosted_domains?: MailDomain[] | undefined;
+  /**
    * The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read from
    * `/.well-known/openid-configuration` below it.
    */
@@ -905,6 +1085,11 @@ export interface IdentityProviderPut {
    * other.
    */
   organization?: OrganizationName | null | undefined;
+  /**
+   * Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot
+   * choose their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
+   */
+  trust_email?: boolean | undefined;
 }
 
 /** What became of one credential of an import. */
@@ -973,6 +1158,14 @@ export interface InvitationCreate {
 export interface Invoice {
   /** The sum of the base prices, in millionths. */
   base_charges: number;
+  /** In the invoice of a payer: who pays. It is kept as it was at the closing. */
+  buyer?: InvoiceParty | null | undefined;
+  /** When it got its number. */
+  closed_at?: string | null | undefined;
+  /** What the organization's credits pay, in millionths. */
+  credit?: number | undefined;
+  /** In the invoice of an organization: the credit that is carried over to later months, in millionths. */
+  credit_left?: number | undefined;
   /** A code of ISO 4217; null while no plan has had prices. */
   currency?: string | null | undefined;
   /** The total at the end of the month if usage goes on at its average rate; null once the month has ended. */
@@ -983,8 +1176,15 @@ export interface Invoice {
   month: string;
   /** The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants. */
   next_cursor?: string | null | undefined;
+  /**
+   * Consecutive in the installation, from 1. Only the closed invoice of a payer has one, unless version 0.3.0 has
+   * closed it.
+   */
+  number?: number | null | undefined;
   /** The organization that pays; null for a tenant without one. */
   organization?: string | null | undefined;
+  /** In the invoice of a payer: who issues it, if the operator has set that. It is kept as it was at the closing. */
+  seller?: InvoiceParty | null | undefined;
   /**
    * The slug of the tenant, or else of the organization; null only if the organization was deleted under version
    * 0.3.0.
@@ -994,7 +1194,7 @@ export interface Invoice {
   status: InvoiceStatus;
   /** Null in the invoice of a whole organization. */
   tenant?: string | null | undefined;
-  /** What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived`. */
+  /** What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`. */
   total: number;
   /** The sum of all other lines, in millionths. */
   usage_charges: number;
@@ -1036,6 +1236,23 @@ export interface InvoiceLine {
   unit: string;
   /** What was used. */
   used: number;
+}
+
+/** A text below an invoice. Line feeds are its only invisible characters. */
+export type InvoiceNote = string;
+
+/** The seller or the buyer of an invoice. */
+export interface InvoiceParty {
+  /** Its postal address. */
+  address?: string | null | undefined;
+  /** Only of a buyer: its id in the operator's books. */
+  customer_id?: string | null | undefined;
+  /** Its name; the slug for a tenant without an organization. */
+  name: string;
+  /** Only of the seller: a text below the invoice, such as how to pay. */
+  note?: string | null | undefined;
+  /** Such as a VAT number. */
+  tax_id?: string | null | undefined;
 }
 
 /** Whether an invoice can still change. */
@@ -1096,7 +1313,10 @@ export interface Link {
 
 /** What a link is for, and what its use needs. */
 export interface LinkDescription {
-  /** Whether an account has that address. The link of a sign-up is then refused: its user signs in instead. */
+  /**
+   * Whether it is for an account that exists. The link of a sign-up is refused if that account has a role, and then
+   * `needs` nothing: its user signs in instead.
+   */
   account_exists: boolean;
   /** The mail address of the person who is to use it. */
   email: string;
@@ -1113,7 +1333,7 @@ export interface LinkDescription {
 }
 
 /** What using a link does. Read a value that you do not know as `unknown`. */
-export type LinkKind = "invitation" | "password_reset" | "sign_up" | "sign_in" | "unknown";
+export type LinkKind = "invitation" | "password_reset" | "sign_up" | "sign_in" | "email_change" | "unknown";
 
 /** What the use of a link needs beside its token. Read a value that you do not know as `unknown`. */
 export type LinkNeed = "nothing" | "new_password" | "current_password" | "unknown";
@@ -1124,15 +1344,20 @@ export interface LinkToken {
   token: Secret;
 }
 
+/** The URL of a link for people. Its scheme is `https`, `http` or `mailto`. */
+export type LinkUrl = string;
+
 /** `POST /v1/login/link` */
 export interface LinkUse {
   /** The name of a new user; the part of the address before the `@` unless given. */
   name?: DisplayName | null | undefined;
   /**
-   * The password to set. An invitation of an existing account sets none: it needs the password of that account, or
-   * its cookie. A link that only signs in needs none.
+   * The password to set. An invitation of an existing account and a change of address set none: they need the
+   * password of that account, or its cookie. A link that only signs in needs none.
    */
   password?: UserPassword | null | undefined;
+  /** If the user has a second factor: the 6 digits from the authenticator app, or a recovery code. */
+  second_factor_code?: string | null | undefined;
   /** The token of the link: `tsl_…`. */
   token: Secret;
 }
@@ -1179,7 +1404,10 @@ export interface LoginWebhook {
   policy_name?: string | null | undefined;
   /** Signs the requests: `whsec_…`. Shown only when it is new. */
   secret?: Secret | undefined;
-  /** Its address: `https://…` */
+  /**
+   * Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and
+   * the query. Writing that form back keeps the address.
+   */
   url: string;
 }
 
@@ -1191,8 +1419,29 @@ export interface LoginWebhookPut {
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** Its address: `https://…` */
+  /**
+   * Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and
+   * the query. Writing that form back keeps the address.
+   */
   url: string;
+}
+
+/** A quota that a change of plan would lower. */
+export interface LoweredQuota {
+  /** Its value now; null is unlimited. */
+  limit?: number | null | undefined;
+  /** Its name, such as `connections`. */
+  name: string;
+  /** Its value after the change. */
+  new_limit: number;
+  /** The highest usage that nodes have reported. */
+  peak?: number | null | undefined;
+  /** What it counts. */
+  unit: string;
+  /** What is used of it; null if that is not measured. */
+  usage?: number | null | undefined;
+  /** Whether `usage` is above `new_limit`. */
+  would_exceed: boolean;
 }
 
 /** The domain of mail addresses, in lower case. */
@@ -1222,6 +1471,8 @@ export interface Me {
   email_verified: boolean;
   /** Whether the user can sign in with a password. */
   has_password: boolean;
+  /** Whether the user has a second factor. */
+  has_second_factor?: boolean | undefined;
   /** `usr_…` */
   id: string;
   /** The name that others see. */
@@ -1234,6 +1485,8 @@ export interface Me {
   memberships: Membership[];
   /** What this session may do in the whole installation. */
   platform_scopes: string[];
+  /** The roles that this session lacks until it meets a requirement. They are not among the scopes and memberships. */
+  unmet_requirements?: UnmetRequirement[] | undefined;
 }
 
 /** `PATCH /v1/me` */
@@ -1254,6 +1507,8 @@ export interface Member {
   email: string;
   /** Whether the user has shown that mail to this address reaches them. */
   email_verified: boolean;
+  /** Whether the user has a second factor. */
+  has_second_factor?: boolean | undefined;
   /** The user's name. */
   name: string;
   /** The number in its `ETag`. */
@@ -1495,6 +1750,11 @@ export interface OlderSecrets {
   api_keys: number;
   /** Generated secrets of credentials, counted up to 100,000. */
   credential_secrets: number;
+  /**
+   * Second factors that still need a former key, whatever the moment. The control plane moves them to the first key
+   * by itself. Counted up to 100,000.
+   */
+  second_factors?: number | undefined;
 }
 
 /** Work that goes on after its request was answered. */
@@ -1540,12 +1800,14 @@ export interface Organization {
   /** Its postal address for bills. */
   billing_address?: string | null | undefined;
   /**
-   * In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so there is
-   * nothing to wait for.
+   * In the answer to a write: the newest configuration revision. Nodes are not told of organizations, so only a
+   * suspension and its end have something to wait for.
    */
   config_revision?: number | null | undefined;
   /** When it was created. */
   created_at: string;
+  /** Its id in the operator's books. Only the platform sets it. */
+  customer_id?: string | null | undefined;
   /** `org_…` */
   id: string;
   /** Its name for people. */
@@ -1554,6 +1816,10 @@ export interface Organization {
   revision: number;
   /** Its name in paths, unique in the installation. */
   slug: string;
+  /** Why the operator has suspended it; absent while it is active. */
+  suspension_reason?: string | null | undefined;
+  /** Its tax id for invoices, such as a VAT number. */
+  tax_id?: string | null | undefined;
 }
 
 /** `POST /v1/organizations` */
@@ -1577,9 +1843,9 @@ export interface OrganizationKeyCreate {
   role: "tenant-admin" | "tenant-viewer";
   /**
    * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
-   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   * may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
    */
-  scopes?: ("organizations:read" | "plans:read" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "tenants:create" | "tenants:delete" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+  scopes?: ("organizations:read" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "tenants:create" | "tenants:delete" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
 }
 
 /** What the members and keys of an organization may create. These limits do not bind the platform. */
@@ -1591,7 +1857,7 @@ export interface OrganizationLimits {
   config_revision?: number | null | undefined;
   /** Members at most; null is unlimited. */
   members?: number | null | undefined;
-  /** The plans that a new tenant may have. */
+  /** The plans that it may choose for its tenants. */
   plans: string[];
   /** The number in its `ETag`, which is that of the organization. */
   revision: number;
@@ -1603,7 +1869,7 @@ export interface OrganizationLimits {
 export interface OrganizationLimitsPut {
   /** Members at most: 10 unless given; null is unlimited. */
   members?: number | null | undefined;
-  /** The plans that a new tenant may have: only `free` unless given. */
+  /** The plans that it may choose for its tenants: only `free` unless given. */
   plans?: PlanName[] | undefined;
   /** Tenants at most: 3 unless given; null is unlimited. */
   tenants?: number | null | undefined;
@@ -1618,6 +1884,14 @@ export interface OrganizationPatch {
   billing_address?: PostalAddress | null | undefined;
   /** Its name for people. */
   name?: DisplayName | undefined;
+  /** Its tax id for invoices, such as a VAT number; null removes it. */
+  tax_id?: DisplayName | null | undefined;
+}
+
+/** `POST /v1/platform/organizations/{organization}/suspend` */
+export interface OrganizationSuspend {
+  /** Why, in words for the customer. 1 to 256 characters. */
+  reason: Reason;
 }
 
 /** Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full. */
@@ -1636,7 +1910,7 @@ export interface PasswordResetRequest {
 export interface Plan {
   /** What it grants: one row for every quota. */
   limits: PlanLimit[];
-  /** Its prices, if it has any. Only the routes under `/v1/platform` show them. */
+  /** Its prices, if it has any. */
   prices?: Prices | null | undefined;
   /** Its name, such as `free`. */
   slug: string;
@@ -1670,6 +1944,20 @@ export interface PlanMove {
 
 /** The slug of a plan. */
 export type PlanName = string;
+
+/** What a change of plan would mean for a tenant. */
+export interface PlanPreview {
+  /** The quotas that would be lower. One that the operator has overridden stays as it is. */
+  lowered_quotas: LoweredQuota[];
+  /** The slug of the plan. */
+  plan: string;
+  /** The prices of that version; null if it has none. */
+  prices?: Prices | null | undefined;
+  /** Whether the caller could change back to the tenant's present plan, in its present version. */
+  reversible: boolean;
+  /** The version that the tenant would have. */
+  version: number;
+}
 
 /** The prices of one version of a plan. */
 export interface PlanPrices {
@@ -1802,7 +2090,7 @@ export interface PlatformKeyCreate {
   role: "platform-admin" | "platform-viewer";
   /**
    * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
-   * may also name `tenants:create`, `tenants:delete`, `billing:read` and `billing:write`.
+   * may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
    */
   scopes?: ("organizations:read" | "organizations:write" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "tenants:manage" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "quotas:write" | "platform:read" | "platform_api_keys:read" | "platform_api_keys:write" | "tenants:create" | "tenants:delete" | "organization_api_keys:read" | "organization_api_keys:write" | "members:read" | "members:write" | "users:read" | "users:write" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
 }
@@ -2283,6 +2571,12 @@ export interface RecentDrop {
   topic?: string | null | undefined;
 }
 
+/** Codes that stand in for the authenticator app. They are shown only here. */
+export interface RecoveryCodes {
+  /** Each is accepted once. */
+  recovery_codes: Secret[];
+}
+
 /** A member that another one reaches only through a third. */
 export interface RelayedMember {
   /** Its id. */
@@ -2365,11 +2659,99 @@ export interface RetainedPurge {
 /** What an API key may do. */
 export type Role = "platform-admin" | "platform-viewer" | "tenant-admin" | "tenant-viewer";
 
+/** The second factor of the user who is calling. */
+export interface SecondFactor {
+  /** Whether a sign-in needs a code. */
+  enabled: boolean;
+  /** Recovery codes that were not used yet. */
+  recovery_codes_left: number;
+}
+
+/** `POST /v1/me/second-factor/setup` */
+export interface SecondFactorBegin {
+  /** The user's password. It is not needed in the first ten minutes after a sign-in. */
+  current_password?: string | null | undefined;
+}
+
+/** Shows that the caller has the second factor. */
+export interface SecondFactorProof {
+  /** The 6 digits from the authenticator app, or a recovery code. Each is accepted once. */
+  second_factor_code: Secret;
+}
+
+/** Whether an organization requires a second factor. */
+export interface SecondFactorRequirement {
+  /** Whether its members need one. The platform may require it all the same. */
+  required: boolean;
+  /** The number in its `ETag`, which is that of the organization. */
+  revision: number;
+}
+
+/** `PUT /v1/organizations/{organization}/second-factor` */
+export interface SecondFactorRequirementPut {
+  /** Whether its members need a second factor. */
+  required: boolean;
+}
+
+/** Of whom the platform requires a second factor. */
+export interface SecondFactorSettings {
+  /** Whether a role in any organization needs one. */
+  required_for_members: boolean;
+  /** Whether a role of the platform needs one. */
+  required_for_staff: boolean;
+  /** The number in its `ETag`. */
+  revision: number;
+}
+
+/** `PUT /v1/platform/second-factor` */
+export interface SecondFactorSettingsPut {
+  /** Whether a role in any organization needs one. Otherwise each organization decides. */
+  required_for_members: boolean;
+  /** Whether a role of the platform needs a second factor. */
+  required_for_staff: boolean;
+}
+
+/** A key for an authenticator app. It is shown only here. */
+export interface SecondFactorSetup {
+  /** The key in Base32, for TOTP with SHA-1, 6 digits and 30 seconds. */
+  secret: Secret;
+  /** The same as `otpauth://totp/…`, which apps scan as a QR code. */
+  uri: Secret;
+}
+
 /** A secret text. Its `Debug` shows nothing of it. */
 export type Secret = string;
 
 /** How long a generated secret is. */
 export type SecretForm = "long" | "short";
+
+/** Who issues the invoices that are not closed yet. */
+export interface Seller {
+  /** Its postal address. */
+  address?: string | null | undefined;
+  /** After a write: the number of the newest configuration change. */
+  config_revision?: number | null | undefined;
+  /** Its legal name. */
+  name: string;
+  /** A text below each invoice, such as how to pay. */
+  note?: string | null | undefined;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** Such as a VAT number. */
+  tax_id?: string | null | undefined;
+}
+
+/** `PUT /v1/platform/seller`. What is absent is removed. */
+export interface SellerPut {
+  /** Its postal address. */
+  address?: PostalAddress | null | undefined;
+  /** Its legal name. */
+  name: DisplayName;
+  /** A text below each invoice, such as how to pay. */
+  note?: InvoiceNote | null | undefined;
+  /** Such as a VAT number. */
+  tax_id?: DisplayName | null | undefined;
+}
 
 /** Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02). */
 export type SessionHandover = "same_login" | "credentials_and_authorities" | "all_logins";
@@ -2412,6 +2794,8 @@ export interface SignIn {
   email: EmailAddress;
   /** The user's password. */
   password: Secret;
+  /** If the user has a second factor: the 6 digits from the authenticator app, or a recovery code. */
+  second_factor_code?: string | null | undefined;
 }
 
 /** What a page for signing in can offer. */
@@ -2429,6 +2813,9 @@ export interface SignInOptions {
   sign_up: boolean;
 }
 
+/** What an organization or the platform can require of a session. */
+export type SignInRequirement = "identity_provider" | "second_factor";
+
 /** `POST /v1/sign-up` */
 export interface SignUp {
   /** Where the link is mailed to. */
@@ -2445,7 +2832,9 @@ export interface SignUpSettings {
   enabled: boolean;
   /** The domains that mail addresses may have. If there is none, every domain is allowed. */
   mail_domains: string[];
-  /** The one plan that a new organization may choose for its tenants. */
+  /** The other plans that it may choose, or change to. */
+  other_plans?: string[] | undefined;
+  /** The first plan that a new organization may choose for its tenants. */
   plan: string;
   /** The number in its `ETag`. */
   revision: number;
@@ -2459,10 +2848,33 @@ export interface SignUpSettingsPut {
   enabled: boolean;
   /** The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed. */
   mail_domains?: MailDomain[] | undefined;
-  /** The one plan that a new organization may choose for its tenants; `free` unless given. */
+  /** The other plans that it may choose, or change to. Organizations that exist keep their own list. */
+  other_plans?: PlanName[] | undefined;
+  /** The first plan that a new organization may choose for its tenants; `free` unless given. */
   plan?: PlanName | null | undefined;
   /** The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent. */
   sign_ups_per_day?: number | null | undefined;
+}
+
+/** How the members of an organization sign in. */
+export interface SingleSignOn {
+  /** In the response to a write: the newest configuration revision. Nodes are not told of this. */
+  config_revision?: number | null | undefined;
+  /** The first 50 providers that are bound to the organization, by name. */
+  providers: OfferedProvider[];
+  /**
+   * Whether a session has rights in the organization only if it came through one of `providers`. It has no effect
+   * while there is none.
+   */
+  required: boolean;
+  /** The number in its `ETag`. */
+  revision: number;
+}
+
+/** `PUT /v1/organizations/{organization}/single-sign-on` */
+export interface SingleSignOnPut {
+  /** Whether a session has rights in the organization only if it came through its identity provider. */
+  required: boolean;
 }
 
 /** A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last. */
@@ -2481,7 +2893,7 @@ export interface SpendLimit {
   applied?: Applied | null | undefined;
   /**
    * With `stop`, the most that this month is charged for usage. It is above `amount` if more was spent when the
-   * limit was set.
+   * limit was set. What a downgrade charges back for included units comes on top.
    */
   cap?: number | null | undefined;
   /** After a write: the number of the newest configuration change. */
@@ -2552,7 +2964,7 @@ export interface SubscriptionPut {
 }
 
 /** Why a tenant is suspended. More causes may come in v1. */
-export type SuspensionCause = "operator" | "spend_limit" | "organization_spend_limit" | "unknown";
+export type SuspensionCause = "operator" | "organization_suspended" | "spend_limit" | "organization_spend_limit" | "credit_limit" | "unknown";
 
 /** A tenant. */
 export interface Tenant {
@@ -2915,6 +3327,22 @@ export interface UnknownTenantAdopt {
   slug: Slug;
 }
 
+/** Why a session lacks a role that its user has. */
+export interface UnmetRequirement {
+  /** How to meet it, for people. */
+  detail: string;
+  /** The name of that organization. */
+  name?: string | null | undefined;
+  /** The organization in which the session has no rights; null if it lacks the role of the platform. */
+  organization?: string | null | undefined;
+  /** For `identity_provider`: what `POST /v1/login/oidc` takes as `provider`. */
+  provider?: string | null | undefined;
+  /** What is required. */
+  requirement: SignInRequirement;
+  /** The slug of that organization. */
+  slug?: string | null | undefined;
+}
+
 /** What was used in some time: one point of a time series, or with `by=tenant` the sum of one tenant. */
 export interface Usage {
   /** Bytes of MQTT that were read from clients after their CONNECT, without TLS and WebSocket. */
@@ -2958,6 +3386,8 @@ export interface User {
   email_verified: boolean;
   /** Whether the user can sign in with a password. */
   has_password: boolean;
+  /** Whether the user has a second factor. */
+  has_second_factor?: boolean | undefined;
   /** `usr_…` */
   id: string;
   /** The name that others see. */

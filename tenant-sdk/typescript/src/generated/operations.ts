@@ -17,10 +17,28 @@ export class Operations {
   }
 
   /**
+   * Gets the product's name and links.
+   *
+   * Anybody may read them, because the console shows them before sign-in.
+   *
+   * `GET /v1/branding`
+   */
+  getBranding(options: CallOptions = {}): Promise<Versioned<models.Branding>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "branding"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
    * Signs a user in with a password, and sets the cookie of the new session.
    *
    * It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes
-   * for an account, or 50 from a network address, the response is 429.
+   * for an account, or 50 from a network address, the response is 429. A user with a second factor also needs
+   * `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
    *
    * `POST /v1/login`
    */
@@ -37,10 +55,55 @@ export class Operations {
   }
 
   /**
-   * Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
+   * Begins the sign-in of a program, which its user approves in a browser.
+   *
+   * It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in ten
+   * minutes.
+   *
+   * `POST /v1/login/browser`
+   */
+  beginBrowserSignIn(options: BeginBrowserSignInParams = {}): Promise<Result<models.BrowserSignInCodes>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "browser"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Finishes the sign-in of a program, and sets the cookie of the new session.
+   *
+   * It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if the
+   * sign-in was denied, is finished or is too old. The session has the rights and the age of the one that approved
+   * it.
+   *
+   * `POST /v1/login/browser/finish`
+   */
+  finishBrowserSignIn(
+    body: models.BrowserSignInFinish,
+    options: FinishBrowserSignInParams = {},
+  ): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "browser", "finish"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Uses the link of an invitation, a password reset, a sign-up, a sign-in or a new address, and signs its user in.
    *
    * It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is
-   * too old gets 410. A request that is refused does not use the link up.
+   * too old gets 410. A request that is refused does not use the link up. A user with a second factor also needs
+   * `second_factor_code`, unless the link accepts the account's cookie: without it, the response is 401
+   * `second_factor_needed`.
    *
    * `POST /v1/login/link`
    */
@@ -100,9 +163,10 @@ export class Operations {
   /**
    * Finishes a sign-in at an identity provider, and sets the cookie of the new session.
    *
-   * It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open
-   * or the provider is bound to an organization. If another user has the newcomer's address, the response is 409:
-   * that user can sign in first, and then join the two. Every fault of the sign-in itself is 401.
+   * It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open,
+   * the newcomer is invited, or the provider is bound to an organization. If another user has the newcomer's
+   * address, the response is 409: that user can sign in first, and then join the two. Every fault of the sign-in
+   * itself is 401.
    *
    * `POST /v1/login/oidc/finish`
    */
@@ -110,6 +174,29 @@ export class Operations {
     const call: Call = {
       method: "POST",
       path: ["v1", "login", "oidc", "finish"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives the second factor for a sign-in at an identity provider, and sets the cookie of the new session.
+   *
+   * Call it within ten minutes after `/v1/login/oidc/finish` has responded with `second_factor_needed`. It needs
+   * the header `Origin`, and the cookie of that response.
+   *
+   * `POST /v1/login/oidc/second-factor`
+   */
+  confirmOidcSignIn(
+    body: models.SecondFactorProof,
+    options: ConfirmOidcSignInParams = {},
+  ): Promise<Versioned<models.Me>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "login", "oidc", "second-factor"],
       idempotencyKey: options.idempotencyKey,
       body,
       isRepeatable: false,
@@ -227,6 +314,89 @@ export class Operations {
   }
 
   /**
+   * Denies the sign-in of a program.
+   *
+   * `DELETE /v1/me/browser-sign-ins/{user_code}`
+   *
+   * @param userCode The code that the program shows.
+   */
+  denyBrowserSignIn(userCode: string, options: DenyBrowserSignInParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "me", "browser-sign-ins", userCode],
+      query: { wait: options.wait },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets the sign-in of a program that waits for an approval.
+   *
+   * After 20 unknown codes in ten minutes, a user gets 429.
+   *
+   * `GET /v1/me/browser-sign-ins/{user_code}`
+   *
+   * @param userCode The code that the program shows.
+   */
+  getBrowserSignIn(userCode: string, options: CallOptions = {}): Promise<Result<models.BrowserSignIn>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "me", "browser-sign-ins", userCode],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Approves the sign-in of a program, which gets a session like the calling one.
+   *
+   * `POST /v1/me/browser-sign-ins/{user_code}/approve`
+   *
+   * @param userCode The code that the program shows.
+   */
+  approveBrowserSignIn(
+    userCode: string,
+    options: ApproveBrowserSignInParams = {},
+  ): Promise<Result<models.BrowserSignIn>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "browser-sign-ins", userCode, "approve"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Mails a link with which the user who is calling confirms a new address.
+   *
+   * Nothing changes until the link is used. It replaces the user's other links that open or change the account. The
+   * response does not tell whether another account has the address. A user can ask three times in an hour.
+   *
+   * `POST /v1/me/email`
+   */
+  requestEmailChange(
+    body: models.EmailChangeRequest,
+    options: RequestEmailChangeParams = {},
+  ): Promise<Result<models.EmailChange>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "email"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Lists the identity providers through which the calling user can sign in, by name.
    *
    * `GET /v1/me/identities`
@@ -260,6 +430,111 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets whether the user who is calling has a second factor, and how many recovery codes are left.
+   *
+   * `GET /v1/me/second-factor`
+   */
+  getSecondFactor(options: CallOptions = {}): Promise<Result<models.SecondFactor>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "me", "second-factor"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Removes the second factor of the user who is calling.
+   *
+   * The user lacks the roles that require one until another is set up.
+   *
+   * `POST /v1/me/second-factor/disable`
+   */
+  disableSecondFactor(
+    body: models.SecondFactorProof,
+    options: DisableSecondFactorParams = {},
+  ): Promise<Result<models.SecondFactor>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "second-factor", "disable"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Finishes the setup of a second factor with its first code, and shows the recovery codes here only.
+   *
+   * It ends the user's other sessions.
+   *
+   * `POST /v1/me/second-factor/enable`
+   */
+  enableSecondFactor(
+    body: models.SecondFactorProof,
+    options: EnableSecondFactorParams = {},
+  ): Promise<Result<models.RecoveryCodes>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "second-factor", "enable"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Replaces all recovery codes of the user who is calling, and shows the new ones here only.
+   *
+   * `POST /v1/me/second-factor/recovery-codes`
+   */
+  replaceRecoveryCodes(
+    body: models.SecondFactorProof,
+    options: ReplaceRecoveryCodesParams = {},
+  ): Promise<Result<models.RecoveryCodes>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "second-factor", "recovery-codes"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Creates a key for an authenticator app, and shows it here only.
+   *
+   * It has no effect until the same session enables it. It replaces a setup that was not finished.
+   *
+   * `POST /v1/me/second-factor/setup`
+   */
+  beginSecondFactorSetup(
+    body: models.SecondFactorBegin,
+    options: BeginSecondFactorSetupParams = {},
+  ): Promise<Result<models.SecondFactorSetup>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "me", "second-factor", "setup"],
+      query: { wait: options.wait },
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -359,7 +634,8 @@ export class Operations {
   /**
    * Deletes an organization with its API keys, memberships and invitations.
    *
-   * 409 `organization_not_empty` while it has tenants.
+   * 409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended. Only
+   * the platform deletes one that has a credit limit.
    *
    * `DELETE /v1/organizations/{organization}`
    *
@@ -568,6 +844,69 @@ export class Operations {
   }
 
   /**
+   * Gets the credit limit of an organization.
+   *
+   * `GET /v1/organizations/{organization}/credit-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  getCreditLimit(organization: string, options: CallOptions = {}): Promise<Versioned<models.CreditLimit>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "credit-limit"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the credits of an organization, the newest first.
+   *
+   * What is left of them is `credit_left` in the invoice of the running month.
+   *
+   * `GET /v1/organizations/{organization}/credits`
+   *
+   * @param organization Its id or slug.
+   */
+  listCredits(organization: string, options: ListCreditsParams = {}): Pager<models.Credit> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "credits"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Follows the event logs of all tenants of an organization, as server-sent events.
+   *
+   * It is resumed like the stream of a tenant, but has cursors of its own, which grow by 19 characters with each
+   * tenant. The `source` of an event names its tenant. Tenants without a log are left out, and one that gets a log
+   * later is followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the
+   * organization has 10 such streams already, or its share of all streams.
+   *
+   * `GET /v1/organizations/{organization}/events/stream`
+   *
+   * @param organization Its id or slug.
+   */
+  streamOrganizationEvents(
+    organization: string,
+    options: StreamOrganizationEventsParams = {},
+  ): Promise<EventStream<models.Event>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "events", "stream"],
+      query: { after: options.after, type: options.type, client_id: options.clientId },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return EventStream.open(this.#transport, call, { lastEventId: options.lastEventId });
+  }
+
+  /**
    * Lists the open invitations of an organization, by mail address.
    *
    * `GET /v1/organizations/{organization}/invitations`
@@ -704,6 +1043,26 @@ export class Operations {
   }
 
   /**
+   * Gets an organization's invoice of a month, as CSV.
+   *
+   * What is waived and what credits pay are rows with a negative `charge`, so that column adds up to the total.
+   *
+   * `GET /v1/organizations/{organization}/invoices/{month}/lines.csv`
+   *
+   * @param organization Its id or slug.
+   * @param month Such as `2027-01`, or `current`.
+   */
+  getOrganizationInvoiceCsv(organization: string, month: string, options: CallOptions = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "invoices", month, "lines.csv"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
    * Gets how many tenants and members an organization may have, and which plans it may choose.
    *
    * `GET /v1/organizations/{organization}/limits`
@@ -801,6 +1160,97 @@ export class Operations {
     const call: Call = {
       method: "PATCH",
       path: ["v1", "organizations", organization, "members", user],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets whether an organization requires a second factor of its members.
+   *
+   * `GET /v1/organizations/{organization}/second-factor`
+   *
+   * @param organization Its id or slug.
+   */
+  getSecondFactorRequirement(
+    organization: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.SecondFactorRequirement>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "second-factor"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets whether an organization requires a second factor of its members.
+   *
+   * Members without one lack their role at once, until they set one up. It binds neither API keys, nor sessions
+   * that have come through the organization's own identity provider.
+   *
+   * `PUT /v1/organizations/{organization}/second-factor`
+   *
+   * @param organization Its id or slug.
+   */
+  putSecondFactorRequirement(
+    organization: string,
+    body: models.SecondFactorRequirementPut,
+    options: PutSecondFactorRequirementParams = {},
+  ): Promise<Versioned<models.SecondFactorRequirement>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "organizations", organization, "second-factor"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets the identity providers of an organization, and whether it requires them.
+   *
+   * `GET /v1/organizations/{organization}/single-sign-on`
+   *
+   * @param organization Its id or slug.
+   */
+  getSingleSignOn(organization: string, options: CallOptions = {}): Promise<Versioned<models.SingleSignOn>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "single-sign-on"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets whether an organization requires its identity provider.
+   *
+   * It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can
+   * switch it on only in a session that came through the provider.
+   *
+   * `PUT /v1/organizations/{organization}/single-sign-on`
+   *
+   * @param organization Its id or slug.
+   */
+  putSingleSignOn(
+    organization: string,
+    body: models.SingleSignOnPut,
+    options: PutSingleSignOnParams = {},
+  ): Promise<Versioned<models.SingleSignOn>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "organizations", organization, "single-sign-on"],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
       body,
@@ -924,7 +1374,9 @@ export class Operations {
   }
 
   /**
-   * Lists plans, by slug.
+   * Lists plans with their prices, by slug.
+   *
+   * A customer sees only the plans that its tenants have, and those that its organization may choose.
    *
    * `GET /v1/plans`
    */
@@ -1016,7 +1468,8 @@ export class Operations {
   /**
    * Deletes an API key of the platform: requests with it are refused from then on.
    *
-   * The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+   * Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created
+   * stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
    *
    * `DELETE /v1/platform/api-keys/{api_key}`
    *
@@ -1101,6 +1554,26 @@ export class Operations {
       signal: options.signal,
     };
     return new Download(this.#transport, call);
+  }
+
+  /**
+   * Sets the product's name and links.
+   *
+   * The console and all further mail use them.
+   *
+   * `PUT /v1/platform/branding`
+   */
+  putBranding(body: models.BrandingPut, options: PutBrandingParams = {}): Promise<Versioned<models.Branding>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "branding"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
   }
 
   /**
@@ -1413,6 +1886,59 @@ export class Operations {
   }
 
   /**
+   * Lists the invoices of all payers in a month, as CSV.
+   *
+   * `GET /v1/platform/invoices.csv`
+   */
+  listPlatformInvoicesCsv(options: ListPlatformInvoicesCsvParams = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invoices.csv"],
+      query: { month: options.month },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
+   * Gets a closed invoice by its number.
+   *
+   * Its payer may have been deleted. The lines come in pages, and `limit` counts their tenants.
+   *
+   * `GET /v1/platform/invoices/{number}`
+   *
+   * @param number Its number.
+   */
+  getPlatformInvoice(number: string, options: GetPlatformInvoiceParams = {}): Promise<Result<models.Invoice>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invoices", number],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Gets a closed invoice by its number, as CSV.
+   *
+   * `GET /v1/platform/invoices/{number}/lines.csv`
+   *
+   * @param number Its number.
+   */
+  getPlatformInvoiceCsv(number: string, options: CallOptions = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invoices", number, "lines.csv"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
+  }
+
+  /**
    * Gets the metrics of this control plane, and what all tenants have stored, in the text format of Prometheus.
    *
    * `GET /v1/platform/metrics`
@@ -1483,6 +2009,120 @@ export class Operations {
   }
 
   /**
+   * Removes the credit limit of an organization, and ends its stop.
+   *
+   * `DELETE /v1/platform/organizations/{organization}/credit-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  deleteCreditLimit(organization: string, options: DeleteCreditLimitParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "organizations", organization, "credit-limit"],
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Sets the credit limit of an organization.
+   *
+   * If the limit stops the tenants or ends their stop, that follows the response, in steps. It waives nothing.
+   *
+   * `PUT /v1/platform/organizations/{organization}/credit-limit`
+   *
+   * @param organization Its id or slug.
+   */
+  putCreditLimit(
+    organization: string,
+    body: models.CreditLimitPut,
+    options: PutCreditLimitParams = {},
+  ): Promise<Versioned<models.CreditLimit>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "organizations", organization, "credit-limit"],
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Grants an organization a credit.
+   *
+   * It pays the invoice of the running month, and what is left pays later ones.
+   *
+   * `POST /v1/platform/organizations/{organization}/credits`
+   *
+   * @param organization Its id or slug.
+   */
+  createCredit(
+    organization: string,
+    body: models.CreditCreate,
+    options: CreateCreditParams = {},
+  ): Promise<Result<models.Credit>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "organizations", organization, "credits"],
+      idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Withdraws a credit that was granted in the running month.
+   *
+   * 409 `credit_final` once that month has ended.
+   *
+   * `DELETE /v1/platform/organizations/{organization}/credits/{credit}`
+   *
+   * @param organization Its id or slug.
+   * @param credit Its id.
+   */
+  deleteCredit(organization: string, credit: string, options: CallOptions = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "organizations", organization, "credits", credit],
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Sets the id that an organization has in the operator's books.
+   *
+   * The organization sees it, and its next invoices have it.
+   *
+   * `PUT /v1/platform/organizations/{organization}/customer-id`
+   *
+   * @param organization Its id or slug.
+   */
+  putCustomerId(
+    organization: string,
+    body: models.CustomerIdPut,
+    options: PutCustomerIdParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "organizations", organization, "customer-id"],
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
    * Sets the limits of an organization.
    *
    * A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
@@ -1501,6 +2141,60 @@ export class Operations {
       path: ["v1", "platform", "organizations", organization, "limits"],
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Resumes a suspended organization.
+   *
+   * A tenant that was suspended by itself, or that a limit stops, stays suspended.
+   *
+   * `POST /v1/platform/organizations/{organization}/resume`
+   *
+   * @param organization Its id or slug.
+   */
+  resumeOrganization(
+    organization: string,
+    options: ResumeOrganizationParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "organizations", organization, "resume"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Suspends an organization with all its tenants.
+   *
+   * Their devices are refused and disconnected, and their data is kept. Members and keys can still read. They get
+   * 403 `suspended` if they create or delete a tenant, change a plan, or delete the organization. Up to 32 tenants
+   * stop with this request, and the others soon after it. A second request replaces the reason.
+   *
+   * `POST /v1/platform/organizations/{organization}/suspend`
+   *
+   * @param organization Its id or slug.
+   */
+  suspendOrganization(
+    organization: string,
+    body: models.OrganizationSuspend,
+    options: SuspendOrganizationParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "platform", "organizations", organization, "suspend"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -1530,8 +2224,8 @@ export class Operations {
    * Adds a version to a plan, or creates the plan.
    *
    * Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is
-   * as in the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices
-   * have another currency.
+   * as in the plan `dev`. Customers see it once they have it or may choose it. 409 `currency_mismatch` if earlier
+   * prices have another currency.
    *
    * `POST /v1/platform/plans/{plan}/versions`
    *
@@ -1586,6 +2280,78 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets of whom the platform requires a second factor.
+   *
+   * `GET /v1/platform/second-factor`
+   */
+  getSecondFactorSettings(options: CallOptions = {}): Promise<Versioned<models.SecondFactorSettings>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "second-factor"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets of whom the platform requires a second factor.
+   *
+   * Users without one lack those roles at once, until they set one up. It does not bind API keys.
+   *
+   * `PUT /v1/platform/second-factor`
+   */
+  putSecondFactorSettings(
+    body: models.SecondFactorSettingsPut,
+    options: PutSecondFactorSettingsParams = {},
+  ): Promise<Versioned<models.SecondFactorSettings>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "second-factor"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets who issues the invoices.
+   *
+   * `GET /v1/platform/seller`
+   */
+  getSeller(options: CallOptions = {}): Promise<Versioned<models.Seller>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "seller"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets who issues the invoices.
+   *
+   * Closed invoices keep the seller that they have.
+   *
+   * `PUT /v1/platform/seller`
+   */
+  putSeller(body: models.SellerPut, options: PutSellerParams = {}): Promise<Versioned<models.Seller>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "seller"],
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
   }
 
   /**
@@ -1880,6 +2646,28 @@ export class Operations {
   }
 
   /**
+   * Deletes a user with the user's memberships, sessions and links.
+   *
+   * The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the audit log
+   * stay.
+   *
+   * `DELETE /v1/platform/users/{user}`
+   *
+   * @param user The user's id or mail address.
+   */
+  deleteUser(user: string, options: DeleteUserParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "users", user],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
    * Gets a user.
    *
    * `GET /v1/platform/users/{user}`
@@ -1899,7 +2687,8 @@ export class Operations {
   /**
    * Blocks or unblocks a user, or changes the user's role in the platform.
    *
-   * A user who loses a role also loses the links that they have made with it.
+   * A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in
+   * links have opened.
    *
    * `PATCH /v1/platform/users/{user}`
    *
@@ -1941,10 +2730,33 @@ export class Operations {
   }
 
   /**
+   * Removes the second factor of a user who has lost it.
+   *
+   * It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's
+   * organizations an entry in its audit log.
+   *
+   * `DELETE /v1/platform/users/{user}/second-factor`
+   *
+   * @param user The user's id or mail address.
+   */
+  resetSecondFactor(user: string, options: ResetSecondFactorParams = {}): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "platform", "users", user, "second-factor"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
    * Creates a link that signs a user in without a password, and shows it here only.
    *
    * Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further
-   * one replaces the oldest.
+   * one replaces the oldest. The audit log shows what the session does as done by the caller, and the session ends
+   * with the caller's key or role.
    *
    * `POST /v1/platform/users/{user}/sign-in-link`
    *
@@ -1967,7 +2779,8 @@ export class Operations {
    *
    * It needs the header `Origin` with the public URL of the installation. The response does not tell whether the
    * address has an account: only the mail does. A mailbox gets at most three such mails in a day. After 20 requests
-   * in a day from a network address, or as many in all as the operator allows, the response is 429.
+   * in a day from a network address, or as many in all as the operator allows, the response is 429. An account
+   * without any role can sign up too.
    *
    * `POST /v1/sign-up`
    */
@@ -2011,7 +2824,7 @@ export class Operations {
    *
    * A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has
    * as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another
-   * owner.
+   * owner. 403 `suspended` while the organization is suspended.
    *
    * `POST /v1/tenants`
    */
@@ -2033,8 +2846,9 @@ export class Operations {
    *
    * At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove
    * its sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is
-   * left. 409 `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its
-   * slug stays reserved for its organization.
+   * left. 409 `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended`
+   * while the operator has suspended the tenant or its organization. If devices could ever log in, its slug stays
+   * reserved for its organization.
    *
    * `DELETE /v1/tenants/{tenant}`
    *
@@ -2073,8 +2887,9 @@ export class Operations {
    * Changes a tenant's plan, labels, settings or protection against deletion.
    *
    * A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of
-   * a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting
-   * applies to the next message of connected devices.
+   * a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses
+   * among the plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next
+   * message of connected devices.
    *
    * `PATCH /v1/tenants/{tenant}`
    *
@@ -3224,6 +4039,93 @@ export class Operations {
   }
 
   /**
+   * Lists the custom domains of a tenant, by name.
+   *
+   * `GET /v1/tenants/{tenant}/domains`
+   *
+   * @param tenant Its id or slug.
+   */
+  listCustomDomains(tenant: string, options: ListCustomDomainsParams = {}): Pager<models.CustomDomain> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "domains"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes one of the custom domains.
+   *
+   * `DELETE /v1/tenants/{tenant}/domains/{domain}`
+   *
+   * @param tenant Its id or slug.
+   * @param domain Its name.
+   */
+  deleteCustomDomain(
+    tenant: string,
+    domain: string,
+    options: DeleteCustomDomainParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "domains", domain],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets one of the custom domains.
+   *
+   * `GET /v1/tenants/{tenant}/domains/{domain}`
+   *
+   * @param tenant Its id or slug.
+   * @param domain Its name.
+   */
+  getCustomDomain(tenant: string, domain: string, options: CallOptions = {}): Promise<Versioned<models.CustomDomain>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "domains", domain],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates one of the custom domains, or replaces it whole.
+   *
+   * `PUT /v1/tenants/{tenant}/domains/{domain}`
+   *
+   * @param tenant Its id or slug.
+   * @param domain Its name.
+   */
+  putCustomDomain(
+    tenant: string,
+    domain: string,
+    body: models.CustomDomainPut,
+    options: PutCustomDomainParams = {},
+  ): Promise<Versioned<models.CustomDomain>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "domains", domain],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
    * Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
    *
    * `GET /v1/tenants/{tenant}/endpoints`
@@ -3469,7 +4371,8 @@ export class Operations {
    *
    * The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have
    * left the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in
-   * an event named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already.
+   * an event named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its
+   * organization has its share.
    *
    * `GET /v1/tenants/{tenant}/events/stream`
    *
@@ -3535,6 +4438,24 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.json(call);
+  }
+
+  /**
+   * Gets a tenant's invoice of a month, as CSV.
+   *
+   * `GET /v1/tenants/{tenant}/invoices/{month}/lines.csv`
+   *
+   * @param tenant Its id or slug.
+   * @param month Such as `2027-01`, or `current`.
+   */
+  getTenantInvoiceCsv(tenant: string, month: string, options: CallOptions = {}): Download {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "invoices", month, "lines.csv"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Download(this.#transport, call);
   }
 
   /**
@@ -3727,6 +4648,26 @@ export class Operations {
       signal: options.signal,
     };
     return new Download(this.#transport, call);
+  }
+
+  /**
+   * Shows what another plan would cost, and which of its quotas a tenant would exceed.
+   *
+   * It changes nothing, and needs the scope `plans:assign`. A customer gets 404 for a plan that it may not choose.
+   *
+   * `GET /v1/tenants/{tenant}/plan-previews/{plan}`
+   *
+   * @param tenant Its id or slug.
+   * @param plan The slug of the other plan.
+   */
+  previewPlanChange(tenant: string, plan: string, options: CallOptions = {}): Promise<Result<models.PlanPreview>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "plan-previews", plan],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -4439,6 +5380,18 @@ export interface SignInParams extends CallOptions {
   idempotencyKey?: string | undefined;
 }
 
+/** The options of {@link Operations.beginBrowserSignIn}. */
+export interface BeginBrowserSignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.finishBrowserSignIn}. */
+export interface FinishBrowserSignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
 /** The options of {@link Operations.useLink}. */
 export interface UseLinkParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
@@ -4459,6 +5412,12 @@ export interface BeginOidcSignInParams extends CallOptions {
 
 /** The options of {@link Operations.finishOidcSignIn}. */
 export interface FinishOidcSignInParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.confirmOidcSignIn}. */
+export interface ConfirmOidcSignInParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
 }
@@ -4491,6 +5450,28 @@ export interface UpdateMeParams extends CallOptions {
   ifMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.denyBrowserSignIn}. */
+export interface DenyBrowserSignInParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.approveBrowserSignIn}. */
+export interface ApproveBrowserSignInParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.requestEmailChange}. */
+export interface RequestEmailChangeParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
 /** The options of {@link Operations.listIdentities}. */
 export interface ListIdentitiesParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -4503,6 +5484,38 @@ export interface ListIdentitiesParams extends CallOptions {
 export interface DeleteIdentityParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
+}
+
+/** The options of {@link Operations.disableSecondFactor}. */
+export interface DisableSecondFactorParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.enableSecondFactor}. */
+export interface EnableSecondFactorParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.replaceRecoveryCodes}. */
+export interface ReplaceRecoveryCodesParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.beginSecondFactorSetup}. */
+export interface BeginSecondFactorSetupParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
 }
 
 /** The options of {@link Operations.listUserSessions}. */
@@ -4615,6 +5628,27 @@ export interface ListOrganizationAuditLogCsvParams extends CallOptions {
   to?: Date | string | undefined;
 }
 
+/** The options of {@link Operations.listCredits}. */
+export interface ListCreditsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.streamOrganizationEvents}. */
+export interface StreamOrganizationEventsParams extends ResumeOptions {
+  /** Begins after the event with this `cursor`. Without it, the stream begins now. */
+  after?: string | undefined;
+  /**
+   * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   */
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  /** Only those about this client. */
+  clientId?: string | undefined;
+}
+
 /** The options of {@link Operations.listInvitations}. */
 export interface ListInvitationsParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -4675,6 +5709,22 @@ export interface DeleteMemberParams extends CallOptions {
 
 /** The options of {@link Operations.updateMember}. */
 export interface UpdateMemberParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putSecondFactorRequirement}. */
+export interface PutSecondFactorRequirementParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putSingleSignOn}. */
+export interface PutSingleSignOnParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
@@ -4833,6 +5883,14 @@ export interface ListPlatformAuditLogCsvParams extends CallOptions {
   to?: Date | string | undefined;
 }
 
+/** The options of {@link Operations.putBranding}. */
+export interface PutBrandingParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.allowEmptyConfig}. */
 export interface AllowEmptyConfigParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
@@ -4904,6 +5962,20 @@ export interface ListPlatformInvoicesParams extends CallOptions {
   cursor?: string | undefined;
 }
 
+/** The options of {@link Operations.listPlatformInvoicesCsv}. */
+export interface ListPlatformInvoicesCsvParams extends CallOptions {
+  /** Such as `2027-01`; the running one unless given. */
+  month?: string | undefined;
+}
+
+/** The options of {@link Operations.getPlatformInvoice}. */
+export interface GetPlatformInvoiceParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
 /** The options of {@link Operations.listNearLimits}. */
 export interface ListNearLimitsParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -4926,12 +5998,58 @@ export interface CountOlderSecretsParams extends CallOptions {
   createdBefore?: Date | string | undefined;
 }
 
+/** The options of {@link Operations.deleteCreditLimit}. */
+export interface DeleteCreditLimitParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putCreditLimit}. */
+export interface PutCreditLimitParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.createCredit}. */
+export interface CreateCreditParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.putCustomerId}. */
+export interface PutCustomerIdParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.putOrganizationLimits}. */
 export interface PutOrganizationLimitsParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.resumeOrganization}. */
+export interface ResumeOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.suspendOrganization}. */
+export interface SuspendOrganizationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
 }
 
 /** The options of {@link Operations.listPlanVersions}. */
@@ -4954,6 +6072,20 @@ export interface ListReservedSlugsParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.putSecondFactorSettings}. */
+export interface PutSecondFactorSettingsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putSeller}. */
+export interface PutSellerParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.putSignUpSettings}. */
@@ -5084,6 +6216,14 @@ export interface ListUsersParams extends CallOptions {
   q?: string | undefined;
 }
 
+/** The options of {@link Operations.deleteUser}. */
+export interface DeleteUserParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the user that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.updateUser}. */
 export interface UpdateUserParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
@@ -5098,6 +6238,14 @@ export interface CreatePasswordResetLinkParams extends CallOptions {
   wait?: "applied" | undefined;
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.resetSecondFactor}. */
+export interface ResetSecondFactorParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the user that was read. */
+  ifMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.createSignInLink}. */
@@ -5448,6 +6596,32 @@ export interface RotateCredentialParams extends CallOptions {
   ifMatch?: string | undefined;
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listCustomDomains}. */
+export interface ListCustomDomainsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteCustomDomain}. */
+export interface DeleteCustomDomainParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putCustomDomain}. */
+export interface PutCustomDomainParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listEventWebhooks}. */

@@ -18,6 +18,16 @@ from tessera_sdk._transport import AsyncTransport
 class AsyncOperations:
     _transport: AsyncTransport
 
+    async def get_branding(self) -> Versioned[models.Branding]:
+        """Gets the product's name and links.
+
+        Anybody may read them, because the console shows them before sign-in.
+
+        `GET /v1/branding`
+        """
+        call = Call("GET", ("v1", "branding"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
     async def sign_in(
         self,
         *,
@@ -27,7 +37,8 @@ class AsyncOperations:
         """Signs a user in with a password, and sets the cookie of the new session.
 
         It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10
-        minutes for an account, or 50 from a network address, the response is 429.
+        minutes for an account, or 50 from a network address, the response is 429. A user with a second factor
+        also needs `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
 
         `POST /v1/login`
 
@@ -38,16 +49,60 @@ class AsyncOperations:
         call = Call("POST", ("v1", "login"), idempotency_key=idempotency_key, body=body, is_repeatable=True)
         return await self._transport.send(call, read_versioned)
 
+    async def begin_browser_sign_in(self, *, idempotency_key: str | None = None) -> Response[models.BrowserSignInCodes]:
+        """Begins the sign-in of a program, which its user approves in a browser.
+
+        It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in
+        ten minutes.
+
+        `POST /v1/login/browser`
+
+        Args:
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call("POST", ("v1", "login", "browser"), idempotency_key=idempotency_key, is_repeatable=True)
+        return await self._transport.send(call, read_json)
+
+    async def finish_browser_sign_in(
+        self,
+        *,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.BrowserSignInFinish],
+    ) -> Versioned[models.Me]:
+        """Finishes the sign-in of a program, and sets the cookie of the new session.
+
+        It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if
+        the sign-in was denied, is finished or is too old. The session has the rights and the age of the one that
+        approved it.
+
+        `POST /v1/login/browser/finish`
+
+        Args:
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `BrowserSignInFinish`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "login", "browser", "finish"),
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
     async def use_link(
         self,
         *,
         idempotency_key: str | None = None,
         **body: Unpack[models.LinkUse],
     ) -> Versioned[models.Me]:
-        """Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
+        """Uses the link of an invitation, a password reset, a sign-up, a sign-in or a new address, and signs its
+        user in.
 
         It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn
-        or is too old gets 410. A request that is refused does not use the link up.
+        or is too old gets 410. A request that is refused does not use the link up. A user with a second factor
+        also needs `second_factor_code`, unless the link accepts the account's cookie: without it, the response is
+        401 `second_factor_needed`.
 
         `POST /v1/login/link`
 
@@ -114,8 +169,9 @@ class AsyncOperations:
         """Finishes a sign-in at an identity provider, and sets the cookie of the new session.
 
         It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is
-        open or the provider is bound to an organization. If another user has the newcomer's address, the response
-        is 409: that user can sign in first, and then join the two. Every fault of the sign-in itself is 401.
+        open, the newcomer is invited, or the provider is bound to an organization. If another user has the
+        newcomer's address, the response is 409: that user can sign in first, and then join the two. Every fault
+        of the sign-in itself is 401.
 
         `POST /v1/login/oidc/finish`
 
@@ -126,6 +182,32 @@ class AsyncOperations:
         call = Call(
             "POST",
             ("v1", "login", "oidc", "finish"),
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=False,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def confirm_oidc_sign_in(
+        self,
+        *,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.SecondFactorProof],
+    ) -> Versioned[models.Me]:
+        """Gives the second factor for a sign-in at an identity provider, and sets the cookie of the new session.
+
+        Call it within ten minutes after `/v1/login/oidc/finish` has responded with `second_factor_needed`. It
+        needs the header `Origin`, and the cookie of that response.
+
+        `POST /v1/login/oidc/second-factor`
+
+        Args:
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `SecondFactorProof`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "login", "oidc", "second-factor"),
             idempotency_key=idempotency_key,
             body=body,
             is_repeatable=False,
@@ -216,6 +298,93 @@ class AsyncOperations:
         call = Call("PATCH", ("v1", "me"), query={"wait": wait}, if_match=if_match, body=body, is_repeatable=True)
         return await self._transport.send(call, read_versioned)
 
+    async def deny_browser_sign_in(
+        self,
+        user_code: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+    ) -> Response[None]:
+        """Denies the sign-in of a program.
+
+        `DELETE /v1/me/browser-sign-ins/{user_code}`
+
+        Args:
+            user_code: The code that the program shows.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+        """
+        call = Call("DELETE", ("v1", "me", "browser-sign-ins", user_code), query={"wait": wait}, is_repeatable=False)
+        return await self._transport.send(call, read_nothing)
+
+    async def get_browser_sign_in(self, user_code: str, /) -> Response[models.BrowserSignIn]:
+        """Gets the sign-in of a program that waits for an approval.
+
+        After 20 unknown codes in ten minutes, a user gets 429.
+
+        `GET /v1/me/browser-sign-ins/{user_code}`
+
+        Args:
+            user_code: The code that the program shows.
+        """
+        call = Call("GET", ("v1", "me", "browser-sign-ins", user_code), is_repeatable=True)
+        return await self._transport.send(call, read_json)
+
+    async def approve_browser_sign_in(
+        self,
+        user_code: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+    ) -> Response[models.BrowserSignIn]:
+        """Approves the sign-in of a program, which gets a session like the calling one.
+
+        `POST /v1/me/browser-sign-ins/{user_code}/approve`
+
+        Args:
+            user_code: The code that the program shows.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "browser-sign-ins", user_code, "approve"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    async def request_email_change(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.EmailChangeRequest],
+    ) -> Response[models.EmailChange]:
+        """Mails a link with which the user who is calling confirms a new address.
+
+        Nothing changes until the link is used. It replaces the user's other links that open or change the
+        account. The response does not tell whether another account has the address. A user can ask three times in
+        an hour.
+
+        `POST /v1/me/email`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `EmailChangeRequest`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "email"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
     def list_identities(
         self,
         *,
@@ -252,6 +421,124 @@ class AsyncOperations:
         """
         call = Call("DELETE", ("v1", "me", "identities", identity_provider), query={"wait": wait}, is_repeatable=False)
         return await self._transport.send(call, read_nothing)
+
+    async def get_second_factor(self) -> Response[models.SecondFactor]:
+        """Gets whether the user who is calling has a second factor, and how many recovery codes are left.
+
+        `GET /v1/me/second-factor`
+        """
+        call = Call("GET", ("v1", "me", "second-factor"), is_repeatable=True)
+        return await self._transport.send(call, read_json)
+
+    async def disable_second_factor(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.SecondFactorProof],
+    ) -> Response[models.SecondFactor]:
+        """Removes the second factor of the user who is calling.
+
+        The user lacks the roles that require one until another is set up.
+
+        `POST /v1/me/second-factor/disable`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `SecondFactorProof`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "second-factor", "disable"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    async def enable_second_factor(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.SecondFactorProof],
+    ) -> Response[models.RecoveryCodes]:
+        """Finishes the setup of a second factor with its first code, and shows the recovery codes here only.
+
+        It ends the user's other sessions.
+
+        `POST /v1/me/second-factor/enable`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `SecondFactorProof`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "second-factor", "enable"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    async def replace_recovery_codes(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.SecondFactorProof],
+    ) -> Response[models.RecoveryCodes]:
+        """Replaces all recovery codes of the user who is calling, and shows the new ones here only.
+
+        `POST /v1/me/second-factor/recovery-codes`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `SecondFactorProof`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "second-factor", "recovery-codes"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    async def begin_second_factor_setup(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.SecondFactorBegin],
+    ) -> Response[models.SecondFactorSetup]:
+        """Creates a key for an authenticator app, and shows it here only.
+
+        It has no effect until the same session enables it. It replaces a setup that was not finished.
+
+        `POST /v1/me/second-factor/setup`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `SecondFactorBegin`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "me", "second-factor", "setup"),
+            query={"wait": wait},
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
 
     def list_user_sessions(
         self,
@@ -365,7 +652,8 @@ class AsyncOperations:
     ) -> Response[None]:
         """Deletes an organization with its API keys, memberships and invitations.
 
-        409 `organization_not_empty` while it has tenants.
+        409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended.
+        Only the platform deletes one that has a credit limit.
 
         `DELETE /v1/organizations/{organization}`
 
@@ -601,6 +889,80 @@ class AsyncOperations:
         )
         return AsyncDownload(self._transport, call)
 
+    async def get_credit_limit(self, organization: str, /) -> Versioned[models.CreditLimit]:
+        """Gets the credit limit of an organization.
+
+        `GET /v1/organizations/{organization}/credit-limit`
+
+        Args:
+            organization: Its id or slug.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "credit-limit"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    def list_credits(
+        self,
+        organization: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> AsyncPager[models.Credit, models.Page[models.Credit]]:
+        """Lists the credits of an organization, the newest first.
+
+        What is left of them is `credit_left` in the invoice of the running month.
+
+        `GET /v1/organizations/{organization}/credits`
+
+        Args:
+            organization: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "organizations", organization, "credits"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return AsyncPager(self._transport, call)
+
+    def stream_organization_events(
+        self,
+        organization: str,
+        /,
+        *,
+        after: str | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1"] | None = None,
+        client_id: str | None = None,
+        last_event_id: str | None = None,
+    ) -> AsyncEventStream[models.Event]:
+        """Follows the event logs of all tenants of an organization, as server-sent events.
+
+        It is resumed like the stream of a tenant, but has cursors of its own, which grow by 19 characters with
+        each tenant. The `source` of an event names its tenant. Tenants without a log are left out, and one that
+        gets a log later is followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a
+        log. 429: the organization has 10 such streams already, or its share of all streams.
+
+        `GET /v1/organizations/{organization}/events/stream`
+
+        Args:
+            organization: Its id or slug.
+            after: Begins after the event with this `cursor`. Without it, the stream begins now.
+            type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
+                `tessera.spend.reached.v1`.
+            client_id: Only those about this client.
+            last_event_id: The stream begins after this position.
+        """
+        call = Call(
+            "GET",
+            ("v1", "organizations", organization, "events", "stream"),
+            query={"after": after, "type": type, "client_id": client_id},
+            is_repeatable=True,
+        )
+        return AsyncEventStream(self._transport, call, is_resumable=True, last_event_id=last_event_id)
+
     def list_invitations(
         self,
         organization: str,
@@ -756,6 +1118,21 @@ class AsyncOperations:
         )
         return await self._transport.send(call, read_json)
 
+    def get_organization_invoice_csv(self, organization: str, month: str, /) -> AsyncDownload:
+        """Gets an organization's invoice of a month, as CSV.
+
+        What is waived and what credits pay are rows with a negative `charge`, so that column adds up to the
+        total.
+
+        `GET /v1/organizations/{organization}/invoices/{month}/lines.csv`
+
+        Args:
+            organization: Its id or slug.
+            month: Such as `2027-01`, or `current`.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "invoices", month, "lines.csv"), is_repeatable=True)
+        return AsyncDownload(self._transport, call)
+
     async def get_organization_limits(self, organization: str, /) -> Versioned[models.OrganizationLimits]:
         """Gets how many tenants and members an organization may have, and which plans it may choose.
 
@@ -861,6 +1238,92 @@ class AsyncOperations:
         call = Call(
             "PATCH",
             ("v1", "organizations", organization, "members", user),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def get_second_factor_requirement(self, organization: str, /) -> Versioned[models.SecondFactorRequirement]:
+        """Gets whether an organization requires a second factor of its members.
+
+        `GET /v1/organizations/{organization}/second-factor`
+
+        Args:
+            organization: Its id or slug.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "second-factor"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    async def put_second_factor_requirement(
+        self,
+        organization: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.SecondFactorRequirementPut],
+    ) -> Versioned[models.SecondFactorRequirement]:
+        """Sets whether an organization requires a second factor of its members.
+
+        Members without one lack their role at once, until they set one up. It binds neither API keys, nor
+        sessions that have come through the organization's own identity provider.
+
+        `PUT /v1/organizations/{organization}/second-factor`
+
+        Args:
+            organization: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `SecondFactorRequirementPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "organizations", organization, "second-factor"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def get_single_sign_on(self, organization: str, /) -> Versioned[models.SingleSignOn]:
+        """Gets the identity providers of an organization, and whether it requires them.
+
+        `GET /v1/organizations/{organization}/single-sign-on`
+
+        Args:
+            organization: Its id or slug.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "single-sign-on"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    async def put_single_sign_on(
+        self,
+        organization: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.SingleSignOnPut],
+    ) -> Versioned[models.SingleSignOn]:
+        """Sets whether an organization requires its identity provider.
+
+        It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can
+        switch it on only in a session that came through the provider.
+
+        `PUT /v1/organizations/{organization}/single-sign-on`
+
+        Args:
+            organization: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `SingleSignOnPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "organizations", organization, "single-sign-on"),
             query={"wait": wait},
             if_match=if_match,
             body=body,
@@ -1020,7 +1483,9 @@ class AsyncOperations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> AsyncPager[models.Plan, models.Page[models.Plan]]:
-        """Lists plans, by slug.
+        """Lists plans with their prices, by slug.
+
+        A customer sees only the plans that its tenants have, and those that its organization may choose.
 
         `GET /v1/plans`
 
@@ -1109,7 +1574,8 @@ class AsyncOperations:
     ) -> Response[None]:
         """Deletes an API key of the platform: requests with it are refused from then on.
 
-        The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+        Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has
+        created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 
         `DELETE /v1/platform/api-keys/{api_key}`
 
@@ -1223,6 +1689,34 @@ class AsyncOperations:
             is_repeatable=True,
         )
         return AsyncDownload(self._transport, call)
+
+    async def put_branding(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.BrandingPut],
+    ) -> Versioned[models.Branding]:
+        """Sets the product's name and links.
+
+        The console and all further mail use them.
+
+        `PUT /v1/platform/branding`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `BrandingPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "platform", "branding"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
 
     async def get_cluster(self) -> Response[models.Cluster]:
         """Gets the members of the cluster and its key ranges, with leaders, lag and disks.
@@ -1523,6 +2017,55 @@ class AsyncOperations:
         )
         return AsyncPager(self._transport, call)
 
+    def list_platform_invoices_csv(self, *, month: str | None = None) -> AsyncDownload:
+        """Lists the invoices of all payers in a month, as CSV.
+
+        `GET /v1/platform/invoices.csv`
+
+        Args:
+            month: Such as `2027-01`; the running one unless given.
+        """
+        call = Call("GET", ("v1", "platform", "invoices.csv"), query={"month": month}, is_repeatable=True)
+        return AsyncDownload(self._transport, call)
+
+    async def get_platform_invoice(
+        self,
+        number: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Response[models.Invoice]:
+        """Gets a closed invoice by its number.
+
+        Its payer may have been deleted. The lines come in pages, and `limit` counts their tenants.
+
+        `GET /v1/platform/invoices/{number}`
+
+        Args:
+            number: Its number.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "platform", "invoices", number),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    def get_platform_invoice_csv(self, number: str, /) -> AsyncDownload:
+        """Gets a closed invoice by its number, as CSV.
+
+        `GET /v1/platform/invoices/{number}/lines.csv`
+
+        Args:
+            number: Its number.
+        """
+        call = Call("GET", ("v1", "platform", "invoices", number, "lines.csv"), is_repeatable=True)
+        return AsyncDownload(self._transport, call)
+
     def get_platform_metrics(self) -> AsyncDownload:
         """Gets the metrics of this control plane, and what all tenants have stored, in the text format of
         Prometheus.
@@ -1599,6 +2142,124 @@ class AsyncOperations:
         )
         return await self._transport.send(call, read_json)
 
+    async def delete_credit_limit(self, organization: str, /, *, if_match: str | None = None) -> Response[None]:
+        """Removes the credit limit of an organization, and ends its stop.
+
+        `DELETE /v1/platform/organizations/{organization}/credit-limit`
+
+        Args:
+            organization: Its id or slug.
+            if_match: The `ETag` that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "platform", "organizations", organization, "credit-limit"),
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return await self._transport.send(call, read_nothing)
+
+    async def put_credit_limit(
+        self,
+        organization: str,
+        /,
+        *,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
+        **body: Unpack[models.CreditLimitPut],
+    ) -> Versioned[models.CreditLimit]:
+        """Sets the credit limit of an organization.
+
+        If the limit stops the tenants or ends their stop, that follows the response, in steps. It waives nothing.
+
+        `PUT /v1/platform/organizations/{organization}/credit-limit`
+
+        Args:
+            organization: Its id or slug.
+            if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
+            **body: The members of `CreditLimitPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "platform", "organizations", organization, "credit-limit"),
+            if_match=if_match,
+            if_none_match=if_none_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def create_credit(
+        self,
+        organization: str,
+        /,
+        *,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.CreditCreate],
+    ) -> Response[models.Credit]:
+        """Grants an organization a credit.
+
+        It pays the invoice of the running month, and what is left pays later ones.
+
+        `POST /v1/platform/organizations/{organization}/credits`
+
+        Args:
+            organization: Its id or slug.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `CreditCreate`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "platform", "organizations", organization, "credits"),
+            idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_json)
+
+    async def delete_credit(self, organization: str, credit: str, /) -> Response[None]:
+        """Withdraws a credit that was granted in the running month.
+
+        409 `credit_final` once that month has ended.
+
+        `DELETE /v1/platform/organizations/{organization}/credits/{credit}`
+
+        Args:
+            organization: Its id or slug.
+            credit: Its id.
+        """
+        call = Call("DELETE", ("v1", "platform", "organizations", organization, "credits", credit), is_repeatable=False)
+        return await self._transport.send(call, read_nothing)
+
+    async def put_customer_id(
+        self,
+        organization: str,
+        /,
+        *,
+        if_match: str | None = None,
+        **body: Unpack[models.CustomerIdPut],
+    ) -> Versioned[models.Organization]:
+        """Sets the id that an organization has in the operator's books.
+
+        The organization sees it, and its next invoices have it.
+
+        `PUT /v1/platform/organizations/{organization}/customer-id`
+
+        Args:
+            organization: Its id or slug.
+            if_match: The `ETag` that was read.
+            **body: The members of `CustomerIdPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "platform", "organizations", organization, "customer-id"),
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
     async def put_organization_limits(
         self,
         organization: str,
@@ -1625,6 +2286,73 @@ class AsyncOperations:
             ("v1", "platform", "organizations", organization, "limits"),
             query={"wait": wait},
             if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def resume_organization(
+        self,
+        organization: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Organization]:
+        """Resumes a suspended organization.
+
+        A tenant that was suspended by itself, or that a limit stops, stays suspended.
+
+        `POST /v1/platform/organizations/{organization}/resume`
+
+        Args:
+            organization: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "platform", "organizations", organization, "resume"),
+            query={"wait": wait},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def suspend_organization(
+        self,
+        organization: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+        **body: Unpack[models.OrganizationSuspend],
+    ) -> Versioned[models.Organization]:
+        """Suspends an organization with all its tenants.
+
+        Their devices are refused and disconnected, and their data is kept. Members and keys can still read. They
+        get 403 `suspended` if they create or delete a tenant, change a plan, or delete the organization. Up to 32
+        tenants stop with this request, and the others soon after it. A second request replaces the reason.
+
+        `POST /v1/platform/organizations/{organization}/suspend`
+
+        Args:
+            organization: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+            **body: The members of `OrganizationSuspend`.
+        """
+        call = Call(
+            "POST",
+            ("v1", "platform", "organizations", organization, "suspend"),
+            query={"wait": wait},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
             body=body,
             is_repeatable=True,
         )
@@ -1666,8 +2394,8 @@ class AsyncOperations:
         """Adds a version to a plan, or creates the plan.
 
         Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not
-        named is as in the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if
-        earlier prices have another currency.
+        named is as in the plan `dev`. Customers see it once they have it or may choose it. 409
+        `currency_mismatch` if earlier prices have another currency.
 
         `POST /v1/platform/plans/{plan}/versions`
 
@@ -1719,6 +2447,69 @@ class AsyncOperations:
         """
         call = Call("DELETE", ("v1", "platform", "reserved-slugs", slug), is_repeatable=False)
         return await self._transport.send(call, read_nothing)
+
+    async def get_second_factor_settings(self) -> Versioned[models.SecondFactorSettings]:
+        """Gets of whom the platform requires a second factor.
+
+        `GET /v1/platform/second-factor`
+        """
+        call = Call("GET", ("v1", "platform", "second-factor"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    async def put_second_factor_settings(
+        self,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.SecondFactorSettingsPut],
+    ) -> Versioned[models.SecondFactorSettings]:
+        """Sets of whom the platform requires a second factor.
+
+        Users without one lack those roles at once, until they set one up. It does not bind API keys.
+
+        `PUT /v1/platform/second-factor`
+
+        Args:
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `SecondFactorSettingsPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "platform", "second-factor"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
+    async def get_seller(self) -> Versioned[models.Seller]:
+        """Gets who issues the invoices.
+
+        `GET /v1/platform/seller`
+        """
+        call = Call("GET", ("v1", "platform", "seller"), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    async def put_seller(
+        self,
+        *,
+        if_match: str | None = None,
+        **body: Unpack[models.SellerPut],
+    ) -> Versioned[models.Seller]:
+        """Sets who issues the invoices.
+
+        Closed invoices keep the seller that they have.
+
+        `PUT /v1/platform/seller`
+
+        Args:
+            if_match: The `ETag` that was read.
+            **body: The members of `SellerPut`.
+        """
+        call = Call("PUT", ("v1", "platform", "seller"), if_match=if_match, body=body, is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
 
     async def get_sign_up_settings(self) -> Versioned[models.SignUpSettings]:
         """Gets who may sign up, and what they get.
@@ -2069,6 +2860,35 @@ class AsyncOperations:
         )
         return AsyncPager(self._transport, call)
 
+    async def delete_user(
+        self,
+        user: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[None]:
+        """Deletes a user with the user's memberships, sessions and links.
+
+        The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the
+        audit log stay.
+
+        `DELETE /v1/platform/users/{user}`
+
+        Args:
+            user: The user's id or mail address.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the user that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "platform", "users", user),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return await self._transport.send(call, read_nothing)
+
     async def get_user(self, user: str, /) -> Versioned[models.User]:
         """Gets a user.
 
@@ -2091,7 +2911,8 @@ class AsyncOperations:
     ) -> Versioned[models.User]:
         """Blocks or unblocks a user, or changes the user's role in the platform.
 
-        A user who loses a role also loses the links that they have made with it.
+        A user who loses a role also loses the links that they have made with it, and the sessions that their
+        sign-in links have opened.
 
         `PATCH /v1/platform/users/{user}`
 
@@ -2140,6 +2961,35 @@ class AsyncOperations:
         )
         return await self._transport.send(call, read_json)
 
+    async def reset_second_factor(
+        self,
+        user: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[None]:
+        """Removes the second factor of a user who has lost it.
+
+        It ends the user's sessions and the links that open the account. The user gets a mail, and each of the
+        user's organizations an entry in its audit log.
+
+        `DELETE /v1/platform/users/{user}/second-factor`
+
+        Args:
+            user: The user's id or mail address.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the user that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "platform", "users", user, "second-factor"),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return await self._transport.send(call, read_nothing)
+
     async def create_sign_in_link(
         self,
         user: str,
@@ -2151,7 +3001,8 @@ class AsyncOperations:
         """Creates a link that signs a user in without a password, and shows it here only.
 
         Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a
-        further one replaces the oldest.
+        further one replaces the oldest. The audit log shows what the session does as done by the caller, and the
+        session ends with the caller's key or role.
 
         `POST /v1/platform/users/{user}/sign-in-link`
 
@@ -2175,6 +3026,7 @@ class AsyncOperations:
         It needs the header `Origin` with the public URL of the installation. The response does not tell whether
         the address has an account: only the mail does. A mailbox gets at most three such mails in a day. After 20
         requests in a day from a network address, or as many in all as the operator allows, the response is 429.
+        An account without any role can sign up too.
 
         `POST /v1/sign-up`
 
@@ -2233,7 +3085,7 @@ class AsyncOperations:
 
         A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization
         has as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for
-        another owner.
+        another owner. 403 `suspended` while the organization is suspended.
 
         `POST /v1/tenants`
 
@@ -2264,8 +3116,9 @@ class AsyncOperations:
 
         At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
         remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
-        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`. If devices could
-        ever log in, its slug stays reserved for its organization.
+        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403
+        `suspended` while the operator has suspended the tenant or its organization. If devices could ever log in,
+        its slug stays reserved for its organization.
 
         `DELETE /v1/tenants/{tenant}`
 
@@ -2301,7 +3154,8 @@ class AsyncOperations:
 
         A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the
         value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A
-        changed setting applies to the next message of connected devices.
+        customer chooses among the plans of its organization, at most 10 times in 24 hours. A changed setting
+        applies to the next message of connected devices.
 
         `PATCH /v1/tenants/{tenant}`
 
@@ -3554,6 +4408,105 @@ class AsyncOperations:
         )
         return await self._transport.send(call, read_versioned)
 
+    def list_custom_domains(
+        self,
+        tenant: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> AsyncPager[models.CustomDomain, models.Page[models.CustomDomain]]:
+        """Lists the custom domains of a tenant, by name.
+
+        `GET /v1/tenants/{tenant}/domains`
+
+        Args:
+            tenant: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "domains"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return AsyncPager(self._transport, call)
+
+    async def delete_custom_domain(
+        self,
+        tenant: str,
+        domain: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[models.WriteAccepted | None]:
+        """Deletes one of the custom domains.
+
+        `DELETE /v1/tenants/{tenant}/domains/{domain}`
+
+        Args:
+            tenant: Its id or slug.
+            domain: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "domains", domain),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return await self._transport.send(call, read_optional)
+
+    async def get_custom_domain(self, tenant: str, domain: str, /) -> Versioned[models.CustomDomain]:
+        """Gets one of the custom domains.
+
+        `GET /v1/tenants/{tenant}/domains/{domain}`
+
+        Args:
+            tenant: Its id or slug.
+            domain: Its name.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "domains", domain), is_repeatable=True)
+        return await self._transport.send(call, read_versioned)
+
+    async def put_custom_domain(
+        self,
+        tenant: str,
+        domain: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
+        **body: Unpack[models.CustomDomainPut],
+    ) -> Versioned[models.CustomDomain]:
+        """Creates one of the custom domains, or replaces it whole.
+
+        `PUT /v1/tenants/{tenant}/domains/{domain}`
+
+        Args:
+            tenant: Its id or slug.
+            domain: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
+            **body: The members of `CustomDomainPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "tenants", tenant, "domains", domain),
+            query={"wait": wait},
+            if_match=if_match,
+            if_none_match=if_none_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return await self._transport.send(call, read_versioned)
+
     async def get_endpoints(self, tenant: str, /) -> Response[models.Endpoints]:
         """Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
 
@@ -3834,7 +4787,7 @@ class AsyncOperations:
         The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events
         have left the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end
         says why in an event named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams
-        already.
+        already, or its organization has its share.
 
         `GET /v1/tenants/{tenant}/events/stream`
 
@@ -3906,6 +4859,18 @@ class AsyncOperations:
         """
         call = Call("GET", ("v1", "tenants", tenant, "invoices", month), query={"plan": plan}, is_repeatable=True)
         return await self._transport.send(call, read_json)
+
+    def get_tenant_invoice_csv(self, tenant: str, month: str, /) -> AsyncDownload:
+        """Gets a tenant's invoice of a month, as CSV.
+
+        `GET /v1/tenants/{tenant}/invoices/{month}/lines.csv`
+
+        Args:
+            tenant: Its id or slug.
+            month: Such as `2027-01`, or `current`.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "invoices", month, "lines.csv"), is_repeatable=True)
+        return AsyncDownload(self._transport, call)
 
     def list_login_webhooks(
         self,
@@ -4115,6 +5080,21 @@ class AsyncOperations:
         """
         call = Call("GET", ("v1", "tenants", tenant, "metrics"), is_repeatable=True)
         return AsyncDownload(self._transport, call)
+
+    async def preview_plan_change(self, tenant: str, plan: str, /) -> Response[models.PlanPreview]:
+        """Shows what another plan would cost, and which of its quotas a tenant would exceed.
+
+        It changes nothing, and needs the scope `plans:assign`. A customer gets 404 for a plan that it may not
+        choose.
+
+        `GET /v1/tenants/{tenant}/plan-previews/{plan}`
+
+        Args:
+            tenant: Its id or slug.
+            plan: The slug of the other plan.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "plan-previews", plan), is_repeatable=True)
+        return await self._transport.send(call, read_json)
 
     def list_policies(
         self,

@@ -13,6 +13,24 @@ use crate::rest::path::{PathAndQuery, query_text};
 use crate::types;
 
 impl Api<'_> {
+    /// Follows the event logs of all tenants of an organization, as server-sent events.
+    ///
+    /// It is resumed like the stream of a tenant, but has cursors of its own, which grow by 19 characters with each tenant.
+    /// The `source` of an event names its tenant. Tenants without a log are left out, and one that gets a log later is
+    /// followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the organization has
+    /// 10 such streams already, or its share of all streams.
+    ///
+    /// `GET /v1/organizations/{organization}/events/stream`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn stream_organization_events(
+        self,
+        organization: &str,
+    ) -> EventStream<types::Event, StreamOrganizationEvents> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "events", "stream"]);
+        EventStream::new(self.client, path).resumable()
+    }
+
     /// Tells whether a client is connected, and when it was last seen.
     ///
     /// The same as `get_presence`, with the names in the query. Use it for names that others chose: HTTP libraries and
@@ -121,7 +139,8 @@ impl Api<'_> {
     ///
     /// The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have left
     /// the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in an event
-    /// named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already.
+    /// named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its organization has
+    /// its share.
     ///
     /// `GET /v1/tenants/{tenant}/events/stream`
     ///
@@ -160,6 +179,30 @@ impl Api<'_> {
     ) -> Call<types::ClientPresence, GetPresence> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "presence", client_id]);
         Call::new(self.client, Method::GET, path, Response::json)
+    }
+}
+
+/// The operation [`Api::stream_organization_events`].
+#[derive(Debug)]
+pub enum StreamOrganizationEvents {}
+
+impl Resumable for StreamOrganizationEvents {}
+
+impl EventStream<types::Event, StreamOrganizationEvents> {
+    /// Begins after the event with this `cursor`. Without it, the stream begins now.
+    pub fn after(self, after: &str) -> Self {
+        self.with("after", after)
+    }
+
+    /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+    pub fn r#type(self, r#type: &str) -> Self {
+        self.with("type", r#type)
+    }
+
+    /// Only those about this client.
+    pub fn client_id(self, client_id: &str) -> Self {
+        self.with("client_id", client_id)
     }
 }
 

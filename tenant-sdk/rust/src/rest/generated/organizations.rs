@@ -36,7 +36,8 @@ impl Api<'_> {
 
     /// Deletes an organization with its API keys, memberships and invitations.
     ///
-    /// 409 `organization_not_empty` while it has tenants.
+    /// 409 `organization_not_empty` while it has tenants. A customer gets 403 `suspended` while it is suspended. Only the
+    /// platform deletes one that has a credit limit.
     ///
     /// `DELETE /v1/organizations/{organization}`
     ///
@@ -86,6 +87,66 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
+    /// Gets whether an organization requires a second factor of its members.
+    ///
+    /// `GET /v1/organizations/{organization}/second-factor`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn get_second_factor_requirement(
+        self,
+        organization: &str,
+    ) -> Call<Versioned<types::SecondFactorRequirement>, GetSecondFactorRequirement> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "second-factor"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets whether an organization requires a second factor of its members.
+    ///
+    /// Members without one lack their role at once, until they set one up. It binds neither API keys, nor sessions that
+    /// have come through the organization's own identity provider.
+    ///
+    /// `PUT /v1/organizations/{organization}/second-factor`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn put_second_factor_requirement(
+        self,
+        organization: &str,
+        body: &types::SecondFactorRequirementPut,
+    ) -> Call<Versioned<types::SecondFactorRequirement>, PutSecondFactorRequirement> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "second-factor"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Gets the identity providers of an organization, and whether it requires them.
+    ///
+    /// `GET /v1/organizations/{organization}/single-sign-on`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn get_single_sign_on(
+        self,
+        organization: &str,
+    ) -> Call<Versioned<types::SingleSignOn>, GetSingleSignOn> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "single-sign-on"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets whether an organization requires its identity provider.
+    ///
+    /// It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can switch it
+    /// on only in a session that came through the provider.
+    ///
+    /// `PUT /v1/organizations/{organization}/single-sign-on`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn put_single_sign_on(
+        self,
+        organization: &str,
+        body: &types::SingleSignOnPut,
+    ) -> Call<Versioned<types::SingleSignOn>, PutSingleSignOn> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "single-sign-on"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
     /// Sets the limits of an organization.
     ///
     /// A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
@@ -100,6 +161,39 @@ impl Api<'_> {
     ) -> Call<Versioned<types::OrganizationLimits>, PutOrganizationLimits> {
         let path = PathAndQuery::new(&["v1", "platform", "organizations", organization, "limits"]);
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Resumes a suspended organization.
+    ///
+    /// A tenant that was suspended by itself, or that a limit stops, stays suspended.
+    ///
+    /// `POST /v1/platform/organizations/{organization}/resume`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn resume_organization(
+        self,
+        organization: &str,
+    ) -> Call<Versioned<types::OrganizationDetails>, ResumeOrganization> {
+        let path = PathAndQuery::new(&["v1", "platform", "organizations", organization, "resume"]);
+        Call::new(self.client, Method::POST, path, Response::versioned)
+    }
+
+    /// Suspends an organization with all its tenants.
+    ///
+    /// Their devices are refused and disconnected, and their data is kept. Members and keys can still read. They get 403
+    /// `suspended` if they create or delete a tenant, change a plan, or delete the organization. Up to 32 tenants stop with
+    /// this request, and the others soon after it. A second request replaces the reason.
+    ///
+    /// `POST /v1/platform/organizations/{organization}/suspend`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn suspend_organization(
+        self,
+        organization: &str,
+        body: &types::OrganizationSuspend,
+    ) -> Call<Versioned<types::OrganizationDetails>, SuspendOrganization> {
+        let path = PathAndQuery::new(&["v1", "platform", "organizations", organization, "suspend"]);
+        Call::new(self.client, Method::POST, path, Response::versioned).body(body)
     }
 }
 
@@ -143,9 +237,47 @@ impl TakesIfMatch for PatchOrganization {}
 #[derive(Debug)]
 pub enum GetOrganizationLimits {}
 
+/// The operation [`Api::get_second_factor_requirement`].
+#[derive(Debug)]
+pub enum GetSecondFactorRequirement {}
+
+/// The operation [`Api::put_second_factor_requirement`].
+#[derive(Debug)]
+pub enum PutSecondFactorRequirement {}
+
+impl TakesWait for PutSecondFactorRequirement {}
+impl TakesIfMatch for PutSecondFactorRequirement {}
+
+/// The operation [`Api::get_single_sign_on`].
+#[derive(Debug)]
+pub enum GetSingleSignOn {}
+
+/// The operation [`Api::put_single_sign_on`].
+#[derive(Debug)]
+pub enum PutSingleSignOn {}
+
+impl TakesWait for PutSingleSignOn {}
+impl TakesIfMatch for PutSingleSignOn {}
+
 /// The operation [`Api::put_organization_limits`].
 #[derive(Debug)]
 pub enum PutOrganizationLimits {}
 
 impl TakesWait for PutOrganizationLimits {}
 impl TakesIfMatch for PutOrganizationLimits {}
+
+/// The operation [`Api::resume_organization`].
+#[derive(Debug)]
+pub enum ResumeOrganization {}
+
+impl TakesWait for ResumeOrganization {}
+impl TakesIfMatch for ResumeOrganization {}
+impl TakesIdempotencyKey for ResumeOrganization {}
+
+/// The operation [`Api::suspend_organization`].
+#[derive(Debug)]
+pub enum SuspendOrganization {}
+
+impl TakesWait for SuspendOrganization {}
+impl TakesIfMatch for SuspendOrganization {}
+impl TakesIdempotencyKey for SuspendOrganization {}

@@ -12,7 +12,9 @@ use crate::rest::path::{PathAndQuery, query_text};
 use crate::types;
 
 impl Api<'_> {
-    /// Lists plans, by slug.
+    /// Lists plans with their prices, by slug.
+    ///
+    /// A customer sees only the plans that its tenants have, and those that its organization may choose.
     ///
     /// `GET /v1/plans`
     pub fn list_plans(self) -> Listing<types::PlanVersion, ListPlans> {
@@ -55,8 +57,8 @@ impl Api<'_> {
     /// Adds a version to a plan, or creates the plan.
     ///
     /// Tenants that have the plan keep their version until they are moved. In a new plan, a quota that is not named is as
-    /// in the plan `dev`. Every tenant can read the quotas of every plan. 409 `currency_mismatch` if earlier prices have
-    /// another currency.
+    /// in the plan `dev`. Customers see it once they have it or may choose it. 409 `currency_mismatch` if earlier prices
+    /// have another currency.
     ///
     /// `POST /v1/platform/plans/{plan}/versions`
     ///
@@ -68,6 +70,23 @@ impl Api<'_> {
     ) -> Call<types::PlanVersion, CreatePlanVersion> {
         let path = PathAndQuery::new(&["v1", "platform", "plans", plan, "versions"]);
         Call::new(self.client, Method::POST, path, Response::json).body(body)
+    }
+
+    /// Shows what another plan would cost, and which of its quotas a tenant would exceed.
+    ///
+    /// It changes nothing, and needs the scope `plans:assign`. A customer gets 404 for a plan that it may not choose.
+    ///
+    /// `GET /v1/tenants/{tenant}/plan-previews/{plan}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `plan`: The slug of the other plan.
+    pub fn preview_plan_change(
+        self,
+        tenant: &str,
+        plan: &str,
+    ) -> Call<types::PlanPreview, PreviewPlanChange> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "plan-previews", plan]);
+        Call::new(self.client, Method::GET, path, Response::json)
     }
 }
 
@@ -99,3 +118,7 @@ pub enum ListPlanVersions {}
 pub enum CreatePlanVersion {}
 
 impl TakesIdempotencyKey for CreatePlanVersion {}
+
+/// The operation [`Api::preview_plan_change`].
+#[derive(Debug)]
+pub enum PreviewPlanChange {}

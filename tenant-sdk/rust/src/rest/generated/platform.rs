@@ -6,7 +6,7 @@ use reqwest::Method;
 use time::OffsetDateTime;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey, TakesWait};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::{PathAndQuery, query_time};
@@ -14,6 +14,29 @@ use crate::rest::versioned::Versioned;
 use crate::types;
 
 impl Api<'_> {
+    /// Gets the product's name and links.
+    ///
+    /// Anybody may read them, because the console shows them before sign-in.
+    ///
+    /// `GET /v1/branding`
+    pub fn get_branding(self) -> Call<Versioned<types::Branding>, GetBranding> {
+        let path = PathAndQuery::new(&["v1", "branding"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets the product's name and links.
+    ///
+    /// The console and all further mail use them.
+    ///
+    /// `PUT /v1/platform/branding`
+    pub fn put_branding(
+        self,
+        body: &types::BrandingPut,
+    ) -> Call<Versioned<types::Branding>, PutBranding> {
+        let path = PathAndQuery::new(&["v1", "platform", "branding"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
     /// Gets the head of the configuration, which nodes follow.
     ///
     /// `GET /v1/platform/config-revisions`
@@ -116,6 +139,17 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned).body(body)
     }
 }
+
+/// The operation [`Api::get_branding`].
+#[derive(Debug)]
+pub enum GetBranding {}
+
+/// The operation [`Api::put_branding`].
+#[derive(Debug)]
+pub enum PutBranding {}
+
+impl TakesWait for PutBranding {}
+impl TakesIfMatch for PutBranding {}
 
 /// The operation [`Api::get_config_head`].
 #[derive(Debug)]

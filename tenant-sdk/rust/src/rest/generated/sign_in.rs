@@ -15,7 +15,8 @@ impl Api<'_> {
     /// Signs a user in with a password, and sets the cookie of the new session.
     ///
     /// It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes for an
-    /// account, or 50 from a network address, the response is 429.
+    /// account, or 50 from a network address, the response is 429. A user with a second factor also needs
+    /// `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
     ///
     /// `POST /v1/login`
     pub fn sign_in(self, body: &types::SignIn) -> Call<Versioned<types::Me>, SignIn> {
@@ -23,10 +24,36 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned).body(body)
     }
 
-    /// Uses the link of an invitation, a password reset, a sign-up or a sign-in, and signs its user in.
+    /// Begins the sign-in of a program, which its user approves in a browser.
+    ///
+    /// It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in ten minutes.
+    ///
+    /// `POST /v1/login/browser`
+    pub fn begin_browser_sign_in(self) -> Call<types::BrowserSignInCodes, BeginBrowserSignIn> {
+        let path = PathAndQuery::new(&["v1", "login", "browser"]);
+        Call::new(self.client, Method::POST, path, Response::json)
+    }
+
+    /// Finishes the sign-in of a program, and sets the cookie of the new session.
+    ///
+    /// It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if the sign-in
+    /// was denied, is finished or is too old. The session has the rights and the age of the one that approved it.
+    ///
+    /// `POST /v1/login/browser/finish`
+    pub fn finish_browser_sign_in(
+        self,
+        body: &types::BrowserSignInFinish,
+    ) -> Call<Versioned<types::Me>, FinishBrowserSignIn> {
+        let path = PathAndQuery::new(&["v1", "login", "browser", "finish"]);
+        Call::new(self.client, Method::POST, path, Response::versioned).body(body)
+    }
+
+    /// Uses the link of an invitation, a password reset, a sign-up, a sign-in or a new address, and signs its user in.
     ///
     /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too
-    /// old gets 410. A request that is refused does not use the link up.
+    /// old gets 410. A request that is refused does not use the link up. A user with a second factor also needs
+    /// `second_factor_code`, unless the link accepts the account's cookie: without it, the response is 401
+    /// `second_factor_needed`.
     ///
     /// `POST /v1/login/link`
     pub fn use_link(self, body: &types::LinkUse) -> Call<Versioned<types::Me>, UseLink> {
@@ -66,9 +93,9 @@ impl Api<'_> {
 
     /// Finishes a sign-in at an identity provider, and sets the cookie of the new session.
     ///
-    /// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open or
-    /// the provider is bound to an organization. If another user has the newcomer's address, the response is 409: that user
-    /// can sign in first, and then join the two. Every fault of the sign-in itself is 401.
+    /// It needs the header `Origin`, and the cookie from the beginning. A newcomer signs up by it, if sign-up is open, the
+    /// newcomer is invited, or the provider is bound to an organization. If another user has the newcomer's address, the
+    /// response is 409: that user can sign in first, and then join the two. Every fault of the sign-in itself is 401.
     ///
     /// `POST /v1/login/oidc/finish`
     pub fn finish_oidc_sign_in(
@@ -76,6 +103,22 @@ impl Api<'_> {
         body: &types::OidcFinish,
     ) -> Call<Versioned<types::Me>, FinishOidcSignIn> {
         let path = PathAndQuery::new(&["v1", "login", "oidc", "finish"]);
+        Call::new(self.client, Method::POST, path, Response::versioned)
+            .body(body)
+            .at_most_once()
+    }
+
+    /// Gives the second factor for a sign-in at an identity provider, and sets the cookie of the new session.
+    ///
+    /// Call it within ten minutes after `/v1/login/oidc/finish` has responded with `second_factor_needed`. It needs the
+    /// header `Origin`, and the cookie of that response.
+    ///
+    /// `POST /v1/login/oidc/second-factor`
+    pub fn confirm_oidc_sign_in(
+        self,
+        body: &types::SecondFactorProof,
+    ) -> Call<Versioned<types::Me>, ConfirmOidcSignIn> {
+        let path = PathAndQuery::new(&["v1", "login", "oidc", "second-factor"]);
         Call::new(self.client, Method::POST, path, Response::versioned)
             .body(body)
             .at_most_once()
@@ -119,7 +162,8 @@ impl Api<'_> {
     ///
     /// It needs the header `Origin` with the public URL of the installation. The response does not tell whether the address
     /// has an account: only the mail does. A mailbox gets at most three such mails in a day. After 20 requests in a day
-    /// from a network address, or as many in all as the operator allows, the response is 429.
+    /// from a network address, or as many in all as the operator allows, the response is 429. An account without any role
+    /// can sign up too.
     ///
     /// `POST /v1/sign-up`
     pub fn sign_up(self, body: &types::SignUp) -> Call<(), SignUp> {
@@ -133,6 +177,18 @@ impl Api<'_> {
 pub enum SignIn {}
 
 impl TakesIdempotencyKey for SignIn {}
+
+/// The operation [`Api::begin_browser_sign_in`].
+#[derive(Debug)]
+pub enum BeginBrowserSignIn {}
+
+impl TakesIdempotencyKey for BeginBrowserSignIn {}
+
+/// The operation [`Api::finish_browser_sign_in`].
+#[derive(Debug)]
+pub enum FinishBrowserSignIn {}
+
+impl TakesIdempotencyKey for FinishBrowserSignIn {}
 
 /// The operation [`Api::use_link`].
 #[derive(Debug)]
@@ -157,6 +213,12 @@ impl TakesIdempotencyKey for BeginOidcSignIn {}
 pub enum FinishOidcSignIn {}
 
 impl TakesIdempotencyKey for FinishOidcSignIn {}
+
+/// The operation [`Api::confirm_oidc_sign_in`].
+#[derive(Debug)]
+pub enum ConfirmOidcSignIn {}
+
+impl TakesIdempotencyKey for ConfirmOidcSignIn {}
 
 /// The operation [`Api::get_sign_in_options`].
 #[derive(Debug)]

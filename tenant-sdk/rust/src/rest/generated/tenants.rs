@@ -40,7 +40,8 @@ impl Api<'_> {
     /// Creates a tenant.
     ///
     /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-    /// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
+    /// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
+    /// `suspended` while the organization is suspended.
     ///
     /// `POST /v1/tenants`
     pub fn create_tenant(
@@ -55,8 +56,9 @@ impl Api<'_> {
     ///
     /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
     /// sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-    /// `deletion_protected` while the tenant has `deletion_protection`. If devices could ever log in, its slug stays
-    /// reserved for its organization.
+    /// `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended` while the operator
+    /// has suspended the tenant or its organization. If devices could ever log in, its slug stays reserved for its
+    /// organization.
     ///
     /// `DELETE /v1/tenants/{tenant}`
     ///
@@ -79,8 +81,9 @@ impl Api<'_> {
     /// Changes a tenant's plan, labels, settings or protection against deletion.
     ///
     /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
-    /// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A changed setting applies to the
-    /// next message of connected devices.
+    /// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
+    /// plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
+    /// devices.
     ///
     /// `PATCH /v1/tenants/{tenant}`
     ///
@@ -105,6 +108,65 @@ impl Api<'_> {
         body: &types::TenantDefinition,
     ) -> Call<Versioned<types::TenantDetails>, EnsureTenant> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
+    /// Lists the custom domains of a tenant, by name.
+    ///
+    /// `GET /v1/tenants/{tenant}/domains`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn list_custom_domains(
+        self,
+        tenant: &str,
+    ) -> Listing<types::CustomDomain, ListCustomDomains> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "domains"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Deletes one of the custom domains.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/domains/{domain}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `domain`: Its name.
+    pub fn delete_custom_domain(
+        self,
+        tenant: &str,
+        domain: &str,
+    ) -> Call<Option<types::WriteAccepted>, DeleteCustomDomain> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "domains", domain]);
+        Call::new(self.client, Method::DELETE, path, Response::optional_json).at_most_once()
+    }
+
+    /// Gets one of the custom domains.
+    ///
+    /// `GET /v1/tenants/{tenant}/domains/{domain}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `domain`: Its name.
+    pub fn get_custom_domain(
+        self,
+        tenant: &str,
+        domain: &str,
+    ) -> Call<Versioned<types::CustomDomain>, GetCustomDomain> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "domains", domain]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Creates one of the custom domains, or replaces it whole.
+    ///
+    /// `PUT /v1/tenants/{tenant}/domains/{domain}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `domain`: Its name.
+    pub fn put_custom_domain(
+        self,
+        tenant: &str,
+        domain: &str,
+        body: &types::CustomDomainPut,
+    ) -> Call<Versioned<types::CustomDomain>, PutCustomDomain> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "domains", domain]);
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
@@ -210,6 +272,29 @@ pub enum EnsureTenant {}
 impl TakesWait for EnsureTenant {}
 impl TakesIfMatch for EnsureTenant {}
 impl TakesIfNoneMatch for EnsureTenant {}
+
+/// The operation [`Api::list_custom_domains`].
+#[derive(Debug)]
+pub enum ListCustomDomains {}
+
+/// The operation [`Api::delete_custom_domain`].
+#[derive(Debug)]
+pub enum DeleteCustomDomain {}
+
+impl TakesWait for DeleteCustomDomain {}
+impl TakesIfMatch for DeleteCustomDomain {}
+
+/// The operation [`Api::get_custom_domain`].
+#[derive(Debug)]
+pub enum GetCustomDomain {}
+
+/// The operation [`Api::put_custom_domain`].
+#[derive(Debug)]
+pub enum PutCustomDomain {}
+
+impl TakesWait for PutCustomDomain {}
+impl TakesIfMatch for PutCustomDomain {}
+impl TakesIfNoneMatch for PutCustomDomain {}
 
 /// The operation [`Api::get_endpoints`].
 #[derive(Debug)]

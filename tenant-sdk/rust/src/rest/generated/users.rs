@@ -115,6 +115,29 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
+    /// Gets of whom the platform requires a second factor.
+    ///
+    /// `GET /v1/platform/second-factor`
+    pub fn get_second_factor_settings(
+        self,
+    ) -> Call<Versioned<types::SecondFactorSettings>, GetSecondFactorSettings> {
+        let path = PathAndQuery::new(&["v1", "platform", "second-factor"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets of whom the platform requires a second factor.
+    ///
+    /// Users without one lack those roles at once, until they set one up. It does not bind API keys.
+    ///
+    /// `PUT /v1/platform/second-factor`
+    pub fn put_second_factor_settings(
+        self,
+        body: &types::SecondFactorSettingsPut,
+    ) -> Call<Versioned<types::SecondFactorSettings>, PutSecondFactorSettings> {
+        let path = PathAndQuery::new(&["v1", "platform", "second-factor"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
     /// Gets who may sign up, and what they get.
     ///
     /// `GET /v1/platform/sign-up`
@@ -144,6 +167,19 @@ impl Api<'_> {
         Listing::new(self.client, path)
     }
 
+    /// Deletes a user with the user's memberships, sessions and links.
+    ///
+    /// The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the audit log
+    /// stay.
+    ///
+    /// `DELETE /v1/platform/users/{user}`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn delete_user(self, user: &str) -> Call<(), DeleteUser> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
     /// Gets a user.
     ///
     /// `GET /v1/platform/users/{user}`
@@ -156,7 +192,8 @@ impl Api<'_> {
 
     /// Blocks or unblocks a user, or changes the user's role in the platform.
     ///
-    /// A user who loses a role also loses the links that they have made with it.
+    /// A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in links
+    /// have opened.
     ///
     /// `PATCH /v1/platform/users/{user}`
     ///
@@ -186,10 +223,24 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::json)
     }
 
+    /// Removes the second factor of a user who has lost it.
+    ///
+    /// It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's
+    /// organizations an entry in its audit log.
+    ///
+    /// `DELETE /v1/platform/users/{user}/second-factor`
+    ///
+    /// - `user`: The user's id or mail address.
+    pub fn reset_second_factor(self, user: &str) -> Call<(), ResetSecondFactor> {
+        let path = PathAndQuery::new(&["v1", "platform", "users", user, "second-factor"]);
+        Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
+    }
+
     /// Creates a link that signs a user in without a password, and shows it here only.
     ///
     /// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one
-    /// replaces the oldest.
+    /// replaces the oldest. The audit log shows what the session does as done by the caller, and the session ends with the
+    /// caller's key or role.
     ///
     /// `POST /v1/platform/users/{user}/sign-in-link`
     ///
@@ -245,6 +296,17 @@ impl TakesIfMatch for DeletePlatformInvitation {}
 #[derive(Debug)]
 pub enum GetPlatformInvitation {}
 
+/// The operation [`Api::get_second_factor_settings`].
+#[derive(Debug)]
+pub enum GetSecondFactorSettings {}
+
+/// The operation [`Api::put_second_factor_settings`].
+#[derive(Debug)]
+pub enum PutSecondFactorSettings {}
+
+impl TakesWait for PutSecondFactorSettings {}
+impl TakesIfMatch for PutSecondFactorSettings {}
+
 /// The operation [`Api::get_sign_up_settings`].
 #[derive(Debug)]
 pub enum GetSignUpSettings {}
@@ -267,6 +329,13 @@ impl Listing<types::User, ListUsers> {
     }
 }
 
+/// The operation [`Api::delete_user`].
+#[derive(Debug)]
+pub enum DeleteUser {}
+
+impl TakesWait for DeleteUser {}
+impl TakesIfMatch for DeleteUser {}
+
 /// The operation [`Api::get_user`].
 #[derive(Debug)]
 pub enum GetUser {}
@@ -284,6 +353,13 @@ pub enum CreatePasswordResetLink {}
 
 impl TakesWait for CreatePasswordResetLink {}
 impl TakesIdempotencyKey for CreatePasswordResetLink {}
+
+/// The operation [`Api::reset_second_factor`].
+#[derive(Debug)]
+pub enum ResetSecondFactor {}
+
+impl TakesWait for ResetSecondFactor {}
+impl TakesIfMatch for ResetSecondFactor {}
 
 /// The operation [`Api::create_sign_in_link`].
 #[derive(Debug)]

@@ -1,0 +1,1 @@
+import{At as e,jt as t}from"./common.js";import{dn as n}from"./libraries.js";var r=n(),i=`[redacted]`;function a({url:n}){return n.endsWith(i)?r.jsxs(r.Fragment,{children:[r.jsx(t,{text:n,wraps:!0}),r.jsx(`p`,{className:`text-muted`,children:`Only people who can edit this webhook see its full address.`})]}):r.jsx(e,{text:n,wraps:!0})}export{a as t};

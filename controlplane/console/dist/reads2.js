@@ -1,0 +1,1 @@
+import{Wt as e,en as t}from"./common.js";var n=1e4,r=`console`;function i(i){let{id:a}=t(),o={client_id:i||r,topic:r};return e([`recentDrops`,a,i],async(e,t)=>(await e.explainDelivery(a,o,{signal:t})).data,{refreshMs:n})}export{i as t};
