@@ -137,7 +137,10 @@ impl App {
         let read = |(node, response)| Some((node, read(response)?));
         let responses: Vec<_> = responses.into_iter().filter_map(read).collect();
         if responses.is_empty() {
-            let detail = "no broker node is responding; devices may be unable to connect";
+            let detail = format!(
+                "none of {} live nodes has answered; devices may be unable to connect",
+                live.len()
+            );
             return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
         }
         let unable = u32::try_from(count - responses.len()).unwrap_or(u32::MAX);
