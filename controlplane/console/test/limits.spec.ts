@@ -1,5 +1,6 @@
 import { expectAccessible } from "./support/checks";
 import { expect, test, uniqueName } from "./support/fixtures";
+import { clickAndConfirm } from "./support/people";
 
 test("an administrator's override reaches a device, and the customer sees it", async ({
   page,
@@ -166,4 +167,33 @@ test("a setting and a limit of a later server appear without a change of the con
   const sent = page.waitForRequest((one) => one.method() === "PATCH");
   await page.getByRole("button", { name: "Save the settings" }).click();
   expect((await sent).postDataJSON()).toEqual({ settings: { tea_strength: "very_strong" } });
+});
+
+test("an operator adds and removes a custom domain, which its owner can only see", async ({
+  page,
+  customer,
+  signInAs,
+}) => {
+  const host = `mqtt.${customer.tenant}.example`;
+  const openAs = async (...who: Parameters<typeof signInAs>) => {
+    await signInAs(...who);
+    await page.goto(customer.path("settings"));
+  };
+  await openAs("platform-admin");
+  await page.getByRole("button", { name: "Add custom domain" }).click();
+  const field = page.getByLabel("Host name");
+  await field.fill(`${host}:8883`);
+  await field.press("Enter");
+  await expect(field).toHaveAttribute("aria-invalid", "true");
+  await field.fill(host.toUpperCase());
+  await field.press("Enter");
+  await expect(page.getByText(host, { exact: true })).toBeVisible();
+
+  await openAs("owner", customer.organization);
+  await expect(page.getByText(host, { exact: true })).toBeVisible();
+  await expect(page.getByRole("button", { name: /custom domain|^Remove$/ })).toHaveCount(0);
+
+  await openAs("platform-admin");
+  await clickAndConfirm(page, "Remove", host);
+  await expect(page.getByText(host)).toHaveCount(0);
 });
