@@ -34,6 +34,7 @@ const (
 	ErrSecondFactorEnabled    ErrorCode = "second_factor_enabled"
 	ErrMailNeeded             ErrorCode = "mail_needed"
 	ErrMailOrProviderNeeded   ErrorCode = "mail_or_provider_needed"
+	ErrProviderNeeded         ErrorCode = "provider_needed"
 	ErrPublicURLNeeded        ErrorCode = "public_url_needed"
 	ErrIdempotencyInProgress  ErrorCode = "idempotency_in_progress"
 	ErrHistoryLost            ErrorCode = "history_lost"

@@ -151,6 +151,8 @@ error_codes! {
         "Only a mail can confirm this. The operator has to start the control plane with `--smtp-url`.";
     MailOrProviderNeeded = "mail_or_provider_needed", 409, "Mail or provider needed",
         "Nobody could prove a mail address. Start the control plane with `--smtp-url`, or add an identity provider.";
+    ProviderNeeded = "provider_needed", 409, "Identity provider needed",
+        "Ask the operator to bind an identity provider to the organization first.";
     PublicUrlNeeded = "public_url_needed", 409, "Public URL needed",
         "Nobody could use the link. The operator has to start the control plane with `--public-url`.";
     IdempotencyInProgress = "idempotency_in_progress", 409, "Still running",

@@ -3,7 +3,7 @@
 use axum::Extension;
 use axum::response::Response;
 use tessera_api_types::{ErrorCode, OfferedProvider, SingleSignOn, SingleSignOnPut};
-use tessera_domain::{Scope, Violation};
+use tessera_domain::Scope;
 use tessera_store::{OrganizationRow, Tx, View};
 use utoipa_axum::router::OpenApiRouter;
 
@@ -75,8 +75,8 @@ async fn put_single_sign_on(
 
 fn refuse_lockout(settings: &SingleSignOn, caller_keeps_rights: bool) -> Result<(), ApiError> {
     let Some(provider) = settings.providers.first() else {
-        let detail = "needs an identity provider that is bound to this organization; ask the operator for one";
-        return Err(Violation::new("/required", "invalid_value", detail).into());
+        let detail = "no identity provider is bound to this organization; ask the operator for one";
+        return Err(ApiError::new(ErrorCode::ProviderNeeded, detail));
     };
     if caller_keeps_rights {
         return Ok(());

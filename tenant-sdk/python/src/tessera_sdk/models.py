@@ -261,12 +261,13 @@ ErrorCode: TypeAlias = str
 `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`, `certificate_taken`,
 `domain_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
 `last_owner`, `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
-`mail_or_provider_needed`, `public_url_needed`, `idempotency_in_progress`, `history_lost`,
-`currency_mismatch`, `credit_final`, `client_offline`, `subscription_refused`, `cluster_refuses`,
-`restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`, `link_expired`,
-`stale_revision`, `already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
-`idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
-`store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+`mail_or_provider_needed`, `provider_needed`, `public_url_needed`, `idempotency_in_progress`,
+`history_lost`, `currency_mismatch`, `credit_final`, `client_offline`, `subscription_refused`,
+`cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`,
+`events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
+`unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
+`rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`,
+`outcome_unknown`, `no_response`.
 """
 
 

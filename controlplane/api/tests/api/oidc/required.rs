@@ -37,7 +37,9 @@ async fn an_organization_requires_its_provider_and_the_operator_undoes_that() {
     rig.add_member("other", &owner, "owner").await;
     let at_home = rig.another_session(&owner.email).await;
 
-    require(rig, &rig.admin, true).expect(422).await;
+    require(rig, &rig.admin, true)
+        .refused(409, "provider_needed")
+        .await;
     bind(&setup).await;
     require(rig, &owner.cookie, true).refused(403, UNMET).await;
     setup
