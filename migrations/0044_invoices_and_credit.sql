@@ -19,10 +19,9 @@ grant select, insert, update on seller to tessera_app;
 alter table organizations add column tax_id text, add column customer_id text;
 grant update (tax_id, customer_id) on organizations to tessera_app;
 
-create function tessera_buyer(organization organizations) returns jsonb
+create function tessera_buyer(name text, address text, tax_id text, customer_id text) returns jsonb
     language sql stable parallel safe
-    return jsonb_build_object('name', (organization).name, 'address', (organization).billing_address,
-        'tax_id', (organization).tax_id, 'customer_id', (organization).customer_id);
+    return jsonb_build_object('name', name, 'address', address, 'tax_id', tax_id, 'customer_id', customer_id);
 
 -- Null: only its slug was kept.
 alter table former_organizations add column buyer jsonb;
@@ -30,7 +29,8 @@ alter table former_organizations add column buyer jsonb;
 create or replace function tessera_keep_former_organization() returns trigger
     language plpgsql security definer set search_path from current as $$
 begin
-    insert into former_organizations (organization_id, slug, buyer) values (old.organization_id, old.slug, tessera_buyer(old))
+    insert into former_organizations (organization_id, slug, buyer)
+    values (old.organization_id, old.slug, tessera_buyer(old.name, old.billing_address, old.tax_id, old.customer_id))
     on conflict (organization_id) do update set slug = excluded.slug, buyer = excluded.buyer;
     return null;
 end

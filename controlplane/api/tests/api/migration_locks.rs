@@ -1,4 +1,4 @@
-//! A migration beside a dump.
+//! What can hold a migration up.
 
 use std::time::Duration;
 
@@ -34,4 +34,18 @@ async fn a_migration_does_not_queue_behind_a_dump_and_passes_after_it() {
     };
     let (rig, ()) = tokio::join!(Rig::start_at(database, url), ending);
     rig.tenant("acme").await;
+}
+
+/// PostgreSQL 15.20 refuses to add some columns to such a table. Version 15.18 allows it, and would hide the fault.
+#[tokio::test]
+async fn no_function_with_a_parsed_body_uses_the_row_type_of_a_table() {
+    let rig = Rig::start().await;
+    let functions = sqlx::query_scalar::<_, String>(
+        "select proname::text from pg_depend
+        join pg_proc p on classid = 'pg_proc'::regclass and objid = p.oid
+        join pg_type t on refclassid = 'pg_type'::regclass and refobjid = t.oid
+        where prosqlbody is not null and typrelid <> 0 and pronamespace = current_schema()::regnamespace",
+    );
+    let mut owner = rig.database.owner().await;
+    assert_eq!(functions.fetch_all(&mut owner).await.unwrap(), [""; 0]);
 }
