@@ -23,7 +23,7 @@ const ROWS: [&[&str]; 10] = [
         "events", "login", "settings", "dist", "inbox", "retain", "push", "store",
     ],
     &["frontend", "sdk"],
-    &["listeners", "test-support"],
+    &["listeners", "test-support", "integrations"],
     &["http"],
     &["node", "sim", "api"],
     &["server", "loadtests", "example"],
@@ -32,11 +32,15 @@ const ROWS: [&[&str]; 10] = [
 
 /// For the crates in each folder, the other folders whose crates they may use, also in tests. All crates may use
 /// `libs`, and all tests may use `tests`.
-const FOLDERS: [(&str, &[&str]); 10] = [
+const FOLDERS: [(&str, &[&str]); 11] = [
     ("libs", &[]),
     ("dataplane", &[]),
     ("controlplane", &[]),
     ("tenant-sdk/rust", &["controlplane/api-types"]),
+    (
+        "integrations",
+        &["controlplane/api-types", "tenant-sdk/rust"],
+    ),
     (
         "server",
         &[
@@ -44,6 +48,7 @@ const FOLDERS: [(&str, &[&str]); 10] = [
             "controlplane/api-types",
             "controlplane/console",
             "dataplane/node",
+            "integrations",
             "tenant-sdk/rust",
         ],
     ),
@@ -64,10 +69,12 @@ const FOLDERS: [(&str, &[&str]); 10] = [
 ];
 
 /// Third-party crates that shape the product, and the only crates that may use each of them.
-const HOMES: [(&str, &[&str]); 11] = [
+const HOMES: [(&str, &[&str]); 13] = [
     ("openraft", &["shard"]),
     ("redb", &["shard"]),
     ("sqlx", &["store"]),
+    ("tokio-postgres", &["integrations"]),
+    ("rskafka", &["integrations"]),
     ("axum", &["api", "console", "http-server", "node"]),
     ("governor", &["limits"]),
     ("prometheus", &["api", "node"]),
