@@ -1,1 +1,4 @@
 //! The integration worker.
+
+mod record;
+mod target;
