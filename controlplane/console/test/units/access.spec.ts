@@ -1,9 +1,9 @@
 import { expect, test } from "@playwright/test";
 import type { ConnectAttempt, PolicyStatement } from "tessera-sdk";
+import { withoutPrivateKeys } from "../../app/format/pem";
 import * as ban from "../../app/pages/access/bans/draft";
 import { readImport } from "../../app/pages/access/credentials/imports";
 import * as issuer from "../../app/pages/access/issuers/draft";
-import { withoutPrivateKeys } from "../../app/pages/access/pem";
 import { summarize } from "../../app/pages/access/policies/summary";
 import { groupByCause } from "../../app/pages/access/refusals/groups";
 import { labelsOf, labelsPatch } from "../../app/parts/labels/labels";

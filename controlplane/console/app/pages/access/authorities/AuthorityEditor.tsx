@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import type { CertificateAuthority, CertificateAuthorityPut, CertificateField } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../../api/context";
 import { useRead } from "../../../api/read";
+import { withoutPrivateKeys } from "../../../format/pem";
 import { shellWord } from "../../../format/text";
 import { choiceOf, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
@@ -9,14 +10,13 @@ import { CodeBlock } from "../../../ui/CodeBlock";
 import { Copyable } from "../../../ui/Copy";
 import { useDraft } from "../../../ui/draft";
 import { FieldGroup } from "../../../ui/Field";
+import { FileTextArea } from "../../../ui/FileTextArea";
 import { type Choice, SelectField } from "../../../ui/fields";
 import { Loaded, Skeleton } from "../../../ui/Loaded";
 import { Prose } from "../../../ui/Prose";
 import { Time } from "../../../ui/Time";
-import { FileTextArea } from "../FileTextArea";
 import type { EditorProps, Whole } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
-import { withoutPrivateKeys } from "../pem";
 
 export const USERNAME_SOURCES: readonly Choice<CertificateField>[] = [
   { value: "common_name", label: "Common name" },

@@ -2,13 +2,13 @@ import type { ReactNode } from "react";
 import type { Credential, CredentialPatch, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
+import { withoutPrivateKeys } from "../../../format/pem";
 import { type LabelRow, labelsPatch, rowsOf } from "../../../parts/labels/labels";
 import { choiceOf, type PolicyChoice, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { type Bind, useDraft } from "../../../ui/draft";
 import { Form } from "../../../ui/Form";
 import { Checkbox } from "../../../ui/fields";
-import { withoutPrivateKeys } from "../pem";
 import { CredentialPreview } from "./CredentialPreview";
 import { CertificateField, CredentialLabelsField, PasswordField } from "./fields";
 

@@ -8,13 +8,13 @@ import { choiceOf, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { Button } from "../../../ui/Button";
 import { useDraft } from "../../../ui/draft";
+import { FileTextArea } from "../../../ui/FileTextArea";
 import { Form } from "../../../ui/Form";
 import { Panel } from "../../../ui/Modal";
 import { Mono } from "../../../ui/Mono";
 import { Notice } from "../../../ui/Notice";
 import { Prose } from "../../../ui/Prose";
 import { type Column, Table } from "../../../ui/Table";
-import { FileTextArea } from "../FileTextArea";
 import { type RefusedImport, readImport, refusalsOf } from "./imports";
 
 const EXAMPLE = `[

@@ -3,6 +3,7 @@ import type { CredentialCreate, CredentialWithSecret } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { useChangeSearch, useSearchParam } from "../../../api/search";
+import { withoutPrivateKeys } from "../../../format/pem";
 import { type LabelRow, labelsOf } from "../../../parts/labels/labels";
 import { choiceOf, type PolicyChoice, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
@@ -13,7 +14,6 @@ import { type Choice, RadioField, TextField } from "../../../ui/fields";
 import { Panel } from "../../../ui/Modal";
 import { Mono } from "../../../ui/Mono";
 import { SecretOnce } from "../../../ui/SecretOnce";
-import { withoutPrivateKeys } from "../pem";
 import { CertificateField, CredentialLabelsField, PasswordField, ShortSecretField } from "./fields";
 import { HowToConnect } from "./HowToConnect";
 

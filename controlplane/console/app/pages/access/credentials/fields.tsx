@@ -3,8 +3,8 @@ import { LabelsField } from "../../../parts/labels/LabelsField";
 import type { LabelRow } from "../../../parts/labels/labels";
 import type { Binding } from "../../../ui/draft";
 import type { FieldProps } from "../../../ui/Field";
+import { FileTextArea } from "../../../ui/FileTextArea";
 import { Checkbox, TextField } from "../../../ui/fields";
-import { FileTextArea } from "../FileTextArea";
 
 type Props<V> = Omit<Binding<V>, "pointer">;
 

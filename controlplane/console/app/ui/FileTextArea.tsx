@@ -1,9 +1,9 @@
 import { Upload } from "lucide-react";
 import { type ChangeEvent, type ComponentProps, type ReactNode, useRef } from "react";
-import { showToast } from "../../api/toasts";
-import { formatBytes } from "../../format/numbers";
-import { Button } from "../../ui/Button";
-import { TextArea } from "../../ui/fields";
+import { showToast } from "../api/toasts";
+import { formatBytes } from "../format/numbers";
+import { Button } from "./Button";
+import { TextArea } from "./fields";
 
 /** No request may be larger, and a text area would be slow with much more. */
 const FILE_BYTES_MAX = 6 * 1024 * 1024;
