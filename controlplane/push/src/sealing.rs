@@ -120,6 +120,7 @@ mod tests {
                     policy: largest_policy(),
                     passwords: vec![password.parse().unwrap(); CredentialRecord::PASSWORDS_MAX],
                     certificates: vec![certificate; CredentialRecord::CERTIFICATES_MAX],
+                    integration: true,
                 },
             }),
             change(&ChangeBody::Object {

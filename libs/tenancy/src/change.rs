@@ -70,6 +70,9 @@ pub struct CredentialRecord {
     /// Client certificates that are accepted: at most [`CredentialRecord::CERTIFICATES_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<CertificateFingerprint>,
+    /// An [integration](crate::integration) manages it. Nodes below level 5 refuse such a record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub integration: bool,
 }
 
 impl CredentialRecord {
@@ -88,6 +91,7 @@ impl CredentialRecord {
             policy,
             passwords: Vec::new(),
             certificates: Vec::new(),
+            integration: false,
         }
     }
 }

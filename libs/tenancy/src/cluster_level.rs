@@ -91,6 +91,8 @@ impl ClusterLevel {
     pub const COMPARED_REPLICAS: Self = Self(5);
     /// A host name of the customer can lead to its tenant.
     pub const CUSTOM_DOMAINS: Self = Self(5);
+    /// Integrations have managed credentials, whose messages are stamped and whose drops are counted.
+    pub const INTEGRATIONS: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

@@ -9,6 +9,7 @@
 //! - [`limits`], [`settings`]: their values by name, as they are stored and pushed.
 //! - [`policy`]: what the devices of a credential may do with topics.
 //! - [`object`]: what else a tenant has: shared policies, token issuers, certificate authorities, webhooks, bans.
+//! - [`integration`]: the reserved names, the policy and the stamps of an integration.
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed. `encoded_change`: the same as JSON, divided into frames.
@@ -36,6 +37,7 @@ pub mod encoding;
 pub mod event_request;
 pub mod history;
 pub mod ids;
+pub mod integration;
 pub mod limits;
 pub mod login;
 pub mod message;

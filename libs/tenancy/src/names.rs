@@ -160,6 +160,11 @@ impl DeviceUsername {
         self.0.len() > NARROW_USERNAME_LEN_MAX || !self.0.chars().all(is_narrow)
     }
 
+    /// An object's name behind a short, visible prefix.
+    pub(crate) fn with_prefix(prefix: &'static str, name: &ObjectName) -> Self {
+        Self(format!("{prefix}{name}"))
+    }
+
     /// Its SHA-256.
     pub(crate) fn digest(&self) -> [u8; 32] {
         Sha256::digest(&self.0).into()

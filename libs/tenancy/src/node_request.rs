@@ -10,7 +10,8 @@ use crate::backup::{BackupRequest, BackupResponse};
 use crate::cluster_request::ClusterRequest;
 use crate::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 use crate::event_request::{EventRequest, EventResponse};
-use crate::ids::{CredentialId, NodeId, NodeRequestId, TenantId};
+use crate::ids::{CredentialId, NodeId, NodeRequestId, ObjectId, TenantId};
+use crate::integration::Backlog;
 use crate::message::{MessageError, PublishRequest, PublishResult};
 use crate::response_size::{ESCAPED_BYTES_MAX, RESPONSE_BYTES_MAX, REST_BYTES_MAX, count_fitting};
 use crate::stored::{StoredRequest, StoredResponse};
@@ -106,6 +107,12 @@ pub enum NodeRequestKind {
     Stored {
         /// What the node is to do.
         request: StoredRequest,
+    },
+    /// What waits for an integration: [`NodeResponse::Backlog`], or [`NodeResponse::Absent`] if the node does not serve the
+    /// tenant. One node's response is complete.
+    Backlog {
+        /// Which one.
+        integration: ObjectId,
     },
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
@@ -244,6 +251,8 @@ pub enum NodeResponse {
         /// Its result.
         response: StoredResponse,
     },
+    /// The response to [`NodeRequestKind::Backlog`].
+    Backlog(Backlog),
     /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.

@@ -193,6 +193,7 @@ async fn request_member(
         | NodeResponse::Done
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
+        | NodeResponse::Backlog(_)
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

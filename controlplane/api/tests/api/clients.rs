@@ -210,6 +210,7 @@ pub(crate) fn answer_from(
             NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
             NodeRequestKind::Events { .. }
             | NodeRequestKind::Stored { .. }
+            | NodeRequestKind::Backlog { .. }
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)
             | NodeRequestKind::Diagnosis { .. }

@@ -103,6 +103,7 @@ pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
         Limit::StoredBytesPerSecond => rate(Traffic::Retain, SLOW),
         Limit::Credentials
         | Limit::ApiRequestsPerSecond
+        | Limit::Integrations
         | Limit::EventsKept
         | Limit::ClientsRemembered => return None,
     })

@@ -386,6 +386,13 @@ limits! {
         defaults: plans(Some(1_000), Some(100_000), Some(2_000_000)),
         value_max: 10_000_000, if_unset: Some(100_000),
     }
+    /// Integrations with HTTP endpoints, databases and other brokers.
+    Integrations {
+        name: "integrations", unit: "integrations",
+        kind: LimitKind::Api, at_limit: at_limit::FORBIDDEN,
+        defaults: plans(Some(2), Some(20), Some(200)),
+        value_max: 1_000, if_unset: Some(200),
+    }
 }
 
 impl LimitCode {
