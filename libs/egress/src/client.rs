@@ -42,6 +42,8 @@ pub struct Response {
     pub status: u16,
     /// The pause that its header `Retry-After` asks for. The caller must bound it.
     pub retry_after: Option<Duration>,
+    /// Whether the receiver wants many requests: it has sent the header `WebHook-Allowed-Origin`, or is in an allowed network.
+    pub is_confirmed: bool,
     /// At most [`RESPONSE_BYTES_MAX`].
     pub body: Bytes,
 }
@@ -336,6 +338,9 @@ impl HttpsClient {
         let retry_after = response.headers().get(RETRY_AFTER);
         let retry_after = retry_after
             .and_then(|value| parse_retry_after(value.to_str().ok()?, SystemTime::now()));
+        let is_allowed = |peer: SocketAddr| self.lookup.networks.contains(peer.ip());
+        let is_confirmed = response.headers().contains_key("webhook-allowed-origin")
+            || response.remote_addr().is_some_and(is_allowed);
         while let Some(part) = response.chunk().await.map_err(failed)? {
             if body.len() + part.len() > RESPONSE_BYTES_MAX {
                 let host = to.host().into();
@@ -350,6 +355,7 @@ impl HttpsClient {
         Ok(Response {
             status,
             retry_after,
+            is_confirmed,
             body: body.freeze(),
         })
     }

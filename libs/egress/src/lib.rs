@@ -12,6 +12,9 @@
 //! not used. An [`OutboundProxy`] that the operator names is asked for the checked address ([`ProxyTarget`]). Time, headers
 //! and response are bounded.
 //!
+//! Databases and brokers have the same guard: [`AllowedNetworks::check_endpoint`] judges a host and port, and
+//! [`Connector`] opens the connection. Outside the allowed networks it demands verified TLS.
+//!
 //! Webhooks need two more things: [`SigningKey`] signs a request, so that the receiver knows who sent it, and
 //! [`CircuitBreaker`] gives a service that fails some rest.
 
@@ -20,12 +23,15 @@
 mod address;
 mod breaker;
 mod client;
+mod connector;
+mod endpoint;
 mod lookup;
 mod networks;
 mod proxy;
 mod signing;
 #[cfg(feature = "testing")]
 pub mod testing;
+mod trust;
 mod url;
 
 pub use address::is_public;
@@ -34,6 +40,8 @@ pub use client::{
     AuthoritiesError, BACKGROUND_REQUEST_TIME_MAX, HttpsClient, REQUEST_TIME_MAX,
     RESPONSE_BYTES_MAX, RequestError, Response,
 };
+pub use connector::{ConnectError, Connector, Stream, TlsOptions, Transport};
+pub use endpoint::{Endpoint, EndpointRefused};
 pub use ipnet::IpNet;
 pub use lookup::{AddressesFuture, Resolver, SystemResolver};
 pub use networks::AllowedNetworks;

@@ -1,6 +1,7 @@
 //! Looks names up, and lets only public and allowed addresses through.
 
 use std::collections::HashMap;
+use std::error::Error;
 use std::future::Future;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -89,6 +90,25 @@ impl CheckedLookup {
         }
     }
 
+    /// The addresses of a name or IP address, if all of them are permitted.
+    pub(crate) async fn addresses(
+        &self,
+        host: &str,
+    ) -> Result<Vec<IpAddr>, Box<dyn Error + Send + Sync>> {
+        let answers = match host.parse::<IpAddr>() {
+            Ok(address) => vec![address],
+            // These names may be used with plain HTTP, so no name server may lead them to another machine.
+            Err(_) if is_localhost(host) => self.networks.localhost(),
+            Err(_) => self.resolver.resolve(host).await?,
+        };
+        // One bad answer is enough: which of them is used is decided by who owns the name.
+        if let Some(&address) = answers.iter().find(|address| !self.permits(**address)) {
+            let name = host.to_owned();
+            return Err(RefusedAddress { name, address }.into());
+        }
+        Ok(answers)
+    }
+
     fn permits(&self, address: IpAddr) -> bool {
         self.networks.contains(address)
             || (self.scope == AddressScope::PublicOrAllowed && is_public(address))
@@ -103,17 +123,7 @@ impl Resolve for CheckedLookup {
         }
         let lookup = self.clone();
         Box::pin(async move {
-            // These names may be used with plain HTTP, so no name server may lead them to another machine.
-            let answers = if is_localhost(name.as_str()) {
-                lookup.networks.localhost()
-            } else {
-                lookup.resolver.resolve(name.as_str()).await?
-            };
-            // One bad answer is enough: which of them is used is decided by who owns the name.
-            if let Some(&address) = answers.iter().find(|address| !lookup.permits(**address)) {
-                let name = name.as_str().to_owned();
-                return Err(RefusedAddress { name, address }.into());
-            }
+            let answers = lookup.addresses(name.as_str()).await?;
             // Port 0 stands for the port of the request.
             let answers: Addrs = Box::new(
                 answers

@@ -34,8 +34,8 @@ pub(crate) const RESPONSE_HEADERS_MAX: usize = 64;
 pub(crate) const AGENT: &str = "Tessera";
 /// The longest answer of the proxy to `CONNECT`.
 const ANSWER_BYTES_MAX: usize = 8 * 1_024;
-/// Addresses of one name that the proxy is asked for, one after the other.
-const ADDRESSES_MAX: usize = 4;
+/// Addresses of one name that are tried, one after the other.
+pub(crate) const ADDRESSES_MAX: usize = 4;
 
 pub(crate) type AnyError = Box<dyn Error + Send + Sync>;
 
@@ -99,7 +99,7 @@ impl OutboundProxy {
         Err(reason.into())
     }
 
-    async fn connect_to(&self, target: &str) -> Result<TcpStream, AnyError> {
+    pub(crate) async fn connect_to(&self, target: &str) -> Result<TcpStream, AnyError> {
         let mut stream = TcpStream::connect(self.host_and_port.as_str()).await?;
         stream.set_nodelay(true)?;
         let head = format!(

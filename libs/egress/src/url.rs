@@ -55,6 +55,12 @@ impl Destination {
         Url::parse(other).is_ok_and(|other| other.origin() == self.url.origin())
     }
 
+    /// Whether it is reached only in a network that the operator allows.
+    #[must_use]
+    pub fn is_private(&self) -> bool {
+        self.scope == AddressScope::AllowedOnly
+    }
+
     pub(crate) fn url(&self) -> Url {
         self.url.clone()
     }
@@ -137,7 +143,7 @@ impl AllowedNetworks {
     }
 
     /// Whether the host may be in an allowed network. For most names, only the lookup can tell.
-    fn may_contain(&self, host: Host<'_>) -> bool {
+    pub(crate) fn may_contain(&self, host: Host<'_>) -> bool {
         match host {
             Host::Address(address) => self.contains(address),
             Host::Name(name) if is_localhost(name) => !self.localhost().is_empty(),
@@ -147,14 +153,14 @@ impl AllowedNetworks {
 }
 
 #[derive(Debug, Clone, Copy)]
-enum Host<'a> {
+pub(crate) enum Host<'a> {
     Address(IpAddr),
     Name(&'a str),
 }
 
 impl<'a> Host<'a> {
     /// The parser has turned an IPv4 address in any spelling (`0x7f.1`, `2130706433`) into `127.0.0.1`.
-    fn of(url: &'a Url) -> Self {
+    pub(crate) fn of(url: &'a Url) -> Self {
         let host = url.host_str().unwrap_or_default();
         let address = host.trim_start_matches('[').trim_end_matches(']').parse();
         address.map_or(Self::Name(host), Self::Address)
@@ -196,7 +202,7 @@ fn check_public(url: &Url, host: Host<'_>) -> Result<(), UrlRefused> {
     }
 }
 
-fn is_local_name(name: &str) -> bool {
+pub(crate) fn is_local_name(name: &str) -> bool {
     let has_one_label = !without_root(name).contains('.');
     has_one_label
         || LOCAL_ENDINGS
