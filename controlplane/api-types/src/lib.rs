@@ -14,6 +14,7 @@
 //! - [`messages`]: what is published over HTTP.
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`events`]: what happened, when clients were last seen, and how far an event webhook has got.
+//! - [`integrations`], [`integration_targets`]: messages to and from other systems. `worker`: what their workers are told.
 //! - [`branding`]: the product's name and links.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
@@ -77,6 +78,8 @@ pub mod explanations;
 pub mod headers;
 pub mod health;
 pub mod identity_providers;
+pub mod integration_targets;
+pub mod integrations;
 pub mod invitations;
 pub mod invoice_parties;
 pub mod invoices;
@@ -110,6 +113,8 @@ pub mod tokens;
 pub mod traces;
 pub mod usage;
 pub mod users;
+#[doc(hidden)]
+pub mod worker;
 
 pub use api_key_details::{
     ApiKeyDetails, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
@@ -141,6 +146,15 @@ pub use health::{Health, HealthStatus};
 pub use identity_providers::{
     Identity, IdentityProvider, IdentityProviderPut, OfferedProvider, OidcBegin, OidcFinish,
     OidcRedirect, SignInOptions, SingleSignOn, SingleSignOnPut,
+};
+pub use integration_targets::{
+    HttpFormat, HttpTarget, IntegrationDirection, IntegrationTarget, KafkaTarget, MqttTarget,
+    PostgresqlTarget, SaslMechanism, TargetSettings,
+};
+pub use integrations::{
+    DeadLetter, DeadLetterResend, Integration, IntegrationBatch, IntegrationError,
+    IntegrationMessage, IntegrationPut, IntegrationState, IntegrationStatus, IntegrationTest,
+    IntegrationWorker,
 };
 pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
 pub use invoice_parties::{CustomerIdPut, InvoiceParty, Seller, SellerPut};
