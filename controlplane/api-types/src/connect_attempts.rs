@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 #[schema(examples(json!({
     "first_at": "2027-01-01T00:00:00Z", "last_at": "2027-01-01T00:00:40Z", "count": 5,
     "client_id": "sensor-7", "username": "sensor-7", "address": "192.0.2.7", "cause": "wrong_password",
-    "explanation": "The password is wrong: it is not the one of `sensor-7`. Correct it in the device.",
+    "explanation": "Wrong password for `sensor-7`. Update it on the device.",
 })))]
 pub struct ConnectAttempt {
     /// When the first of them was refused.

@@ -91,19 +91,19 @@ macro_rules! error_codes {
 
 error_codes! {
     MalformedRequest = "malformed_request", 400, "Malformed request",
-        "A header or the path is not well formed; the detail names it.";
+        "A header or the path is malformed. See `detail`.";
     MalformedJson = "malformed_json", 400, "Malformed JSON",
-        "The body is not one JSON text in UTF-8 without repeated keys.";
+        "The body must be valid JSON in UTF-8, without duplicate keys.";
     InvalidParameter = "invalid_parameter", 400, "Invalid parameter",
         "A query parameter is unknown, repeated or out of its range.";
     InvalidCursor = "invalid_cursor", 400, "Invalid cursor",
-        "Start the list again without a cursor: this one is altered, too old, or of another list.";
+        "The cursor is invalid, has expired or belongs to another list. Start again without a cursor.";
     Unauthenticated = "unauthenticated", 401, "Unauthenticated",
         "Send `Authorization: Bearer tsk_…` with a key that exists and has not expired, or sign in.";
     SecondFactorNeeded = "second_factor_needed", 401, "Second factor needed",
         "Send `second_factor_code`: the 6 digits from the authenticator app, or a recovery code.";
     Forbidden = "forbidden", 403, "Forbidden",
-        "The caller lacks the scope that `missing_scope` names, or would give more than it has.";
+        "The caller lacks the scope in `missing_scope`, or tried to grant permissions that it does not have.";
     CrossOrigin = "cross_origin", 403, "Cross origin",
         "Send the header `Origin` with the public URL of the installation; the detail names it.";
     SignInRequirementUnmet = "sign_in_requirement_unmet", 403, "Sign-in requirement unmet",
@@ -115,32 +115,33 @@ error_codes! {
     Suspended = "suspended", 403, "Suspended",
         "The operator has suspended the organization or the tenant. Ask the operator to resume it.";
     NotFound = "not_found", 404, "Not found",
-        "Nothing that the caller may see has that name.";
+        "The resource does not exist, or you do not have access to it.";
     MethodNotAllowed = "method_not_allowed", 405, "Method not allowed",
         "The path exists, but not with this method; see the `Allow` header.";
     RequestTimeout = "request_timeout", 408, "Request timeout",
-        "The request did not arrive whole in time.";
+        "The complete request did not arrive in time.";
     SlugTaken = "slug_taken", 409, "Slug taken",
         "Slugs are unique in the installation: choose another.";
-    UsernameTaken = "username_taken", 409, "User name taken",
-        "User names are unique in their tenant: choose another, or rotate the existing credential.";
+    UsernameTaken = "username_taken", 409, "Username taken",
+        "Usernames are unique in their tenant: choose another, or rotate the existing credential.";
     CertificateTaken = "certificate_taken", 409, "Certificate taken",
         "A client certificate belongs to one credential of a tenant: remove it from the other first.";
     DomainTaken = "domain_taken", 409, "Domain taken",
-        "A host name leads to one tenant: delete the other custom domain first.";
+        "This host name is already in use. Delete the other custom domain first.";
     PolicyInUse = "policy_in_use", 409, "Policy in use",
         "Give the credentials that use it another policy first.";
     DeletionProtected = "deletion_protected", 409, "Deletion protected",
-        "If this tenant is really to be deleted, set its `deletion_protection` to false first.";
+        "To delete this tenant, set its `deletion_protection` to false first.";
     OrganizationNotEmpty = "organization_not_empty", 409, "Organization not empty",
         "Delete the organization's tenants first, or have them moved to another one.";
     LastPlatformKey = "last_platform_key", 409, "Last platform key",
         "Nobody could administer the platform without it: create another key with the role \
          `platform-admin` first, without scopes and expiry.";
     LastOwner = "last_owner", 409, "Last owner",
-        "An organization keeps one owner: give another member the role `owner` first, or delete the organization.";
-    EmailTaken = "email_taken", 409, "Mail address taken",
-        "An account or a member has this mail address already; the detail says what to do.";
+        "An organization needs at least one owner. Give another member the role `owner` first, or delete the \
+         organization.";
+    EmailTaken = "email_taken", 409, "Email address taken",
+        "An account or a member already uses this email address. See `detail`.";
     IdentityTaken = "identity_taken", 409, "Identity taken",
         "An account at an identity provider belongs to one user, and a user has one there. Remove the other one first.";
     ApprovalPending = "approval_pending", 409, "Approval pending",
@@ -148,15 +149,15 @@ error_codes! {
     SecondFactorEnabled = "second_factor_enabled", 409, "Second factor enabled",
         "An account has one second factor. Disable it before you set up another.";
     MailNeeded = "mail_needed", 409, "Mail needed",
-        "Only a mail can confirm this. The operator has to start the control plane with `--smtp-url`.";
+        "This requires a confirmation email. The operator must start the control plane with `--smtp-url`.";
     MailOrProviderNeeded = "mail_or_provider_needed", 409, "Mail or provider needed",
-        "Nobody could prove a mail address. Start the control plane with `--smtp-url`, or add an identity provider.";
+        "Email addresses cannot be verified. Start the control plane with `--smtp-url`, or add an identity provider.";
     ProviderNeeded = "provider_needed", 409, "Identity provider needed",
         "Ask the operator to bind an identity provider to the organization first.";
     PublicUrlNeeded = "public_url_needed", 409, "Public URL needed",
-        "Nobody could use the link. The operator has to start the control plane with `--public-url`.";
+        "Links require a public URL. The operator must start the control plane with `--public-url`.";
     IdempotencyInProgress = "idempotency_in_progress", 409, "Still running",
-        "The first request with this `Idempotency-Key` is still running: repeat it in a second.";
+        "The first request with this `Idempotency-Key` is still running. Retry in a second.";
     HistoryLost = "history_lost", 409, "History lost",
         "A node has applied revisions that this database does not have: it was set back. Begin a new \
          timeline, knowing what is lost.";
@@ -165,52 +166,52 @@ error_codes! {
     CreditFinal = "credit_final", 409, "Credit final",
         "A credit can be withdrawn only in the month in which it was granted.";
     ClientOffline = "client_offline", 409, "Client offline",
-        "Repeat it when the device is connected.";
+        "Try again when the device is connected.";
     SubscriptionRefused = "subscription_refused", 409, "Subscription refused",
         "Change the topic filter or the policy of the credential; the detail says which rule it breaks.";
     ClusterRefuses = "cluster_refuses", 409, "Cluster refuses",
-        "The cluster cannot carry out this order as it is now; the detail says why.";
+        "The cluster cannot perform this operation in its current state. See `detail`.";
     RestoreInProgress = "restore_in_progress", 409, "Restore in progress",
         "The tenant is being restored from a backup. If `tessera restore` was interrupted, run it again.";
     NoReceivers = "no_receivers", 409, "No receivers",
-        "Nobody subscribes to the topic of the request. Repeat it when the device has subscribed.";
+        "The request topic has no subscribers. Try again when the device has subscribed.";
     UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
-        "A node runs a version that could not read this. Repeat it when the operator has upgraded all nodes.";
+        "This feature is not available until the operator has upgraded all nodes.";
     EventLogOff = "event_log_off", 409, "Event log off",
         "Set the tenant's setting `event_log` to `on`. The log has the events from then on.";
     EventsGone = "events_gone", 410, "Events gone",
-        "Some of these events have left the log. Begin with the oldest one that it still has.";
+        "Some of these events have expired. Start from the oldest available event.";
     LinkExpired = "link_expired", 410, "Link expired",
-        "The link was used, was withdrawn or is too old. Ask for a new one.";
+        "The link has expired, was revoked or was already used. Request a new one.";
     StaleRevision = "stale_revision", 412, "Stale revision",
-        "It changed since you read it. Read it again and repeat with the `ETag` that is current.";
+        "The resource has changed since you read it. Read it again and retry with its current `ETag`.";
     AlreadyExists = "already_exists", 412, "Already exists",
         "With `If-None-Match: *`, a PUT only creates. Choose another name, or leave the header out.";
     BodyTooLarge = "body_too_large", 413, "Body too large",
-        "No request of this API needs so large a body.";
+        "The request body exceeds the maximum size.";
     UnsupportedMediaType = "unsupported_media_type", 415, "Unsupported media type",
         "Send `Content-Type: application/json` in UTF-8, uncompressed.";
     ValidationFailed = "validation_failed", 422, "Validation failed",
-        "`errors` names each wrong member by its pointer.";
+        "`errors` lists each invalid field with its JSON pointer.";
     IdempotencyKeyReused = "idempotency_key_reused", 422, "Idempotency key reused",
-        "This `Idempotency-Key` came with another request before: take a new one.";
+        "This `Idempotency-Key` was already used for a different request. Use a new key.";
     PreconditionRequired = "precondition_required", 428, "Precondition required",
-        "Send `If-Match` with the `ETag` that you read, so that nobody's edit is lost.";
+        "Send `If-Match` with the `ETag` that you read, to avoid overwriting other changes.";
     RateLimited = "rate_limited", 429, "Rate limited",
-        "The tenant is over its quota `api_requests_per_second`, or over another rate that the detail names. Repeat \
-         after `Retry-After`.";
+        "The tenant has exceeded `api_requests_per_second`, or another rate limit named in `detail`. Retry after \
+         `Retry-After`.";
     LimitReached = "limit_reached", 429, "Limit reached",
-        "The tenant has reached the limit that the detail names. If a queue was full, other receivers may have the message.";
+        "The tenant has reached the limit named in `detail`. If a queue was full, other subscribers may have received the message.";
     Internal = "internal", 500, "Internal error",
-        "A defect on our side. Repeat the request, and name its `request_id` to us if it stays.";
+        "Something went wrong on our side. Try again, and contact support with the `request_id` if the error persists.";
     StoreUnavailable = "store_unavailable", 503, "Store unavailable",
-        "The database does not answer; devices go on. A write may have been done all the same. After \
-         `Retry-After`, read what it would change, or repeat it if that is harmless.";
+        "The database is unavailable. Devices are not affected. A write may still have been applied: after \
+         `Retry-After`, check its result, or retry if that is safe.";
     NodesUnavailable = "nodes_unavailable", 503, "Nodes unavailable",
-        "No node has answered in time, and only they know what is asked. A write may have been done all the \
-         same. After `Retry-After`, read what it would change, or repeat it if that is harmless.";
+        "The broker did not respond in time. A write may still have been applied: after `Retry-After`, check its \
+         result, or retry if that is safe.";
     Overloaded = "overloaded", 503, "Overloaded",
-        "Too many requests at once; nothing was done. Repeat after `Retry-After`.";
+        "Too many concurrent requests. Nothing was changed. Retry after `Retry-After`.";
     OutcomeUnknown = "outcome_unknown", 504, "Outcome unknown",
         "The message may have been published. With QoS 2, repeat the request with the same `Idempotency-Key`.";
     NoResponse = "no_response", 504, "No response",

@@ -69,7 +69,8 @@ impl Notice<'_> {
             Self::AddressChangedTo(email) => (
                 "Your email address was changed",
                 format!(
-                    "The email address of your {product} account is now {email}. This address no longer signs in."
+                    "The email address of your {product} account is now {email}. You can no longer sign in with this \
+                     address."
                 ),
             ),
         }

@@ -35,7 +35,7 @@ pub(crate) async fn mail_invoice(
     }
     mail_owners(tx, app, organization, |slug, currency| {
         let (total, credit) = (charges.total(), charges.credit);
-        let mut paragraphs = vec![format!("The invoice of the organization {slug} for {month} is ready. Its total is {total} {currency}.")];
+        let mut paragraphs = vec![format!("The {month} invoice for {slug} is ready. The total is {total} {currency}.")];
         if credit > Money::ZERO {
             paragraphs.push(format!("A credit of {credit} {currency} was applied. Your remaining credit is {credit_left} {currency}."));
         }

@@ -66,7 +66,7 @@ impl Caller {
             Actor::User(id) => Ok(id),
             Actor::Key(_) => Err(ApiError::new(
                 ErrorCode::Forbidden,
-                "this needs a user who has signed in; GET /v1/whoami describes an API key",
+                "this requires a signed-in user; for an API key, use GET /v1/whoami",
             )),
         }
     }

@@ -169,8 +169,8 @@ impl Contract {
 
 fn unknown_field(at: Pointer<'_>, schema: &Typed) -> Violation {
     let detail = match Vec::from_iter(schema.members.keys().map(String::as_str)).as_slice() {
-        [] => "is not a field here: no field is".to_owned(),
-        known => format!("is not a field here; the fields are: {}", known.join(", ")),
+        [] => "is not a known field; this object has no fields".to_owned(),
+        known => format!("is not a known field; the fields are: {}", known.join(", ")),
     };
     Violation::new(at.to_string(), "unknown_field", detail)
 }
@@ -191,7 +191,7 @@ fn wrong_type(at: Pointer<'_>, schema: &Typed, value: &Value) -> Violation {
     // A text in place of an object has all that the object should have had, such as keys or the values of headers.
     let may_be_secret = value.is_string() && schema.types.iter().any(|name| name == "object");
     let given = if may_be_secret {
-        "a text".to_owned()
+        "a string".to_owned()
     } else {
         told(value)
     };
@@ -211,7 +211,7 @@ fn in_words(name: &str) -> &str {
         "boolean" => "true or false",
         "integer" => "a whole number, not negative",
         "number" => "a number",
-        "string" => "a text in quotation marks",
+        "string" => "a string",
         "array" => "a list in [ ]",
         "object" => "an object in { }",
         other => other,
@@ -223,7 +223,7 @@ fn told(value: &Value) -> String {
     match value {
         Value::Array(_) => "a list".to_owned(),
         Value::Object(_) => "an object".to_owned(),
-        Value::String(text) => format!("the text {:?}", shortened(text)),
+        Value::String(text) => format!("the string {:?}", shortened(text)),
         Value::Null | Value::Bool(_) | Value::Number(_) => value.to_string(),
     }
 }
@@ -348,7 +348,7 @@ mod tests {
         for (limit, told) in [
             (json!(-1), "-1"),
             (json!(1.5), "1.5"),
-            (json!("1"), "the text \"1\""),
+            (json!("1"), "the string \"1\""),
             (json!(true), "true"),
         ] {
             let body = json!({"quotas": {"connections": {"limit": limit}}});

@@ -81,9 +81,7 @@ pub(crate) fn check_row_count(rows: u64) -> Result<(), ApiError> {
     if rows <= u64::from(ROWS_MAX) {
         return Ok(());
     }
-    let detail = format!(
-        "a CSV file is made from {ROWS_MAX} rows at most, and these are more: ask for a shorter time"
-    );
+    let detail = format!("a CSV export is limited to {ROWS_MAX} rows; choose a shorter time range");
     Err(ApiError::new(ErrorCode::InvalidParameter, detail))
 }
 
@@ -132,7 +130,7 @@ impl CsvExport {
             .map(|holder| app.export_shares.try_acquire(holder))
             .transpose()?;
         let of_all = app.exports.clone().try_acquire_owned().map_err(|_none| {
-            let detail = format!("{EXPORTS_MAX} CSV files are being sent already");
+            let detail = format!("{EXPORTS_MAX} CSV exports are already running");
             ApiError::new(ErrorCode::Overloaded, detail)
         })?;
         let mut pages = pages.boxed().fuse().boxed();

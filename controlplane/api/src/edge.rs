@@ -101,7 +101,7 @@ pub(crate) async fn edge(
 pub(crate) async fn no_route(uri: Uri) -> ApiError {
     let path = shortened(uri.path());
     let advice = if path.ends_with('/') {
-        "leave out the slash at its end"
+        "remove the trailing slash"
     } else {
         "GET /openapi.json lists those that do"
     };
@@ -163,7 +163,7 @@ fn check_head(headers: &HeaderMap) -> Result<(), ApiError> {
         .is_some()
     {
         return Err(ApiError::malformed(
-            "the header `Authorization` is there more than once",
+            "the header `Authorization` was sent more than once",
         ));
     }
     let plain = |value: &HeaderValue| value.as_bytes().eq_ignore_ascii_case(b"identity");

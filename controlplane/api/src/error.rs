@@ -84,7 +84,7 @@ impl ApiError {
 
     pub(crate) fn stale(current: u64) -> Self {
         let detail = format!(
-            "it has changed since you read it, or is another one of the same name: its ETag is now {}",
+            "the resource was changed or replaced since you read it: its ETag is now {}",
             etag(current)
         );
         let mut error = Self::new(ErrorCode::StaleRevision, detail);
@@ -93,7 +93,7 @@ impl ApiError {
     }
 
     pub(crate) fn already_exists(current: u64) -> Self {
-        let detail = "it exists already, and `If-None-Match: *` allows only creating it";
+        let detail = "the resource already exists, and `If-None-Match: *` only allows creating it";
         let mut error = Self::new(ErrorCode::AlreadyExists, detail);
         error.0.current_etag = Some(etag(current));
         error
@@ -130,14 +130,14 @@ impl ApiError {
     pub(crate) fn unavailable() -> Self {
         Self::new(
             ErrorCode::StoreUnavailable,
-            "the database does not answer or takes no writes now; devices go on",
+            "the database is unavailable or read-only; devices are not affected",
         )
     }
 
     pub(crate) fn internal() -> Self {
         Self::new(
             ErrorCode::Internal,
-            "a defect of the server, not of your request; its log tells more under this request_id",
+            "something went wrong on our side; contact support with this request_id",
         )
     }
 
@@ -204,7 +204,7 @@ impl From<StoreError> for ApiError {
                 tracing::info!(error = %source, "a request lost a race and may be repeated");
                 Self::new(
                     ErrorCode::StoreUnavailable,
-                    "another request changed the same at the same time; nothing was done: repeat it",
+                    "the request conflicted with a concurrent change and was not applied; try again",
                 )
             }
             StoreError::Defect(_) | StoreError::Corrupt(_) => {

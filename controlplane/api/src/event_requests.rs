@@ -28,7 +28,7 @@ impl App {
         let (code, detail) = match response {
             EventResponse::LogOff => (
                 ErrorCode::EventLogOff,
-                "this tenant has no event log: its setting `event_log` is `off`",
+                "the event log is disabled for this tenant: its setting `event_log` is `off`",
             ),
             EventResponse::EventsGone => (
                 ErrorCode::EventsGone,
@@ -36,7 +36,7 @@ impl App {
             ),
             EventResponse::UpgradeNeeded => (
                 ErrorCode::UpgradeNeeded,
-                "the event log needs a higher level of the cluster than its operator has set",
+                "the event log is not available until the operator has finished upgrading the cluster",
             ),
             EventResponse::Events(_)
             | EventResponse::Presence(_)
@@ -85,7 +85,7 @@ impl App {
 pub(crate) fn unexpected_response() -> ApiError {
     ApiError::new(
         ErrorCode::NodesUnavailable,
-        "no node can tell this tenant's events now",
+        "this tenant's events are temporarily unavailable",
     )
 }
 

@@ -80,7 +80,7 @@ fn refuse_members(body: &Value) -> Vec<Violation> {
         Violation::new(
             at,
             "unknown_field",
-            "is not a field here: this request has none",
+            "is not a known field; this request has no fields",
         )
     };
     name.map(fault).into_iter().collect()
@@ -160,12 +160,12 @@ pub(crate) fn single<'a>(parts: &'a Parts, name: &HeaderName) -> Result<Option<&
     let (first, second) = (values.next(), values.next());
     if second.is_some() {
         return Err(ApiError::malformed(format!(
-            "the header `{name}` is there more than once"
+            "the header `{name}` was sent more than once"
         )));
     }
     first.map(|value| value.to_str()).transpose().map_err(|_| {
         ApiError::malformed(format!(
-            "the header `{name}` holds other than visible ASCII"
+            "the header `{name}` must contain only visible ASCII characters"
         ))
     })
 }
@@ -178,7 +178,7 @@ fn check_content_type(headers: &HeaderMap) -> Result<(), ApiError> {
     let mut types = headers.get_all(header::CONTENT_TYPE).iter();
     let given = match (types.next(), types.next()) {
         (None, _) => return refused("the request does not say that its body is JSON"),
-        (Some(_), Some(_)) => return refused("`Content-Type` is there more than once"),
+        (Some(_), Some(_)) => return refused("`Content-Type` was sent more than once"),
         (Some(given), None) => given.to_str().unwrap_or_default().to_ascii_lowercase(),
     };
     let mut parts = given.split(';').map(str::trim);

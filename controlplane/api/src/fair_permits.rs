@@ -108,7 +108,7 @@ impl FairPermits {
     fn make_room(&self, held: &mut Held, holder: Holder) -> Result<(), String> {
         let (what, customer) = (self.what, holder.customer());
         let at_bound = |whose: &str, max: usize| {
-            format!("{whose} has as many {what} as it may have at once: {max}")
+            format!("{whose} has reached its limit of concurrent {what}: {max}")
         };
         if held.holders().filter(|other| *other == holder).count() >= self.of_holder_max {
             return Err(at_bound(holder.in_words(), self.of_holder_max));
@@ -129,7 +129,7 @@ impl FairPermits {
             (true, _) => Ok(()),
             (false, 0) => Err(at_bound("this control plane", self.of_all_max)),
             (false, _) => Err(format!(
-                "{} has its whole share of the {what} of this control plane: {own}",
+                "{} has reached its share of concurrent {what} on this control plane: {own}",
                 customer.in_words()
             )),
         }
@@ -200,7 +200,7 @@ mod tests {
             |number| permits.try_acquire(Holder::Tenant(TenantId::from_bytes([number; 16]), None));
         let refusal = |number| acquire(number).unwrap_err().refusal().detail.clone();
         let (first, second) = (acquire(1).unwrap(), acquire(1).unwrap());
-        assert!(refusal(1).starts_with("this tenant has as many streams"));
+        assert!(refusal(1).starts_with("this tenant has reached its limit of concurrent streams"));
         let of_another = acquire(2).unwrap();
         assert!(refusal(3).starts_with("this control plane"));
         drop(first);

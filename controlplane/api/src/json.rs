@@ -45,7 +45,7 @@ fn parse(bytes: &[u8]) -> Result<Value, ApiError> {
     let malformed = |detail| ApiError::new(ErrorCode::MalformedJson, detail);
     let bytes = to_utf8(bytes);
     let text = std::str::from_utf8(&bytes)
-        .map_err(|_| malformed("the body is not text in UTF-8".to_owned()))?;
+        .map_err(|_| malformed("the body is not valid UTF-8".to_owned()))?;
     if text.trim().is_empty() {
         let detail = "the body is empty; this request needs a JSON object".to_owned();
         return Err(malformed(detail));
@@ -125,7 +125,7 @@ impl<'de> serde::de::Visitor<'de> for Strict {
         while let Some(key) = from.next_key::<String>()? {
             if members.contains_key(&key) {
                 return Err(A::Error::custom(format_args!(
-                    "the member {:?} is there twice",
+                    "the field {:?} appears twice",
                     shortened(&key)
                 )));
             }

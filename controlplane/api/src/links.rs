@@ -38,7 +38,7 @@ pub(crate) async fn issue(
 
 /// The public URL, without which no link could be used.
 pub(crate) fn require_public_url(app: &App) -> Result<&PublicUrl, ApiError> {
-    let detail = "nobody could use this link: the control plane was started without --public-url";
+    let detail = "links are unavailable: the control plane was started without --public-url";
     let url = app.public_url.as_ref();
     url.ok_or_else(|| ApiError::new(ErrorCode::PublicUrlNeeded, detail))
 }

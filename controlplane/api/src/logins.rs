@@ -47,7 +47,7 @@ impl PolicyChoice {
                 policy::check("/policy/statements", statements.collect()).map(Self::Own)
             }
             (Some(_), Some(_)) => {
-                let detail = "stands in place of `policy`: give one of the two";
+                let detail = "cannot be combined with `policy`";
                 Err(Violation::new("/policy_name", "one_of_two", detail))
             }
         }
@@ -128,7 +128,7 @@ pub(crate) async fn password_of(
             on_hashing_thread(app, hashing).await.map(Some)
         }
         (Some(_), Some(_)) => {
-            let detail = "stands in place of `password`: give one of the two";
+            let detail = "cannot be combined with `password`";
             Err(Violation::new("/password_hash", "one_of_two", detail).into())
         }
     }

@@ -75,7 +75,7 @@ impl App {
         let mut responses = asked.await?.responses.into_iter();
         let found = responses.find(|(_, response)| is_yes(response));
         found.map(|(node, _)| node).ok_or_else(|| {
-            let detail = "no node that serves the tenant has answered; nothing was done";
+            let detail = "the broker did not respond; nothing was done";
             ApiError::new(ErrorCode::NodesUnavailable, detail)
         })
     }
@@ -102,7 +102,7 @@ impl App {
         match responses.responses.into_iter().next() {
             Some((_, NodeResponse::Unavailable | NodeResponse::Unknown)) | None => {
                 let detail =
-                    format!("node {node} cannot do it now, or did not say that it is done");
+                    format!("node {node} is unavailable, or did not confirm the operation");
                 Err(ApiError::new(ErrorCode::NodesUnavailable, detail))
             }
             Some((_, response)) => Ok(response),
@@ -138,7 +138,7 @@ impl App {
         let responses: Vec<_> = responses.into_iter().filter_map(read).collect();
         if responses.is_empty() {
             let detail = format!(
-                "none of {} live nodes has answered; devices may be unable to connect",
+                "the broker did not respond ({} nodes online); devices may be unable to connect",
                 live.len()
             );
             return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));

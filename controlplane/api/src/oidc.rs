@@ -71,14 +71,16 @@ pub(crate) enum OidcError {
     #[error("{WAITING_MAX} requests are waiting for this identity provider already")]
     Busy,
     /// The text may name addresses of the operator's network, so only the log gets it.
-    #[error("the identity provider cannot be used now; the log of the control plane says why")]
+    #[error(
+        "the identity provider is unavailable; the operator can find the cause in the control plane's log"
+    )]
     Unusable(String),
     #[error(
-        "the identity provider refuses the code: it was used already, is too old, or is of another sign-in"
+        "the identity provider rejected the code: it has expired, was already used, or belongs to another sign-in"
     )]
     CodeRefused,
     #[error(
-        "this account belongs to no domain that the identity provider admits (`hd`); use the account of your company"
+        "this account's domain is not allowed for this identity provider (`hd`); use your work account"
     )]
     HostedDomain,
     #[error(transparent)]

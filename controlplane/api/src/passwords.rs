@@ -107,7 +107,7 @@ pub(crate) fn address_subject(app: &App, address: ClientAddress) -> SecretDigest
 }
 
 pub(crate) fn wrong_password() -> ApiError {
-    ApiError::unauthenticated("the mail address or the password is wrong")
+    ApiError::unauthenticated("incorrect email or password")
 }
 
 async fn count(tx: &mut Tx, counters: &[Counter]) -> Result<Vec<Attempt>, ApiError> {
@@ -139,7 +139,7 @@ impl Counter {
             kind: "password_of_account",
             subject: app.server_key.digest(email.as_str().as_bytes()),
             allowance: FAILURES_PER_ACCOUNT,
-            refusal: "too many wrong passwords were tried for this account",
+            refusal: "too many failed sign-in attempts for this account",
         }
     }
 
@@ -148,7 +148,7 @@ impl Counter {
             kind: "password_from_address",
             subject: address_subject(app, address),
             allowance: FAILURES_PER_ADDRESS,
-            refusal: "too many wrong passwords have come from this network address",
+            refusal: "too many failed sign-in attempts from this IP address",
         }
     }
 }

@@ -63,7 +63,7 @@ impl RequestPermits {
 
 fn free_permit(of_all: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ApiError> {
     Arc::clone(of_all).try_acquire_owned().map_err(|_none| {
-        let detail = format!("{REQUESTS_MAX} requests are being worked on already");
+        let detail = format!("the server is already processing {REQUESTS_MAX} requests");
         ApiError::new(ErrorCode::Overloaded, detail)
     })
 }

@@ -59,7 +59,7 @@ impl App {
         let kind = NodeRequestKind::Publish(request);
         let response = self.request_serving_node(tenant, kind).await?;
         let NodeResponse::Published { results } = response else {
-            let detail = "the node has not said what became of the messages";
+            let detail = "the broker did not confirm the messages";
             return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
         };
         Ok(results)

@@ -39,7 +39,7 @@ pub(crate) async fn require_password_or_recent_sign_in(
     if let Some(password) = password {
         return match passwords::check(app, address, &me.user.email, password).await? {
             Some(_) => Ok(()),
-            None => Err(Violation::new(PASSWORD_POINTER, "wrong_password", "is wrong").into()),
+            None => Err(Violation::new(PASSWORD_POINTER, "wrong_password", "is incorrect").into()),
         };
     }
     // Staff who have used a sign-in link are not the user, however recent that was.
@@ -51,7 +51,7 @@ pub(crate) async fn require_password_or_recent_sign_in(
     }
     let minutes = RECENT_SIGN_IN.as_secs() / 60;
     Err(ApiError::unauthenticated(format!(
-        "to confirm that it is you, sign out, sign in again, and repeat this within {minutes} minutes"
+        "to confirm your identity, sign out, sign in again, and retry within {minutes} minutes"
     )))
 }
 
@@ -79,7 +79,7 @@ fn password_needed() -> ApiError {
     Violation::new(
         PASSWORD_POINTER,
         "missing",
-        "is required to confirm that it is you",
+        "is required to confirm your identity",
     )
     .into()
 }

@@ -159,7 +159,8 @@ impl RequestRates {
         rate.limit = Some(PUBLISHES_PER_SECOND);
         rate.take(now).map(drop).map_err(|_| {
             let detail = format!(
-                "a tenant may make {PUBLISHES_PER_SECOND} requests a second that publish; the nodes take more"
+                "a tenant can make {PUBLISHES_PER_SECOND} publish requests per second; for more, publish to the \
+                 broker directly"
             );
             ApiError::new(ErrorCode::RateLimited, detail)
         })

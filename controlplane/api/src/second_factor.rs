@@ -48,7 +48,7 @@ impl Guess {
                 let mut attempts = Vec::new();
                 for (kind, allowance) in counters {
                     let counted = tx.count_attempt(kind, user.as_bytes(), *allowance).await?;
-                    let detail = "too many wrong codes were tried for this account";
+                    let detail = "too many incorrect codes were entered for this account";
                     attempts.push(counted.map_err(|left| ApiError::rate_limited(detail, left))?);
                 }
                 Ok(Self { code, attempts })
@@ -168,7 +168,10 @@ pub(crate) fn code_needed() -> ApiError {
 }
 
 pub(crate) fn no_factor() -> ApiError {
-    ApiError::new(ErrorCode::NotFound, "this account has no second factor")
+    ApiError::new(
+        ErrorCode::NotFound,
+        "two-factor authentication is not enabled for this account",
+    )
 }
 
 fn wrong_code(detail: &str) -> ApiError {

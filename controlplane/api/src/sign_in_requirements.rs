@@ -29,7 +29,7 @@ pub(crate) async fn unmet_on_platform(
         return Ok(None);
     }
     let is_required = tx.second_factor_settings().await?.is_required_for_staff;
-    Ok(is_required.then(|| second_factor_required_by("a role of the platform")))
+    Ok(is_required.then(|| second_factor_required_by("a platform role")))
 }
 
 /// An organization's own provider decides which factors its people need.
@@ -44,7 +44,7 @@ fn unmet_second_factor(
 }
 
 fn second_factor_required_by(whom: &str) -> UnmetRequirement {
-    let detail = format!("{whom} requires a second factor: set one up in the console");
+    let detail = format!("{whom} requires two-factor authentication: set it up in the console");
     UnmetRequirement::new(SignInRequirement::SecondFactor, detail)
 }
 
@@ -54,7 +54,7 @@ fn unmet_provider(membership: &MembershipRow, facts: &SessionFacts) -> Option<Un
         return None;
     }
     let detail = format!(
-        "the organization {} requires its identity provider: sign in through {provider} in the console",
+        "the organization {} requires single sign-on: sign in through {provider} in the console",
         membership.slug
     );
     let mut unmet = UnmetRequirement::new(SignInRequirement::IdentityProvider, detail);

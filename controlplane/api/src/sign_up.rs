@@ -34,7 +34,7 @@ pub(crate) async fn count_for_address(tx: &mut Tx, visitor: &Visitor) -> Result<
     counted.map(drop).map_err(|retry_after| {
         let most = SIGN_UPS_PER_ADDRESS.count;
         ApiError::rate_limited(
-            format!("your network address has had its {most} sign-ups of a day"),
+            format!("your IP address has reached its limit of {most} sign-ups per day"),
             retry_after,
         )
     })
@@ -49,7 +49,7 @@ pub(crate) async fn count_for_installation(
     counted.map(drop).map_err(|retry_after| {
         let most = rules.sign_ups_per_day;
         ApiError::rate_limited(
-            format!("this installation has had its {most} sign-ups of a day"),
+            format!("this installation has reached its limit of {most} sign-ups per day"),
             retry_after,
         )
     })
@@ -150,7 +150,7 @@ async fn insert_with_free_slug(
         }
     }
     let detail =
-        "the random slug of the new organization is taken; nothing was done: repeat the request";
+        "the organization could not be created, because its generated slug is taken; try again";
     Err(ApiError::new(ErrorCode::SlugTaken, detail))
 }
 

@@ -45,10 +45,7 @@ pub(crate) fn stored_response(response: NodeResponse) -> Result<StoredResponse, 
 
 /// No node has sent a response that belongs to the request.
 pub(crate) fn no_response() -> ApiError {
-    ApiError::new(
-        ErrorCode::NodesUnavailable,
-        "no node that serves the tenant has answered",
-    )
+    ApiError::new(ErrorCode::NodesUnavailable, "the broker did not respond")
 }
 
 /// Refuses a parameter of the query whose check has found a fault.

@@ -39,11 +39,10 @@ impl App {
         let Some(node) = self.outdated_node(level) else {
             return Ok(());
         };
-        // Customers do not learn of nodes, so only the log names it.
-        tracing::info!(%node, what, "a request is refused until this node is upgraded");
+        // Customers do not learn of nodes or levels, so only the log names them.
+        tracing::info!(%node, what, needed_level = level.0, "a request is refused until this node is upgraded");
         let detail = format!(
-            "{what} needs nodes of level {}, and a node that was seen in the last 24 hours has a lower one",
-            level.0
+            "{what} is not available until the operator has upgraded all nodes seen in the last 24 hours"
         );
         Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
     }

@@ -60,7 +60,9 @@ pub(crate) fn check_origin<'a>(
     let detail = match &app.public_url {
         Some(url) if url.is_origin_of(headers) => return Ok(url),
         Some(url) => format!("this request needs the header `Origin: {url}`"),
-        None => "nobody can sign in: the control plane was started without --public-url".to_owned(),
+        None => {
+            "sign-in is unavailable: the control plane was started without --public-url".to_owned()
+        }
     };
     Err(ApiError::new(ErrorCode::CrossOrigin, detail))
 }
@@ -70,7 +72,7 @@ pub(crate) fn parse_cookie(cookie: &str) -> Option<GeneratedSecret> {
 }
 
 pub(crate) fn session_ended() -> ApiError {
-    ApiError::unauthenticated("this user session has ended; sign in again")
+    ApiError::unauthenticated("your session has expired; sign in again")
 }
 
 impl SignedIn {
@@ -152,7 +154,7 @@ impl SignedIn {
 
     /// Refuses a session that reaches only one organization.
     pub(crate) fn require_whole_account(&self) -> Result<(), ApiError> {
-        let detail = "the identity provider of one organization has signed you in, so this session cannot change your account";
+        let detail = "you signed in through an organization's single sign-on, so this session cannot change your account";
         match self.facts.only_organization {
             Some(_) => Err(ApiError::new(ErrorCode::Forbidden, detail)),
             None => Ok(()),
@@ -164,8 +166,7 @@ impl FromRequestParts<Arc<App>> for SignedIn {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, _: &Arc<App>) -> Result<Self, ApiError> {
-        let detail =
-            "this is only for a user who has signed in; GET /v1/whoami describes an API key";
+        let detail = "this requires a signed-in user; for an API key, use GET /v1/whoami";
         let found = std::future::ready(parts.extensions.remove()).await;
         found.ok_or_else(|| ApiError::new(ErrorCode::Forbidden, detail))
     }

@@ -130,9 +130,8 @@ impl Visitor {
         facts: SessionFacts,
     ) -> Result<OpenedSession, ApiError> {
         let user = tx.lock_user(user).await?.filter(|user| !user.is_blocked);
-        let user = user.ok_or_else(|| {
-            ApiError::unauthenticated("this account is blocked; ask the operator")
-        })?;
+        let user = user
+            .ok_or_else(|| ApiError::unauthenticated("this account is blocked; contact support"))?;
         let secret = random_secret(SecretKind::UserSession)?;
         let new = UserSessionNew {
             id: UserSessionId::from_bytes(random_bytes()?),

@@ -536,7 +536,7 @@ impl Write {
 }
 
 fn reused() -> ApiError {
-    let detail = "this `Idempotency-Key` came with another request before; take a new one";
+    let detail = "this `Idempotency-Key` was already used for a different request; use a new key";
     ApiError::new(ErrorCode::IdempotencyKeyReused, detail)
 }
 

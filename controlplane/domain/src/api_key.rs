@@ -150,7 +150,7 @@ fn check_role(owner: KeyOwner, role: Role) -> Result<(), Violation> {
 
 fn check_scopes(names: &[String], role: Role, possible: Scopes) -> Result<Scopes, Violation> {
     if names.is_empty() {
-        let detail = "must name at least one scope; leave it out to get all of the role";
+        let detail = "must include at least one scope; omit it to grant all scopes of the role";
         return Err(Violation::new("/scopes", "empty", detail));
     }
     let check = |(at, name): (usize, &String)| {

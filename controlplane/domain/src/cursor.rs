@@ -24,10 +24,10 @@ pub struct CursorKey(ServerKey);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CursorError {
     /// Altered, of another list or of other filters.
-    #[error("the parameter `cursor` is not one that this list gave with the same filters")]
+    #[error("the parameter `cursor` does not belong to this list with these filters")]
     Foreign,
     /// Older than [`CURSOR_SECONDS_MAX`].
-    #[error("the parameter `cursor` is older than a day: begin the list again without it")]
+    #[error("the parameter `cursor` is older than a day: start the list again without it")]
     Expired,
 }
 

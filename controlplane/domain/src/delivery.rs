@@ -201,7 +201,7 @@ fn conclusion(case: &Case<'_>, decisive: Option<&Finding>) -> (Verdict, String) 
     };
     let (verdict, summary) = match weight {
         Weight::Blocks => return (Verdict::NotDelivered, format!("No. {detail}")),
-        Weight::Doubts => return (Verdict::Unknown, format!("That is not known. {detail}")),
+        Weight::Doubts => return (Verdict::Unknown, format!("Unknown. {detail}")),
         Weight::Shares => (Verdict::Shared, format!("Perhaps. {detail}")),
         Weight::Delays => {
             let summary = format!("Not yet: the message would wait in a queue. {detail}");
@@ -217,7 +217,7 @@ fn conclusion(case: &Case<'_>, decisive: Option<&Finding>) -> (Verdict, String) 
         Some(_) => (verdict, summary),
         None => (
             verdict,
-            summary + " This assumes that its publisher may publish it.",
+            summary + " This assumes that the publisher is allowed to publish it.",
         ),
     }
 }

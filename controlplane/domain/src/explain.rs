@@ -77,7 +77,10 @@ pub fn explain(policy: &Policy, access: &AccessRequest<'_>) -> Explanation {
             Some(at),
         ),
         Verdict::AllowedBy(at) => ("this statement allows it, and none denies it", Some(at)),
-        Verdict::DeniedBy(at) => ("this statement denies it, whatever others allow", Some(at)),
+        Verdict::DeniedBy(at) => (
+            "this statement denies it, and a deny overrides any allow",
+            Some(at),
+        ),
         Verdict::NotAllowed if misses_own_level(statements, access.username) => (
             "no statement allows it; `{username}` matches nothing for a name with `+`, `#` or `/`",
             None,

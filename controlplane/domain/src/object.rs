@@ -66,7 +66,7 @@ pub fn check_token_issuer(
     }
     let is_secret = |algorithm: &TokenAlgorithm| SECRET_ALGORITHMS.contains(algorithm);
     if matches!(issuer.keys, TokenKeys::Url(_)) && issuer.algorithms.iter().any(is_secret) {
-        let detail = "HS256, HS384 and HS512 need a secret key, which does not stand at an address: use `keys`";
+        let detail = "HS256, HS384 and HS512 need a secret key, which cannot be fetched from a URL: use `keys`";
         return Err(Violation::new("/algorithms", "algorithm_forbidden", detail));
     }
     issuer.any_audience = any_audience(&issuer, former)?;
@@ -83,7 +83,7 @@ fn any_audience(
         former.is_some_and(|former| former.lacks_audience() && former.issuer == issuer.issuer);
     match (&issuer.audience, issuer.any_audience) {
         (Some(_), Some(true)) => {
-            let detail = "stands in place of `audience`: give one of the two";
+            let detail = "cannot be combined with `audience`";
             Err(Violation::new("/any_audience", "one_of_two", detail))
         }
         (Some(_), _) => Ok(None),

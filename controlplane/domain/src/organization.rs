@@ -47,7 +47,7 @@ impl OrganizationLimits {
         }
         let plans: Vec<_> = self.plans.iter().map(PlanSlug::as_str).collect();
         let detail = match plans.as_slice() {
-            [] => "the organization may not choose any plan; ask the operator".to_owned(),
+            [] => "no plans are available to this organization; contact support".to_owned(),
             plans => format!(
                 "must be a plan that the organization may choose: {}",
                 plans.join(", ")

@@ -142,7 +142,7 @@ pub fn check_value(code: LimitCode, limit: Option<u64>) -> Result<(), Violation>
     match limit {
         None => Ok(()),
         Some(0) => {
-            let detail = "must be at least 1; to let nothing pass suspend the tenant, for unlimited send null";
+            let detail = "must be at least 1; send null for unlimited, or suspend the tenant to block all traffic";
             Err(Violation::new(pointer(), "below_minimum", detail))
         }
         Some(value) if value > maximum => {

@@ -56,7 +56,7 @@ pub struct SignUpRules {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SignUpRefused {
     /// The operator has not opened it.
-    #[error("sign-up is closed here; ask for an invitation")]
+    #[error("sign-up is closed; ask for an invitation")]
     Closed,
     /// The address has another domain than those allowed.
     #[error("sign-up is closed to addresses at {0}; use another address, or ask for an invitation")]

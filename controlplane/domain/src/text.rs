@@ -87,11 +87,11 @@ pub fn check_plan(pointer: &str, text: &str) -> Result<PlanSlug, Violation> {
 pub fn check_username(pointer: &str, text: &str) -> Result<DeviceUsername, Violation> {
     let username = text.parse().map_err(|error| name(pointer, &error))?;
     if text.parse::<CredentialId>().is_ok() {
-        let detail = "must not have the form of a credential's id";
+        let detail = "must not look like a credential ID";
         return Err(Violation::new(pointer, "looks_like_id", detail));
     }
     if matches!(text, "." | "..") {
-        let detail = "must not be `.` or `..`, which mean another place in a path";
+        let detail = "must not be `.` or `..`, which have a special meaning in URLs";
         return Err(Violation::new(pointer, "looks_like_path", detail));
     }
     Ok(username)
@@ -194,7 +194,7 @@ fn name(pointer: &str, error: &NameError) -> Violation {
         NameError::Length { .. } => Violation::new(pointer, "invalid_length", error.to_string()),
         NameError::Character { found, at, allowed } => {
             let detail = format!(
-                "must not have {found:?} as character {}; allowed: {allowed}",
+                "must not contain {found:?} at position {}; allowed: {allowed}",
                 at + 1
             );
             Violation::new(pointer, "invalid_character", detail)

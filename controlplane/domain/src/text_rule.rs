@@ -73,14 +73,14 @@ pub fn text_rules() -> Vec<TextRule> {
             )
         },
         TextRule {
-            description: "A name for people, without invisible characters.",
+            description: "A display name, without invisible characters.",
             example: "Acme Corporation",
             ..rule("DisplayName", NAME_LEN_MAX, &not_blank(), |at, text| {
                 check_display(at, text, NAME_LEN_MAX)
             })
         },
         TextRule {
-            description: "Why it is so, for people.",
+            description: "A human-readable reason.",
             example: "launch",
             ..rule("Reason", REASON_LEN_MAX, &not_blank(), |at, text| {
                 check_display(at, text, REASON_LEN_MAX)
@@ -217,7 +217,7 @@ fn invoice_note() -> TextRule {
 
 fn username() -> TextRule {
     TextRule {
-        description: "A user name without invisible characters, which does not look like an id nor like a step in a path.",
+        description: "A username without invisible characters, which does not look like an id nor like a step in a path.",
         example: "sensor-7",
         except: Some(format!(r"^(\.|\.\.|{})$", id_pattern(CredentialId::PREFIX))),
         ..rule(
@@ -232,7 +232,7 @@ fn username() -> TextRule {
 fn email_address() -> TextRule {
     let (pattern, except) = EmailAddress::patterns();
     TextRule {
-        description: "A mail address. Upper and lower case mean the same.",
+        description: "An email address. Upper and lower case mean the same.",
         example: "ada@example.com",
         except: Some(except),
         ..rule("EmailAddress", EMAIL_LEN_MAX, &pattern, |at, text| {
@@ -243,7 +243,7 @@ fn email_address() -> TextRule {
 
 fn link_url() -> TextRule {
     TextRule {
-        description: "The URL of a link for people. Its scheme is `https`, `http` or `mailto`.",
+        description: "The URL of a link. Its scheme is `https`, `http` or `mailto`.",
         example: "https://example.com/help",
         ..rule(
             "LinkUrl",
@@ -268,7 +268,7 @@ fn host_name() -> TextRule {
 fn mail_domain() -> TextRule {
     let pattern = "[a-z0-9]([a-z0-9.-]*[a-z0-9])?";
     TextRule {
-        description: "The domain of mail addresses, in lower case.",
+        description: "The domain of email addresses, in lower case.",
         example: "example.com",
         ..rule(
             "MailDomain",

@@ -89,7 +89,7 @@ pub struct EmailAddress(String);
 /// The text is no mail address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "must be a mail address such as ada@example.com, in ASCII, with at most {LOCAL_PART_LEN_MAX} characters before \
+    "must be an email address such as ada@example.com, in ASCII, with at most {LOCAL_PART_LEN_MAX} characters before \
      the @ and {EMAIL_LEN_MAX} in all"
 )]
 pub struct InvalidEmailAddress;

@@ -59,16 +59,10 @@ pub fn check(pointer: &str, headers: &WebhookHeaders) -> Result<(), Violation> {
                 .iter()
                 .any(|prefix| lower.starts_with(prefix))
         {
-            return refuse(
-                "reserved_header",
-                "cannot be set, because it frames, routes or signs the request",
-            );
+            return refuse("reserved_header", "is reserved and cannot be set");
         }
         if !names.insert(lower) {
-            return refuse(
-                "repeated_header",
-                "is there twice, in different letter case",
-            );
+            return refuse("repeated_header", "appears twice, in different letter case");
         }
         if value.is_empty()
             || value.trim() != value

@@ -96,7 +96,7 @@ pub enum StoredMessages {
 #[derive(Debug, thiserror::Error)]
 pub enum WriteCredentialError {
     /// Another of the tenant has the user name.
-    #[error("the user name is taken")]
+    #[error("the username is taken")]
     UsernameTaken,
     /// Another of the tenant accepts the certificate.
     #[error("the certificate {fingerprint} is taken")]

@@ -178,8 +178,8 @@ impl Entry {
     }
 }
 
-const SEVERAL: &str = "More connections were refused at that time than are listed one by one. \
-    Look at the others first: the causes are often the same.";
+const SEVERAL: &str = "Too many connections were refused at that time to list each one. Check the listed ones first: \
+ the cause is often the same.";
 
 fn is_over(since_ms: u64, time: Duration, now_ms: u64) -> bool {
     u128::from(now_ms.saturating_sub(since_ms)) >= time.as_millis()

@@ -175,7 +175,7 @@ pub(crate) fn message_in_query(query: &str) -> Result<NewMessage, MessageError> 
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
         match name {
-            "topic" => set(&mut topic, (name, value), "a text")?,
+            "topic" => set(&mut topic, (name, value), "a string")?,
             "qos" => set(&mut new.qos, (name, value), "0, 1 or 2")?,
             "retain" => set(&mut new.retain, (name, value), "true or false")?,
             "expiry_seconds" => set(
@@ -183,7 +183,7 @@ pub(crate) fn message_in_query(query: &str) -> Result<NewMessage, MessageError> 
                 (name, value),
                 "a whole number of seconds",
             )?,
-            "content_type" => set(&mut new.content_type, (name, value), "a text")?,
+            "content_type" => set(&mut new.content_type, (name, value), "a string")?,
             _ => {
                 let known = "topic, qos, retain, expiry_seconds and content_type";
                 return Err(invalid_parameter(format!(
@@ -212,7 +212,7 @@ fn set<T: FromStr>(
     match member.replace(value) {
         None => Ok(()),
         Some(_) => Err(invalid_parameter(format!(
-            "`{name}` is there more than once"
+            "`{name}` was sent more than once"
         ))),
     }
 }
@@ -231,7 +231,7 @@ fn single<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a [u
     match (values.next(), values.next()) {
         (first, None) => Ok(first.map(|value| value.as_bytes())),
         (_, Some(_)) => Err(malformed(format!(
-            "the header `{name}` is there more than once"
+            "the header `{name}` was sent more than once"
         ))),
     }
 }

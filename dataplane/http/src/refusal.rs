@@ -6,8 +6,8 @@ use tessera_tenancy::{MessageError, MessageErrorCode as Code};
 
 /// The one answer to every wrong login.
 pub(crate) fn unauthenticated() -> MessageError {
-    let detail = "the login is wrong or missing: send a device's user name and secret as `Authorization: Basic`, or its \
-        token as `Bearer`";
+    let detail = "missing or invalid credentials: send a device's username and secret as `Authorization: Basic`, or \
+     its token as `Bearer`";
     MessageError::new(Code::Unauthenticated, detail)
 }
 

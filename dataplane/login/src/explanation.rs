@@ -38,57 +38,58 @@ impl RefusedCause {
         let (who, word) = if is_plain(username) {
             (format!("`{username}`"), username)
         } else {
-            ("this user name".to_owned(), "NAME")
+            ("this username".to_owned(), "NAME")
         };
         match self {
-            Self::NotNamed(NotNamed::Disagreement) => "The device's server name is this tenant's, but its secret, its token \
-                or its `Host` header is not. Correct the server name or the login in the device."
+            Self::NotNamed(NotNamed::Disagreement) => "The device's server name belongs to this tenant, but its \
+             secret, token or `Host` header does not. Update the server \
+             name or the credentials on the device."
                 .into(),
             Self::NotNamed(NotNamed::Nothing) | Self::UnknownTenant => {
-                format!("{}. Let the device send the user name `{tenant}.NAME`.", capital(self))
+                format!("{}. Set the device's username to `{tenant}.NAME`.", capital(self))
             }
             Self::UnknownUser if username.is_empty() => format!(
-                "The device sent no user name. Let it send that of a credential: `{tenant}.NAME`."
+                "The device sent no username. Set it to a credential's username: `{tenant}.NAME`."
             ),
             Self::UnknownUser => format!(
-                "There is no credential for {who}. Correct the user name in the device, or create the credential with \
+                "There is no credential for {who}. Check the username on the device, or create the credential with \
                  `tessera credential create {tenant} {word}`."
             ),
             Self::WrongSecret => format!(
-                "The password is wrong: it is none of the valid secrets of {who}. Perhaps a rotation has replaced \
-                 it. Create a new one with `tessera credential rotate {tenant} {word}`, and store it in the device."
+                "Wrong password for {who}. The secret may have been rotated or revoked. Create a new one with \
+                 `tessera credential rotate {tenant} {word}`, and store it on the device."
             ),
             Self::WrongPassword => format!(
-                "The password is wrong: it is not that of {who}. Correct it in the device."
+                "Wrong password for {who}. Update it on the device."
             ),
             Self::Token(error) => format!(
-                "The token is not accepted: {error}. Compare it with the tenant's token issuers, and have a new one made."
+                "The token was rejected: {error}. Check the tenant's token issuers, and issue a new token."
             ),
             Self::Scram(error) => format!(
-                "The device did not prove that it knows the secret of {who}: {error}. Create a new one with \
-                 `tessera credential rotate {tenant} {word}`, and store it in the device."
+                "SCRAM authentication failed for {who}: {error}. Create a new secret with `tessera credential rotate \
+                 {tenant} {word}`, and store it on the device."
             ),
-            Self::NoKeys => "The token could not be checked: the address of its issuer's keys does not answer, or not \
-                with a key set. Correct the address of the token issuer, or its server."
+            Self::NoKeys => "The token could not be checked: its issuer's JWKS URL did not return a key set. Check \
+             the URL and its server."
                 .into(),
             Self::Certificate(error @ CertificateError::Issuer) => format!(
-                "The certificate is not accepted: {error}. Let the device send its intermediate certificates after its own, \
-                 or register the authority that has issued it."
+                "The certificate was rejected: {error}. Configure the device to send its intermediate certificates \
+                 after its own, or register the authority that issued it."
             ),
             Self::Certificate(error) => format!(
-                "The certificate is not accepted: {error}. Compare it with the tenant's certificate authorities, and have \
-                 a new one made."
+                "The certificate was rejected: {error}. Check the tenant's certificate authorities, and issue a new \
+                 certificate."
             ),
             Self::WebhookRefused => format!(
-                "There is no credential for {who}, and the tenant's login webhook refused the device. Look there why, or \
-                 create a credential with `tessera credential create {tenant} {word}`."
+                "There is no credential for {who}, and the tenant's login webhook refused the device. Check the \
+                 webhook's logs, or create a credential with `tessera credential create {tenant} {word}`."
             ),
             Self::WebhookFailed(error) => format!(
-                "There is no credential for {who}, and the tenant's login webhook could not be asked: {error}. Repair the web \
-                 service, or correct its address."
+                "There is no credential for {who}, and the tenant's login webhook failed: {error}. Check the \
+                 webhook's URL and its server."
             ),
             Self::OtherUsername | Self::OtherClientId => {
-                format!("{}. Correct it in the device.", capital(self))
+                format!("{}. Update it on the device.", capital(self))
             }
             Self::NothingShown => format!(
                 "The device sent no password, and no certificate that the tenant accepts. Store a secret in the device: \
@@ -99,15 +100,15 @@ impl RefusedCause {
                 "The tenant is suspended. Devices can connect after `tessera tenant resume {tenant}`."
             ),
             Self::ConnectDenied =>
-                "A policy denies the action `connect`: that of the device's login or token, or that of a credential with \
-                 the same user name. Remove that statement if the device should connect."
+                "A policy denies the action `connect`. Check the policy of the device's login or token, and of any \
+                 credential with the same username. Remove that statement to let the device connect."
                 .into(),
-            Self::Busy => "Too many devices logged in at the same time, so this password was not checked. Nothing is \
-                wrong with it: the device gets in when it tries again."
+            Self::Busy => "Too many devices logged in at the same time, so this password was not checked. The device \
+             can try again."
                 .into(),
-            Self::TooManyFailures => "Too many wrong passwords came from this address, for this user name or for many of \
-                the tenant's, so no more are checked for a while. Correct the devices with a wrong password first; the \
-                others get in when they try again."
+            Self::TooManyFailures => "Logins from this IP address are temporarily blocked after too many wrong \
+             passwords, for this username or across the tenant. Fix the devices with a wrong \
+             password first; the others can then reconnect."
                 .into(),
         }
     }

@@ -50,11 +50,11 @@ pub enum RefusedCause {
     Certificate(#[from] CertificateError),
     /// The user name in CONNECT is not that of the SCRAM message, or names another tenant than the token or certificate.
     #[error(
-        "the user name begins with another tenant, or differs from the one in the device's SCRAM message: send the device's own, or none"
+        "the username begins with another tenant, or differs from the one in the device's SCRAM message: send the device's own, or none"
     )]
     OtherUsername,
     /// The client identifier is not that of the token.
-    #[error("the client identifier differs from the one in the device's token")]
+    #[error("the client ID differs from the one in the device's token")]
     OtherClientId,
     /// The tenant's web service has decided.
     #[error("the tenant's login webhook refused the device")]
@@ -87,13 +87,13 @@ pub type Answer = DisclosedCause;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DisclosedCause {
     /// Something that it showed is wrong, or missing.
-    #[error("user name and password name no credential")]
+    #[error("invalid username or password")]
     NotAuthorized,
     /// It has shown a right secret.
     #[error("the tenant is suspended")]
     Suspended,
     /// It has shown a right secret.
-    #[error("the credential's policy does not allow to connect")]
+    #[error("the credential's policy does not allow connecting")]
     ConnectDenied,
     /// It should try again later.
     #[error("too many logins are waiting; try again later")]

@@ -31,10 +31,10 @@ pub struct Named<'t, 'u> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotNamed {
     /// Nothing names one.
-    #[error("nothing names the device's tenant")]
+    #[error("the device did not identify its tenant")]
     Nothing,
     /// Different ones are named.
-    #[error("what the device shows belongs to different tenants")]
+    #[error("the device's credentials belong to different tenants")]
     Disagreement,
 }
 

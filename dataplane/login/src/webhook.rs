@@ -146,7 +146,7 @@ impl Webhooks {
                 Err(RefusedCause::TooManyFailures)
             } else if is_over(&self.unclear_answers) {
                 Err(RefusedCause::WebhookFailed(
-                    "it failed too often for this address, and is asked again later".into(),
+                    "it failed too often for this IP address, and will be retried later".into(),
                 ))
             } else {
                 self.ask(request, (id, webhook), &body).await
@@ -197,7 +197,7 @@ impl Webhooks {
         let asked = service.health.lock().ask(login, Instant::now());
         asked.map_err(|rest| {
             RefusedCause::WebhookFailed(format!(
-                "it failed several times, and is asked again in {} s",
+                "it failed several times, and will be retried in {} s",
                 rest.as_secs() + 1
             ))
         })?;

@@ -47,16 +47,16 @@ pub struct DeviceCertificate {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CertificateError {
     /// The device showed none.
-    #[error("the device showed no certificate")]
+    #[error("the device presented no certificate")]
     Missing,
     /// Over [`CHAIN_LEN_MAX`].
-    #[error("the device showed {count} certificates; at most {CHAIN_LEN_MAX} are allowed")]
+    #[error("the device presented {count} certificates; at most {CHAIN_LEN_MAX} are allowed")]
     Count {
         /// How many there are.
         count: usize,
     },
     /// It cannot be read.
-    #[error("the certificate is no valid X.509 certificate")]
+    #[error("the certificate is not a valid X.509 certificate")]
     Form,
     /// An intermediate certificate has no extensions, so nothing says that it may issue others.
     #[error(
@@ -92,10 +92,10 @@ pub enum CertificateError {
     #[error("the certificate's extended key usage does not include client authentication")]
     Usage,
     /// It is an authority's.
-    #[error("the certificate is an authority's (CA), not a device's")]
+    #[error("the certificate is a CA certificate, not a device certificate")]
     IsAuthority,
     /// The part that is to be the user name is missing, is there more than once, or cannot be one.
-    #[error("the certificate's {part} must be the device's user name: {fault}")]
+    #[error("the certificate's {part} must be the device's username: {fault}")]
     Username {
         /// Which part.
         part: &'static str,
@@ -117,7 +117,7 @@ pub enum InvalidPem {
     #[error("the text {0}")]
     Pem(#[from] PemError),
     /// Its Base64 holds something else.
-    #[error("the certificate is no valid X.509 certificate")]
+    #[error("the certificate is not a valid X.509 certificate")]
     Form,
     /// It is unclear which certificate is meant.
     #[error("the text has {0} certificates that are not one chain; send one of them")]

@@ -38,7 +38,7 @@ pub const LEEWAY_SECONDS: u64 = 30;
 pub enum InvalidKeys {
     /// No JSON Web Key Set.
     #[error(
-        "the keys are no JSON Web Key Set (RFC 7517): {{\"keys\":[…]}}, at most {KEY_SET_BYTES_MAX} bytes"
+        "the keys are not a JSON Web Key Set (RFC 7517): {{\"keys\":[…]}}, at most {KEY_SET_BYTES_MAX} bytes"
     )]
     Form,
     /// No key can be used.
@@ -64,16 +64,16 @@ pub enum KeyFault {
     #[error("the set is empty")]
     Missing,
     /// A kind that is not supported, or wrong parameters.
-    #[error("it is no RSA, P-256, P-384, Ed25519 or shared key")]
+    #[error("it is not an RSA, P-256, P-384, Ed25519 or shared key")]
     Kind,
     /// The issuer allows no algorithm that works with the key.
-    #[error("it fits none of the issuer's algorithms")]
+    #[error("it matches none of the issuer's algorithms")]
     Algorithm,
     /// It has another use than signatures.
     #[error("its `use` is not `sig`")]
     Use,
     /// Shared keys from an address: everybody could read them.
-    #[error("a shared key (`oct`) must be entered, not read from an address")]
+    #[error("a shared key (`oct`) must be entered directly, not fetched from a URL")]
     Shared,
     /// Under [`SHARED_KEY_LEN_MIN`].
     #[error("a shared key must have at least {SHARED_KEY_LEN_MIN} bytes")]
@@ -85,7 +85,7 @@ pub enum KeyFault {
 pub enum TokenError {
     /// Not three parts, or one of them cannot be read.
     #[error(
-        "the password is no token: a JWT has three parts in Base64 URL form and at most {TOKEN_LEN_MAX} characters"
+        "the password is not a token: a JWT has three parts in Base64 URL form and at most {TOKEN_LEN_MAX} characters"
     )]
     Form,
     /// A claim that is there twice.
@@ -95,13 +95,13 @@ pub enum TokenError {
     #[error("the token's header has `crit`, which is not supported")]
     Extension,
     /// `alg` is none of the issuer's.
-    #[error("the token's algorithm (`alg`) is none of those that its issuer may use")]
+    #[error("the token's algorithm (`alg`) is not allowed for its issuer")]
     Algorithm,
     /// No key with the `kid` fits the algorithm.
     #[error("the issuer has no key for the token's `alg` and `kid`")]
     UnknownKey,
     /// Signed with another key, or changed.
-    #[error("the token's signature does not fit the issuer's keys")]
+    #[error("the token's signature does not match the issuer's keys")]
     Signature,
     /// `exp` is over.
     #[error("the token expired at {at} (Unix time); now it is {now}")]
@@ -120,12 +120,10 @@ pub enum TokenError {
         now: u64,
     },
     /// `iss` is another.
-    #[error("the token's `iss` is not the issuer's")]
+    #[error("the token's `iss` does not match the issuer")]
     Issuer,
     /// `aud` does not name the expected audience.
-    #[error(
-        "the token's `aud` does not name the audience that the issuer's configuration asks for"
-    )]
+    #[error("the token's `aud` does not include the issuer's configured audience")]
     Audience,
     /// `aud` names somebody else, and the issuer has no audience.
     #[error(
@@ -242,9 +240,9 @@ impl TokenVerifier {
     fn username(&self, claims: &Claims) -> Result<DeviceUsername, TokenError> {
         let claim = &self.issuer.username_claim;
         let text = claims.text(claim);
-        let text = text.ok_or_else(|| wrong(claim, "a text: the device's user name"))?;
+        let text = text.ok_or_else(|| wrong(claim, "a string: the device's username"))?;
         text.parse()
-            .map_err(|error| wrong(claim, &format!("a valid user name: it {error}")))
+            .map_err(|error| wrong(claim, &format!("a valid username: it {error}")))
     }
 
     fn client_id(&self, claims: &Claims) -> Result<Option<String>, TokenError> {
@@ -254,7 +252,7 @@ impl TokenVerifier {
         let text = claims.text(claim).filter(|text| !text.is_empty());
         match text {
             Some(text) => Ok(Some(text.to_owned())),
-            None => Err(wrong(claim, "a text: the device's client identifier")),
+            None => Err(wrong(claim, "a string: the device's client ID")),
         }
     }
 

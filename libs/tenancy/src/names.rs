@@ -18,7 +18,7 @@ pub enum NameError {
         max: usize,
     },
     /// A character that the name may not hold.
-    #[error("may not hold {found:?} at position {at}; allowed: {allowed}")]
+    #[error("must not contain {found:?} at position {at}; allowed: {allowed}")]
     Character {
         /// The first such character.
         found: char,

@@ -119,7 +119,7 @@ impl Verdict {
 pub enum PolicyError {
     /// Over [`Statements::COUNT_MAX`].
     #[error(
-        "a policy has at most {} statements, not {count}",
+        "a policy can have at most {} statements, not {count}",
         Statements::COUNT_MAX
     )]
     Count {
@@ -128,7 +128,7 @@ pub enum PolicyError {
     },
     /// Over [`Statements::JSON_BYTES_MAX`].
     #[error(
-        "the statements have at most {} bytes of JSON, not {bytes}",
+        "the statements can have at most {} bytes of JSON, not {bytes}",
         Statements::JSON_BYTES_MAX
     )]
     Size {
@@ -136,20 +136,20 @@ pub enum PolicyError {
         bytes: usize,
     },
     /// A statement is about nothing.
-    #[error("a statement names at least one action")]
+    #[error("a statement needs at least one action")]
     NoAction {
         /// Which one.
         statement: usize,
     },
     /// `connect` beside topics or another action.
-    #[error("a statement about `connect` has no topics and no other action")]
+    #[error("a `connect` statement cannot have topics or other actions")]
     ConnectAlone {
         /// Which one.
         statement: usize,
     },
     /// None, or over [`Statements::TOPICS_MAX`].
     #[error(
-        "a statement names 1 to {} topics, not {count}",
+        "a statement needs 1 to {} topics, not {count}",
         Statements::TOPICS_MAX
     )]
     TopicCount {

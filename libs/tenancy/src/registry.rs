@@ -44,28 +44,28 @@ pub struct SettingRow {
 }
 
 settings! {
-    /// Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
-    /// (`$oshare`) is always sticky.
+    /// How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+    /// (`$oshare`) are always sticky.
     shared_subscription_strategy: SharedSubscriptionStrategy, if_unset: RoundRobin, values: {
-        /// Any of them, each as likely.
+        /// A random member.
         Random = "random",
-        /// One after the other.
+        /// Each member in turn.
         RoundRobin = "round_robin",
-        /// By publisher: all that one client publishes goes to the same member, in its order.
+        /// All messages from one publisher go to the same member, in order.
         Sticky = "sticky",
     }
 
-    /// What gives way when the queue of a persistent session is full.
+    /// What happens when the queue of a persistent session is full.
     queue_overflow: QueueOverflow, if_unset: DropOldest, values: {
         /// The oldest messages are dropped.
         DropOldest = "drop_oldest",
         /// The new message is dropped.
         DropNewest = "drop_newest",
-        /// Nothing is dropped: publishers at QoS 1 or 2 are refused (MQTT 5: 0x97; version 3: closed) and may try
+        /// Nothing is dropped: publishers at QoS 1 or 2 are refused (MQTT 5: 0x97; MQTT 3: closed) and may try
         /// again.
         RefusePublisher = "refuse_publisher",
     }
-    /// The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01).
+    /// The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01).
     protocol_versions: ProtocolVersions, if_unset: All, values: {
         /// 3.1, 3.1.1 and 5.
         All = "all",
@@ -76,8 +76,8 @@ settings! {
         /// 5.
         Only5 = "only_5",
     }
-    /// The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
-    /// (version 3: it is acknowledged and dropped).
+    /// The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B
+    /// (MQTT 3: it is acknowledged and dropped).
     maximum_qos: MaximumQos, if_unset: ExactlyOnce, values: {
         /// QoS 0.
         AtMostOnce = "0",
@@ -86,43 +86,44 @@ settings! {
         /// QoS 2.
         ExactlyOnce = "2",
     }
-    /// Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+    /// Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
     /// acknowledged and dropped).
     retain_available: RetainAvailable, if_unset: Yes, values: {
-        /// They may.
+        /// Allowed.
         Yes = "yes",
-        /// They may not.
+        /// Not allowed.
         No = "no",
     }
-    /// Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80).
+    /// Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80).
     wildcard_subscriptions_available: WildcardSubscriptionsAvailable, if_unset: Yes, values: {
-        /// They may.
+        /// Allowed.
         Yes = "yes",
-        /// They may not.
+        /// Not allowed.
         No = "no",
     }
-    /// Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80).
+    /// Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80).
     shared_subscriptions_available: SharedSubscriptionsAvailable, if_unset: Yes, values: {
-        /// They may.
+        /// Allowed.
         Yes = "yes",
-        /// They may not.
+        /// Not allowed.
         No = "no",
     }
-    /// Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1.
+    /// Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1.
     subscription_ids_available: SubscriptionIdsAvailable, if_unset: Yes, values: {
-        /// They may.
+        /// Allowed.
         Yes = "yes",
-        /// They may not.
+        /// Not allowed.
         No = "no",
     }
-    /// Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full.
+    /// Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk space.
     over_rate: OverRate, if_unset: Refuse, for_new_tenant: Wait, values: {
         /// A CONNECT is refused. After a second, QoS 1 and 2 of MQTT 5 are refused, and QoS 0 is dropped.
         Refuse = "refuse",
         /// Messages and CONNECTs wait, because most clients never repeat what was refused.
         Wait = "wait",
     }
-    /// Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02).
+    /// Which authentication methods can take over a session with the same username. Others get CONNACK 0x85
+    /// (MQTT 3: 0x02).
     session_handover: SessionHandover, if_unset: CredentialsAndAuthorities, values: {
         /// None: only the credential, issuer, authority or login webhook that began a session.
         SameLogin = "same_login",
@@ -131,23 +132,23 @@ settings! {
         /// Also token issuers and login webhooks. Choose it only if their users cannot pick the names of others.
         AllLogins = "all_logins",
     }
-    /// What happens to a subscription of which the policy allows only some topics. A shared one is always refused.
+    /// What happens when a policy allows only some of a subscription's topics. Such a shared subscription is always
+    /// refused.
     wide_subscriptions: WideSubscriptions, if_unset: Refuse, values: {
-        /// It gets SUBACK 0x87 (version 3: 0x80).
+        /// It gets SUBACK 0x87 (MQTT 3: 0x80).
         Refuse = "refuse",
         /// It is granted, and gets only the messages that the policy allows, as in mosquitto.
         Filter = "filter",
     }
-    /// Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
-    /// level 4.
+    /// Records when clients connect and disconnect, and when each was last seen.
     event_log: EventLog, if_unset: Off, values: {
         /// Events go only to webhooks, from memory. Switching the log off removes it.
         Off = "off",
         /// Events of later connections are stored, and also published below `$SYS/events/`.
         On = "on",
     }
-    /// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
-    /// and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+    /// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size
+    /// and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
     max_inflight: MaxInflight, if_unset: Auto, values: {
         /// Up to 8,192 small messages, or 8 MiB.
         Auto = "auto",

@@ -62,7 +62,7 @@ pub enum SecretError {
     #[error("not of the form prefix_keyid_secret")]
     Form,
     /// The checksum at the end does not fit: a typing error.
-    #[error("the checksum does not fit, a character is wrong or missing")]
+    #[error("the checksum does not match: a character is wrong or missing")]
     Check,
 }
 

@@ -128,7 +128,7 @@ async fn lock(tx: &mut Tx, code: &UserCode) -> Result<BrowserSignIn, ApiError> {
 
 fn unknown_code() -> ApiError {
     let detail = format!(
-        "no sign-in waits with this code; a code looks like {EXAMPLE}, works once and lasts ten minutes"
+        "this code is invalid or has expired; a code looks like {EXAMPLE}, works once and is valid for ten minutes"
     );
     ApiError::new(ErrorCode::NotFound, detail)
 }

@@ -112,6 +112,7 @@ async fn subscriptions(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
+        | NodeResponse::Backlog(_)
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
@@ -137,7 +138,8 @@ async fn change(
     }
     let client = find_client(&read.app, tenant, &client_id).await?;
     let offline = || {
-        let detail = "only a connected client can change its subscriptions, and it is offline";
+        let detail =
+            "the client is offline; subscriptions can only be changed while it is connected";
         ApiError::new(ErrorCode::ClientOffline, detail)
     };
     let node = client.node.ok_or_else(offline)?;
@@ -160,7 +162,7 @@ async fn change(
     {
         NodeResponse::Absent => Err(offline()),
         NodeResponse::Refused { reason } => {
-            let detail = format!("MQTT refuses it with {reason}");
+            let detail = format!("the broker refused the request: {reason}");
             Err(ApiError::new(ErrorCode::SubscriptionRefused, detail))
         }
         NodeResponse::Done
@@ -170,6 +172,7 @@ async fn change(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
+        | NodeResponse::Backlog(_)
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -117,7 +117,7 @@ async fn connected_among(
     let missing = collected.nodes_missing;
     if missing > 0 {
         let detail =
-            format!("{missing} live nodes have not answered, so it is not known who is online");
+            format!("online status is unavailable, because {missing} live nodes have not answered");
         return Err(ApiError::new(ErrorCode::NodesUnavailable, detail));
     }
     let responses = collected.responses.into_iter();

@@ -128,9 +128,7 @@ async fn read_new(
 /// Refuses a user name while a node could not read it.
 pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(), ApiError> {
     if username.needs_upgraded_nodes() {
-        app.require_upgraded_nodes(
-            "a user name that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`",
-        )?;
+        app.require_upgraded_nodes("a username that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`")?;
     }
     Ok(())
 }

@@ -48,10 +48,11 @@ async fn request_email_change(
     let (given, app) = (body.value, write.app.clone());
     let email = check_email("/email", &given.email)?;
     if email == me.user.email {
-        return Err(Violation::new("/email", "unchanged", "is your address already").into());
+        return Err(Violation::new("/email", "unchanged", "is already your email address").into());
     }
     if !app.mailer.is_on() {
-        let detail = "this installation sends no mail, so it cannot confirm a new address";
+        let detail =
+            "email is not configured on this installation, so a new address cannot be confirmed";
         return Err(ApiError::new(ErrorCode::MailNeeded, detail));
     }
     require_password(&app, address, &me, given.current_password.as_ref()).await?;
@@ -82,7 +83,7 @@ pub(super) async fn apply(
     email: &EmailAddress,
 ) -> Result<(), ApiError> {
     if tx.user_by_email(email).await?.is_some() {
-        let detail = "another account has this address by now";
+        let detail = "another account already uses this email address";
         return Err(ApiError::new(ErrorCode::EmailTaken, detail));
     }
     tx.delete_links_to(&user.email).await?;
@@ -115,8 +116,9 @@ async fn count_mail(
     ] {
         if let Err(left) = tx.count_attempt(kind, subject, EMAIL_CHANGE_MAILS).await? {
             let most = EMAIL_CHANGE_MAILS.count;
-            let detail =
-                format!("an account or a mailbox gets at most {most} such mails in an hour");
+            let detail = format!(
+                "at most {most} confirmation emails per hour can be sent for an account or an address"
+            );
             return Err(ApiError::rate_limited(detail, left));
         }
     }
@@ -149,7 +151,7 @@ async fn mail_link(
     ))
     .paragraph("If you did not make this request, you can ignore this email.");
     let mail = if is_taken {
-        mail.paragraph("This address has an account already, so nothing was changed.")
+        mail.paragraph("This address already has an account, so nothing was changed.")
             .button("Sign in", format!("{url}/console/login"))
     } else {
         links::add_to_mail(mail, "Confirm email address", url, &link)

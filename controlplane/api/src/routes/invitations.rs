@@ -291,7 +291,7 @@ impl Inviter {
             Some(row) => withdraw(tx, &self.caller, row).await?,
             None if is_full => {
                 let detail =
-                    format!("{INVITATIONS_MAX} invitations are open already; withdraw one first");
+                    format!("{INVITATIONS_MAX} invitations are already pending; revoke one first");
                 return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
             }
             None => {}
@@ -316,7 +316,7 @@ impl Inviter {
         counted.map_err(|left| {
             ApiError::rate_limited(
                 format!(
-                    "{} invitations were mailed in the last 24 hours",
+                    "{} invitations were sent in the last 24 hours",
                     INVITATION_MAILS.count
                 ),
                 left,
@@ -332,7 +332,7 @@ impl Inviter {
         let subject = format!("Invitation to {into} on {product}");
         let mail = Mail::new(self.email.as_str(), subject)
             .paragraph(format!(
-                "{inviter} invites you to {into} on {product}, with the role {role}."
+                "{inviter} has invited you to join {into} on {product}, with the role {role}."
             ))
             .paragraph("If you already have an account, use its password.");
         let mail = links::add_to_mail(mail, "Accept invitation", public_url, link);

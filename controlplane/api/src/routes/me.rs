@@ -169,7 +169,7 @@ async fn hash_if_current_is_right(
     })?;
     match passwords::check(app, address, &user.email, current).await? {
         Some(_) => passwords::hash(app, address, new).await,
-        None => Err(refused("wrong_password", "is wrong").into()),
+        None => Err(refused("wrong_password", "is incorrect").into()),
     }
 }
 

@@ -129,7 +129,7 @@ async fn finish_oidc_sign_in(
     let provider = count_and_find(&visitor, &pending.provider).await?;
     let provider = provider.filter(|provider| provider.revision == pending.provider_revision);
     let provider = provider
-        .ok_or_else(|| begin_again("the operator has changed this identity provider meanwhile"))?
+        .ok_or_else(|| begin_again("the identity provider was changed during sign-in"))?
         .settings;
     let identifying = async {
         let discovered = visitor.app.oidc.discover(&provider).await?;
@@ -149,7 +149,7 @@ async fn finish_oidc_sign_in(
     let signed_in = signed_in_to_account(&visitor).await?;
     if signed_in.as_ref().map(|signed_in| signed_in.user.id) != pending.joining {
         return Err(begin_again(
-            "a user has signed in or out in this browser meanwhile",
+            "a user signed in or out in this browser in the meantime",
         ));
     }
     let challenge = Challenge::new(&pending, &person);
@@ -177,11 +177,12 @@ fn pending_sign_in(visitor: &Visitor, given: &OidcFinish) -> Result<PendingSignI
     let cookie = visitor.cookie(COOKIE);
     let pending =
         cookie.and_then(|cookie| PendingSignIn::open(&visitor.app.server_key, cookie, unix_now()));
-    let pending = pending
-        .ok_or_else(|| begin_again("this browser has begun no sign-in in the last ten minutes"))?;
+    let pending = pending.ok_or_else(|| {
+        begin_again("no sign-in was started in this browser in the last ten minutes")
+    })?;
     if given.state != pending.state || given.provider != pending.provider.as_str() {
         return Err(begin_again(
-            "`state` and `provider` are not those of the sign-in that this browser has begun",
+            "`state` and `provider` do not match the sign-in that was started in this browser",
         ));
     }
     Ok(pending)
@@ -202,7 +203,7 @@ async fn count_and_find(
                     REQUESTS_PER_ADDRESS,
                 )
                 .await?;
-            let detail = "your network address has begun too many sign-ins".to_owned();
+            let detail = "too many sign-in attempts from your IP address".to_owned();
             counted.map_err(|retry_after| ApiError::rate_limited(detail, retry_after))?;
             Ok(tx.identity_provider(&name).await?)
         })
@@ -220,7 +221,7 @@ async fn signed_in_to_account(visitor: &Visitor) -> Result<Option<SignedIn>, Api
 }
 
 fn begin_again(cause: &str) -> ApiError {
-    ApiError::unauthenticated(format!("{cause}; begin again"))
+    ApiError::unauthenticated(format!("{cause}; start again"))
 }
 
 fn offered(row: ProviderRow) -> OfferedProvider {

@@ -100,7 +100,7 @@ async fn asked(
             )
         }
         (Some(_), Some(_)) => {
-            let detail = "stands in place of `credential`: give one of the two";
+            let detail = "cannot be combined with `credential`";
             return Err(Violation::new("/username", "one_of_two", detail).into());
         }
     };

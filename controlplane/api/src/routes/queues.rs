@@ -4,8 +4,8 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{DroppedMessages, ErrorCode, Page, QueuedMessage};
 use tessera_domain::Scope;
+use tessera_tenancy::NodeRequestKind;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
-use tessera_tenancy::{ClusterLevel, NodeRequestKind};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::audit::Audit;
@@ -110,10 +110,9 @@ async fn drop_queued_messages(
 
 fn refusal(response: &StoredResponse, client_id: &str) -> ApiError {
     match response {
-        StoredResponse::NoSession => ApiError::no_such("stored session", client_id),
+        StoredResponse::NoSession => ApiError::no_such("persistent session", client_id),
         StoredResponse::UpgradeNeeded => {
-            let level = ClusterLevel::DROP_QUEUED.0;
-            let detail = format!("dropping queued messages needs a cluster of level {level}");
+            let detail = "dropping queued messages is not available until the cluster is upgraded";
             ApiError::new(ErrorCode::UpgradeNeeded, detail)
         }
         StoredResponse::Retained { .. }

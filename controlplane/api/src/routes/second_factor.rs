@@ -102,7 +102,7 @@ async fn enable_second_factor(
                 let mut user = lock_without_factor(tx, &me).await?;
                 let setup = tx.second_factor(user.id).await?;
                 if setup.is_none_or(|setup| setup.setup_session != me.session) {
-                    let detail = "this session has no setup of a second factor; begin one first";
+                    let detail = "two-factor setup was not started in this session; start it first";
                     return Err(ApiError::new(ErrorCode::NotFound, detail));
                 }
                 guess.accept(tx, &app, user.id).await?;
@@ -192,7 +192,7 @@ async fn lock_with_factor(tx: &mut Tx, me: &SignedIn) -> Result<UserRow, ApiErro
 async fn lock_without_factor(tx: &mut Tx, me: &SignedIn) -> Result<UserRow, ApiError> {
     let user = lock_account(tx, me).await?;
     if user.has_second_factor {
-        let detail = "this account has a second factor already";
+        let detail = "two-factor authentication is already enabled";
         return Err(ApiError::new(ErrorCode::SecondFactorEnabled, detail));
     }
     Ok(user)

@@ -106,7 +106,7 @@ async fn mail_link(
     let (app, url) = (&visitor.app, &visitor.public_url);
     let rules = admit(tx, &email).await?;
     if !app.mailer.is_on() {
-        let detail = "this installation sends no mail; sign up through an identity provider";
+        let detail = "email sign-up is not available; sign up through an identity provider";
         return Err(ApiError::new(ErrorCode::SignUpClosed, detail));
     }
     count_for_address(tx, visitor).await?;
@@ -140,8 +140,8 @@ async fn mail_link(
             .paragraph("If you did not make this request, you can ignore this email.")
     };
     let mail = if must_sign_in {
-        begin(format!("You have an account already on {product}"))
-            .paragraph("You have an account already. Sign in, or reset your password.")
+        begin(format!("You already have an account on {product}"))
+            .paragraph("You already have an account. Sign in, or reset your password.")
             .button("Sign in", format!("{url}/console/login"))
             .keep_for(link.row.purpose.lifetime())
     } else {

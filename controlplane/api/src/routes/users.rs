@@ -248,7 +248,7 @@ async fn create_account_link(
 /// Refuses a caller who may not give or take this role of the platform: nobody gives more than they have, or for longer.
 pub(super) fn require_authority_over(caller: &Caller, role: Role) -> Result<(), ApiError> {
     caller.require_platform_scopes(role.scopes())?;
-    let detail = "this API key expires, and a user does not: it cannot manage users with a role of the platform";
+    let detail = "an API key with an expiry cannot manage users with a platform role";
     match caller.expires_at {
         Some(_) => Err(ApiError::new(ErrorCode::Forbidden, detail)),
         None => Ok(()),
@@ -265,7 +265,7 @@ pub(super) async fn lock_and_check_caller(tx: &mut Tx, caller: &Caller) -> Resul
     let own = tx.user(id).await?.filter(|own| !own.is_blocked);
     let role = own.and_then(|own| own.platform_role);
     if role.is_none_or(|role| !role.scopes().contains(Scope::UsersWrite)) {
-        let detail = "your role of the platform has just changed";
+        let detail = "your platform role has just changed";
         return Err(ApiError::new(ErrorCode::Forbidden, detail));
     }
     Ok(())

@@ -197,7 +197,7 @@ async fn nothing_waits_for_a_node_that_was_removed() {
         .refused(503, "nodes_unavailable")
         .await;
     assert!(
-        clients.text.contains("none of 0 live nodes"),
+        clients.text.contains("(0 nodes online)"),
         "{}",
         clients.text
     );

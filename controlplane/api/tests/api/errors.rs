@@ -19,14 +19,14 @@ async fn all_wrong_fields_are_named_at_once() {
             "/v1/tenants",
             json!({"slug": "Bad Name", "plan": "free"}),
             &["/slug"],
-            "slug: must not have 'B' as character 1; allowed: a-z",
+            "slug: must not contain 'B' at position 1; allowed: a-z",
         ),
         (
             "/v1/tenants",
             json!({"slug": "acme", "plan": 5, "color": "red"}),
             &["/color", "/plan"],
-            "color: is not a field here; the fields are: deletion_protection, labels, organization, plan, slug, spread; \
-             plan: must be a text in quotation marks; is 5",
+            "color: is not a known field; the fields are: deletion_protection, labels, organization, plan, slug, spread; \
+             plan: must be a string; is 5",
         ),
         (
             "/v1/tenants",
@@ -39,7 +39,7 @@ async fn all_wrong_fields_are_named_at_once() {
             json!({"name": "", "role": "admin"}),
             &["/name", "/role"],
             "name: must not be empty; role: must be one of platform-admin, platform-viewer, \
-             tenant-admin, tenant-viewer; is the text \"admin\"",
+             tenant-admin, tenant-viewer; is the string \"admin\"",
         ),
     ] {
         let refused = rig

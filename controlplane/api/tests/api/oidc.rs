@@ -124,7 +124,7 @@ async fn check_joining_an_account(setup: &Setup) {
     remove().refused(404, "not_found").await;
     refused(
         setup.sign_in("sso", "unverified", "").await,
-        "no verified mail address",
+        "did not return a verified email address",
     )
     .await;
     let log = rig
@@ -146,7 +146,7 @@ async fn every_fault_of_a_sign_in_is_refused() {
         ("other-issuer", "`iss`"),
         ("other-audience", "`aud`"),
         ("expired", "expired"),
-        ("unverified", "no verified mail address"),
+        ("unverified", "did not return a verified email address"),
     ] {
         refused(setup.sign_in("sso", account, "").await, cause).await;
     }
@@ -171,8 +171,8 @@ async fn every_fault_of_a_sign_in_is_refused() {
     let bob = rig.user("bob@example.com").await;
     let other_browser = setup.visit(setup.begin("sso", "").await, "eve").await;
     for (cookies, cause) in [
-        (String::new(), "has begun no sign-in"),
-        (back.cookies.replace('=', "=AAAA"), "has begun no sign-in"),
+        (String::new(), "no sign-in was started"),
+        (back.cookies.replace('=', "=AAAA"), "no sign-in was started"),
         (other_browser.cookies.clone(), "`state`"),
     ] {
         let url = back.url.clone();
@@ -185,7 +185,7 @@ async fn every_fault_of_a_sign_in_is_refused() {
         .parameter("code");
     refused(
         setup.finish(&other_browser.clone().with("code", &stolen)),
-        "refuses the code",
+        "rejected the code",
     )
     .await;
     let mut signed_in_meanwhile = other_browser;
@@ -195,7 +195,7 @@ async fn every_fault_of_a_sign_in_is_refused() {
     assert_eq!(users["data"].as_array().unwrap().len(), 1, "{users}");
 
     setup.finish(&back).expect(200).await;
-    refused(setup.finish(&back), "refuses the code").await;
+    refused(setup.finish(&back), "rejected the code").await;
 
     let before_change = setup.visit(setup.begin("sso", "").await, "ada").await;
     setup
@@ -204,16 +204,16 @@ async fn every_fault_of_a_sign_in_is_refused() {
         .await;
     refused(
         setup.finish(&before_change),
-        "changed this identity provider",
+        "identity provider was changed",
     )
     .await;
-    refused(setup.sign_in("sso", "ada", "").await, "cannot be used").await;
+    refused(setup.sign_in("sso", "ada", "").await, "is unavailable").await;
     let begin = |provider: &str| rig.visit("/v1/login/oidc", &json!({"provider": provider}));
     setup
         .put("sso", &json!({"issuer": format!("{}/", setup.issuer)}))
         .expect(200)
         .await;
-    refused(begin("sso"), "cannot be used").await;
+    refused(begin("sso"), "is unavailable").await;
     begin("unknown").refused(404, "not_found").await;
 }
 
@@ -395,7 +395,7 @@ async fn a_provider_is_reached_through_the_proxy_unless_it_is_in_an_allowed_netw
         .visit("/v1/login/oidc", &json!({"provider": "far"}));
     let refused = begin.send().await;
     assert!(
-        refused.text.contains("cannot be used now"),
+        refused.text.contains("provider is unavailable"),
         "{}",
         refused.text
     );

@@ -160,7 +160,7 @@ async fn a_lost_race_is_no_error() {
     let refused = rig.overtaken(racing, "delete from organizations").await;
     assert_eq!(refused.status, 503, "{}", refused.text);
     assert_eq!(refused.header("retry-after"), "1");
-    assert!(refused.field("/detail").contains("at the same time"));
+    assert!(refused.field("/detail").contains("concurrent change"));
     let lines = log.lines_with("lost-race");
     assert!(lines.len() > 1, "what was lost is told beside the request");
     assert!(

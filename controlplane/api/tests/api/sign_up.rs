@@ -103,7 +103,9 @@ async fn a_stranger_learns_no_address_and_floods_no_mailbox() {
     sign_up(&rig, "last@example.com").expect(202).await;
     mailbox.next_to("last@example.com").await;
     let to_known = mailbox.next_to("known@example.com").await;
-    assert!(to_known.text.contains("You have an account") && !to_known.text.contains("tsl_"));
+    assert!(
+        to_known.text.contains("You already have an account") && !to_known.text.contains("tsl_")
+    );
     let others: Vec<_> = mailbox.unread.iter().map(|mail| mail.to.as_str()).collect();
     assert_eq!(
         others,
@@ -113,7 +115,9 @@ async fn a_stranger_learns_no_address_and_floods_no_mailbox() {
     for address in ["known@example.com", "new@example.com"] {
         let refused = sign_up(&rig, address).refused(429, "rate_limited").await;
         assert!(
-            refused.text.contains("installation has had its 5"),
+            refused
+                .text
+                .contains("installation has reached its limit of 5"),
             "{}",
             refused.text
         );
@@ -125,7 +129,7 @@ async fn a_stranger_learns_no_address_and_floods_no_mailbox() {
     let refused = sign_up(&rig, "ada@example.com")
         .refused(429, "rate_limited")
         .await;
-    assert!(refused.text.contains("network address"), "{}", refused.text);
+    assert!(refused.text.contains("IP address"), "{}", refused.text);
 }
 
 #[tokio::test]

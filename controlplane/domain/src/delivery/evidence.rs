@@ -222,7 +222,7 @@ impl<'a> Case<'a> {
     pub(super) fn ban_advice(&self, ban: &Ban) -> String {
         let (slug, name) = (self.slug(), &ban.name);
         format!(
-            "If it should connect, delete the ban: `tessera api delete_ban tenant={slug} ban={name}`."
+            "To let it connect, delete the ban: `tessera api delete_ban tenant={slug} ban={name}`."
         )
     }
 

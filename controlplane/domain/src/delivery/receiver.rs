@@ -15,9 +15,7 @@ const REFUSAL_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;
 pub(super) fn admission(case: &Case<'_>) -> Finding {
     let name = case.client_name();
     if let Some(Presence::Here { .. }) = case.client.map(|client| &client.state.presence) {
-        return Weight::Passes.because(format!(
-            "{name} has logged in, and no ban has ended its connection."
-        ));
+        return Weight::Passes.because(format!("{name} is authenticated and not banned."));
     }
     // What keeps a client out does not keep messages out of its stored session.
     let weight = match (case.is_offline(), case.is_absent()) {
@@ -46,7 +44,7 @@ pub(super) fn admission(case: &Case<'_>) -> Finding {
     match refusal_since_last_connection(case) {
         Some(refused) => refusal(case, refused, weight),
         None => Weight::Passes.because(format!(
-            "No ban is known to apply to {name}, and no refused connection of it is on record."
+            "No bans or refused connections were found for {name}."
         )),
     }
 }
@@ -66,7 +64,7 @@ fn refusal_since_last_connection<'a>(case: &Case<'a>) -> Option<&'a RefusedLogin
 fn refusal(case: &Case<'_>, refused: &RefusedLogin, weight: Weight) -> Finding {
     let (now_ms, cause) = (case.evidence.now_ms, quoted(&refused.cause));
     let detail = format!(
-        "A connection of {} from {} was refused {} ago, with the cause {cause}.",
+        "A connection by {} from {} was refused {} ago, with the cause {cause}.",
         case.client_name(),
         refused.address,
         span(refused.at_ms, now_ms)
@@ -95,12 +93,16 @@ pub(super) fn connection(case: &Case<'_>) -> Finding {
             expires_ms,
         }) => offline(case, *since_ms, *expires_ms),
         Some(Presence::Elsewhere { .. }) => Weight::Doubts
-            .because(format!("The session of {name} is marked as connected, but its node has not confirmed that."))
-            .advising("Ask again in a few seconds."),
+            .because(format!(
+                "The session of {name} is marked as connected, but the broker has not confirmed it."
+            ))
+            .advising("Try again in a few seconds."),
         None if case.is_absent() => absent(case),
         None => Weight::Doubts
-            .because(format!("Not all nodes of the tenant have responded, and {name} may be connected to one of them."))
-            .advising("Ask again in a few seconds."),
+            .because(format!(
+                "Part of the broker did not respond, and {name} may be connected there."
+            ))
+            .advising("Try again in a few seconds."),
     }
 }
 
@@ -131,15 +133,16 @@ fn offline(case: &Case<'_>, since_ms: Option<u64>, expires_ms: Option<u64>) -> F
     );
     Weight::Delays
         .because(detail)
-        .advising("Connect it with the same identifier and without a clean start, which would discard its queue.")
+        .advising("Reconnect it with the same client ID and without a clean start, which would discard its queue.")
 }
 
 fn absent(case: &Case<'_>) -> Finding {
     let (name, slug) = (case.client_name(), case.slug());
-    let detail =
-        format!("{name} is not connected and has no stored session, so nothing is kept for it.");
-    let keep = "To get messages that come while it is away, it needs a persistent session (MQTT 5: a Session Expiry \
-                Interval; MQTT 3: no clean session) and QoS 1.";
+    let detail = format!(
+        "{name} is not connected and has no persistent session, so no messages are queued for it."
+    );
+    let keep = "To receive messages sent while it is offline, it needs a persistent session (MQTT 5: a Session Expiry \
+     Interval; MQTT 3: no clean session) and QoS 1.";
     if let Some(last) = case.last_connection() {
         let (ago, cause) = (
             span(last.ended_ms, case.evidence.now_ms),
@@ -152,26 +155,25 @@ fn absent(case: &Case<'_>) -> Finding {
             .advising(format!("Connect it. {keep}"));
     }
     let history = match case.evidence.tenant.settings.event_log {
-        EventLog::On => "No earlier connection of it is known.",
+        EventLog::On => "No earlier connection was found.",
         EventLog::Off => {
-            "When it was last seen is not known, because the setting `event_log` is off."
+            "Its last connection time is unknown, because the setting `event_log` is off."
         }
     };
     Weight::Blocks.because(format!("{detail} {history}")).advising(format!(
-        "Compare the identifier with `tessera client list {slug}`: it need not be the user name. {keep}"
+        "Check the client ID with `tessera client list {slug}`: it can differ from the username. {keep}"
     ))
 }
 
 pub(super) fn subscription(case: &Case<'_>) -> Finding {
     let Some(client) = case.client else {
-        return Weight::Skipped
-            .because("No session is known whose subscriptions could be checked.");
+        return Weight::Skipped.because("No session was found, so subscriptions were not checked.");
     };
     let (name, topic) = (case.client_name(), case.topic_name());
     if let Some(found) = case.subscription() {
         let (filter, qos) = (quoted(&found.filter), found.qos);
         let remark = match found.no_local {
-            true => " It has No Local, so it leaves out what the client publishes itself.",
+            true => " It has No Local set, so the client does not receive its own messages.",
             false => "",
         };
         return Weight::Passes.because(format!(
@@ -180,8 +182,8 @@ pub(super) fn subscription(case: &Case<'_>) -> Finding {
     }
     if !client.is_complete {
         return Weight::Doubts
-            .because(format!("Not all subscriptions of {name} could be examined, and none of the others gets the message."))
-            .advising(format!("Ask again, or watch it with {}.", case.trace_command()));
+            .because(format!("Only some subscriptions of {name} could be checked, and none of them receives the message."))
+            .advising(format!("Try again, or trace it with {}.", case.trace_command()));
     }
     if let Some(own) = client.matching.first() {
         let filter = quoted(&own.filter);
@@ -206,30 +208,30 @@ pub(super) fn subscription(case: &Case<'_>) -> Finding {
 
 fn subscription_advice(case: &Case<'_>, client: &InspectedClient) -> String {
     if client.nearest.is_some() {
-        return "Correct the filter in the device, or the topic in the publisher.".to_owned();
+        return "Correct the device's topic filter, or the publisher's topic.".to_owned();
     }
-    let mut advice = "Let it subscribe each time that it gets a new session.".to_owned();
+    let mut advice = "Subscribe whenever the client starts a new session.".to_owned();
     let is_restricted =
         |rights: &ClientRights| rights.policy != Policy::AllowAll || rights.token_policy.is_some();
     if client.rights.as_ref().is_some_and(is_restricted)
         && case.evidence.tenant.settings.wide_subscriptions == WideSubscriptions::Refuse
     {
-        advice += " A filter that is wider than its policy is refused as a whole.";
+        advice += " A filter that the policy only partly allows is refused.";
     }
     format!(
-        "{advice} {} shows its SUBSCRIBE and the answer.",
+        "{advice} {} shows its SUBSCRIBE and the response.",
         case.trace_command()
     )
 }
 
 pub(super) fn reader(case: &Case<'_>) -> Finding {
     let Some(client) = case.client else {
-        return Weight::Skipped.because("No session is known whose policy could be checked.");
+        return Weight::Skipped.because("No session was found, so the policy was not checked.");
     };
     let (name, topic) = (case.client_name(), case.topic_name());
     let Some(rights) = &client.rights else {
         return Weight::Warns.because(format!(
-            "{name} has no credential that exists, so its policy is known only while it is connected. It is checked at delivery."
+            "{name} has no stored credential, so its policy is known only while it is connected. It is checked at delivery."
         ));
     };
     let action = match case.subscription().map(|found| found.sharing) {
@@ -256,7 +258,7 @@ pub(super) fn reader(case: &Case<'_>) -> Finding {
     let action = action_name(action);
     let then = match case.subscription() {
         Some(_) => "",
-        None => ", and then let the client subscribe to it",
+        None => ", then subscribe again",
     };
     Weight::Blocks
         .because(format!(

@@ -42,13 +42,13 @@ pub(super) fn of_receiver(case: &Case<'_>) -> Option<Finding> {
         "protocol_error" | "policy_denied" | "limit_reached" => (
             Weight::Blocks,
             format!(
-                "Correct the device, or what refuses it. {} shows its last packet.",
+                "Fix the device, or change the rule that refuses it. {} shows its last packet.",
                 case.trace_command()
             ),
         ),
         "taken_over" => (
             Weight::Doubts,
-            "If two devices have this client identifier, give each its own.".to_owned(),
+            "If two devices share this client ID, give each its own.".to_owned(),
         ),
         _ => return stuck_message(case).or_else(|| unexplained(case, &found)),
     };
@@ -129,7 +129,7 @@ fn stuck_message(case: &Case<'_>) -> Option<Finding> {
 
 fn unexplained(case: &Case<'_>, found: &ReconnectLoop<'_>) -> Option<Finding> {
     let advice = format!(
-        "See what it gets last with {}. A retained message may be too large for the device.",
+        "Check the last message it receives with {}. A retained message may be too large for the device.",
         case.trace_command()
     );
     (found.count >= UNEXPLAINED_LOOP_MIN)

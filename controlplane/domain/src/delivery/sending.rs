@@ -41,7 +41,7 @@ pub(super) fn tenant(case: &Case<'_>) -> Finding {
             ),
         Standing::AtCreditLimit => Weight::Blocks
             .because("The organization has reached its credit limit, so no device can connect.")
-            .advising("Ask the operator for a higher limit, or wait for the next month."),
+            .advising("Contact support for a higher limit, or wait until next month."),
         Standing::Stopped => Weight::Blocks
             .because("A spend limit has stopped the tenant, so no device can connect.")
             .advising("Raise or remove the spend limit of the tenant or its organization."),
@@ -50,7 +50,10 @@ pub(super) fn tenant(case: &Case<'_>) -> Finding {
 
 pub(super) fn message(case: &Case<'_>) -> Finding {
     if let Some(fault) = topic_fault(case) {
-        let detail = format!("Nobody can publish to {}: {fault}.", case.topic_name());
+        let detail = format!(
+            "Publishing to {} is not possible: {fault}.",
+            case.topic_name()
+        );
         return Weight::Blocks
             .because(detail)
             .advising("Use another topic.");
@@ -59,7 +62,7 @@ pub(super) fn message(case: &Case<'_>) -> Finding {
     if question.topic.starts_with("$SYS/events/") && settings.event_log == EventLog::Off {
         return Weight::Blocks
             .because("The tenant's setting `event_log` is off, so no events are published, and subscriptions to them are refused.")
-            .advising(format!("Switch it on with `tessera tenant set {} event_log=on`.", case.slug()));
+            .advising(format!("Enable it with `tessera tenant set {} event_log=on`.", case.slug()));
     }
     let qos_max = match settings.maximum_qos {
         MaximumQos::AtMostOnce => 0,
@@ -123,8 +126,8 @@ fn topic_fault(case: &Case<'_>) -> Option<String> {
 pub(super) fn publisher(case: &Case<'_>) -> Finding {
     let Some(publisher) = &case.evidence.publisher else {
         return Weight::Skipped
-            .because("The question names no publisher, so no policy was checked.")
-            .advising("Name the publisher's credential as `publisher`. With MQTT 3, a publisher is never told of a refusal.");
+            .because("No publisher was specified, so its policy was not checked.")
+            .advising("Specify the publisher's credential as `publisher`. MQTT 3 publishers are not notified when a message is denied.");
     };
     let Publisher { username, policy } = publisher;
     let (name, topic) = (quoted(username.as_str()), case.topic_name());
@@ -162,11 +165,10 @@ pub(super) fn publisher(case: &Case<'_>) -> Finding {
     if client_id.is_none()
         && policy.allows_publisher(action, Some(username), case.question.topic.as_bytes())
     {
-        let detail =
-            format!("Whether {name} may publish to {topic} depends on its client identifier.");
+        let detail = format!("Whether {name} may publish to {topic} depends on its client ID.");
         return Weight::Doubts
             .because(detail)
-            .advising("Name it as `publisher_client_id`.");
+            .advising("Specify it as `publisher_client_id`.");
     }
     let action = action_name(action);
     Weight::Blocks
@@ -185,17 +187,18 @@ pub(super) fn limits(case: &Case<'_>) -> Finding {
     if !reached.is_empty() {
         let slug = case.slug();
         return Weight::Warns
-            .because(format!("The tenant has reached {reached}, as the nodes last reported. What goes beyond that waits or is refused."))
-            .advising(format!("Use less, or have the limit raised. `tessera quota get {slug}` shows all limits."));
+            .because(format!("The tenant has reached {reached}. Traffic over the limit is delayed or refused."))
+            .advising(format!("Reduce usage, or request a higher limit. `tessera quota get {slug}` shows all limits."));
     }
     let exceeded = LIMITS
         .into_iter()
         .filter(|limit| usage(*limit).exceeded > 0);
     let exceeded =
         exceeded.map(|limit| format!("`{limit}` ({})", counted(usage(limit).exceeded, "time")));
-    let mut detail = "The tenant is within its limits, as the nodes last reported.".to_owned();
+    let mut detail =
+        "The tenant is within its limits, according to the latest usage report.".to_owned();
     if let exceeded @ [_, ..] = &exceeded.collect::<Vec<_>>()[..] {
-        detail += &format!(" At some earlier time it exceeded {}.", exceeded.join(", "));
+        detail += &format!(" It previously exceeded {}.", exceeded.join(", "));
     }
     Weight::Passes.because(detail)
 }

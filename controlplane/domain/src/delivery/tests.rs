@@ -261,7 +261,7 @@ fn the_publisher_is_judged_only_as_far_as_it_is_named() {
     healthy().with(|t| t.evidence.publisher = None).gives(
         Delivered,
         "",
-        "This assumes that its publisher",
+        "This assumes that the publisher",
     );
     let by = |policy| healthy().with(|t| t.evidence.publisher.as_mut().unwrap().policy = policy);
     by(policy("allow", "publish", "plant/8/#")).gives(
@@ -283,7 +283,7 @@ fn the_publisher_is_judged_only_as_far_as_it_is_named() {
         "`deny publish_retained=#`",
     );
     let by_client_id = by(policy("allow", "publish", "plant/{client_id}/#"));
-    by_client_id.gives(Unknown, "publisher", "depends on its client identifier");
+    by_client_id.gives(Unknown, "publisher", "depends on its client ID");
     let named =
         |id: &str| by_client_id.with(|t| t.question.publisher_client_id = Some(id.to_owned()));
     named("7").gives(Delivered, "", "Yes.");
@@ -411,7 +411,7 @@ fn a_missing_subscription_is_claimed_only_if_all_were_examined() {
         "The nearest is `plant/7/Cmd`: level 3",
     );
     near.with(|t| t.client().is_complete = false)
-        .gives(Unknown, "subscription", "Not all");
+        .gives(Unknown, "subscription", "Only some");
     let no_local = healthy().with(|t| t.client().matching[0].no_local = true);
     no_local.gives(Delivered, "", "Yes.");
     let own = no_local.with(|t| t.question.publisher_client_id = Some("pump".to_owned()));
@@ -468,7 +468,7 @@ fn qos_0_reaches_only_a_client_that_is_connected_and_reads() {
     connected.with(|t| t.client().is_outbox_full = true).gives(
         NotDelivered,
         "queue",
-        "has not read",
+        "is not reading fast enough",
     );
 }
 

@@ -15,7 +15,7 @@ const NEARLY_FULL_DIVISOR: u64 = 10;
 const WARNING_PERCENT: u64 = 80;
 
 fn without_subscription() -> Finding {
-    Weight::Skipped.because("It depends on a subscription that matches.")
+    Weight::Skipped.because("This check requires a matching subscription.")
 }
 
 pub(super) fn group(case: &Case<'_>) -> Finding {
@@ -45,7 +45,7 @@ pub(super) fn group(case: &Case<'_>) -> Finding {
     };
     Weight::Shares
         .because(format!("{name} shares the subscription {filter}, and each message goes to only {members}. {choice}"))
-        .advising("If it needs every message, let it subscribe without a group, or with a group of its own.")
+        .advising("To receive every message, subscribe without a group, or with a separate group.")
 }
 
 pub(super) fn qos(case: &Case<'_>) -> Finding {
@@ -54,7 +54,7 @@ pub(super) fn qos(case: &Case<'_>) -> Finding {
     };
     if qos > 0 {
         return Weight::Passes.because(format!(
-            "It would go at QoS {qos}, so the client has to acknowledge it."
+            "It would be delivered at QoS {qos}, so the client has to acknowledge it."
         ));
     }
     let because = match case.question.qos {
@@ -63,7 +63,7 @@ pub(super) fn qos(case: &Case<'_>) -> Finding {
     };
     if !case.is_offline() {
         return Weight::Passes.because(format!(
-            "It would go at QoS 0, because {because}. So it is sent at most once."
+            "It would be delivered at QoS 0 (at most once), because {because}."
         ));
     }
     let name = case.client_name();
@@ -82,12 +82,12 @@ pub(super) fn queue(case: &Case<'_>) -> Finding {
     if qos == 0 && client.is_outbox_full {
         return Weight::Blocks
             .because(format!(
-                "{name} has not read what was sent to it, so further messages of QoS 0 are dropped."
+                "{name} is not reading fast enough, so further QoS 0 messages are dropped."
             ))
-            .advising("Let it read faster or subscribe to less, or use QoS 1.");
+            .advising("Read faster, subscribe to fewer topics, or use QoS 1.");
     }
     if qos == 0 {
-        return Weight::Passes.because("A message of QoS 0 needs no room in a queue.");
+        return Weight::Passes.because("QoS 0 messages are not queued.");
     }
     if let Some(full) = full_queue(case, client) {
         return full;
@@ -96,7 +96,7 @@ pub(super) fn queue(case: &Case<'_>) -> Finding {
     if client.is_window_full || client.is_outbox_full {
         return Weight::Delays
             .because(format!("{name} is connected, but has to read and acknowledge earlier messages first. Its queue has {waiting}."))
-            .advising("If that lasts, make sure that the device acknowledges each message, and that its handler does not block.");
+            .advising("If this persists, make sure that the device acknowledges each message, and that its handler does not block.");
     }
     if let Some(filling) = filling_queue(case, client) {
         return filling;
@@ -123,7 +123,7 @@ fn filling_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
     } else {
         return None;
     };
-    Some(finding.advising(format!("Let the client take its messages. `tessera quota get {}` shows which limits were exceeded.", case.slug())))
+    Some(finding.advising(format!("Make sure that the client consumes its messages. `tessera quota get {}` shows which limits were exceeded.", case.slug())))
 }
 
 /// The finding if the stored queue of a persistent session is full or nearly so.
@@ -137,8 +137,8 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
         QueueOverflow::DropNewest => (false, "new messages are dropped"),
         QueueOverflow::RefusePublisher => (false, "publishers are refused"),
     };
-    let consequence = format!("By the setting `queue_overflow`, {consequence}.");
-    let advice = "Let the client take its messages, or have the limit raised.";
+    let consequence = format!("Because of the setting `queue_overflow`, {consequence}.");
+    let advice = "Make sure that the client consumes its messages, or request a higher limit.";
     let messages_max = tenant.limits.at_most(LimitCode::QueueMessages);
     if client.state.queued_messages >= messages_max {
         let detail = format!(
@@ -164,8 +164,9 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
 
 pub(super) fn retained(case: &Case<'_>) -> Finding {
     if !case.is_served() {
-        return Weight::Skipped
-            .because("No node with the tenant's retained messages has responded.");
+        return Weight::Skipped.because(
+            "Retained messages could not be checked, because the broker did not respond.",
+        );
     }
     let is_retained = case.evidence.inspections.iter().any(|of| of.is_retained);
     let finding = Weight::Passes.because(match (case.question.retain, is_retained) {
@@ -174,9 +175,9 @@ pub(super) fn retained(case: &Case<'_>) -> Finding {
         (false, false) => "The topic has no retained message, so a client that subscribes after a publish gets nothing.",
     });
     match (case.subscription(), case.question.retain || is_retained) {
-        (None, false) => {
-            finding.advising("If the message is a state, publish it as a retained message.")
-        }
+        (None, false) => finding.advising(
+            "If new subscribers need the latest value, publish it as a retained message.",
+        ),
         (Some(_), _) | (None, true) => finding,
     }
 }
@@ -188,7 +189,7 @@ pub(super) fn drops(case: &Case<'_>) -> Finding {
     match last.map(|last| describe_drop(case, last)) {
 Some(loss) => Weight::Warns.because(loss).advising(format!("Watch for more with {}.", case.trace_command())),
 None => Weight::Passes.because(
-"The nodes' sample of drops has none of the last hour for this client and topic. It does not have every drop.",
+"No drops were recorded for this client and topic in the last hour. Drops are sampled, so some may be missing.",
 ),
 }
 }

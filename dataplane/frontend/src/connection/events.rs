@@ -44,7 +44,7 @@ impl Connection {
         self.state
             .report_attempt(tenant, &attempt, "connect_invalid", |_, _| {
                 format!(
-                    "The CONNECT was refused before its login: {text}. Correct it in the device."
+                    "The CONNECT was refused before authentication: {text}. Fix it on the device."
                 )
             });
     }
@@ -68,7 +68,7 @@ impl Connection {
             address: self.peer.address.ip(),
             cause,
             explanation: format!(
-                "The login was right, but the connection was refused: {text}. {advice}"
+                "Authentication succeeded, but the connection was refused: {text}. {advice}"
             ),
         };
         let event = Event::ConnectionRefused(refused);
@@ -149,8 +149,8 @@ impl FrontendState {
     pub(super) fn report_abandoned_login(&self, attempt: &Attempt<'_>) {
         let tenant = self.login.addressed_tenant(attempt);
         self.report_attempt(tenant, attempt, "login_abandoned", |_, _| {
-            "The device closed the connection before its login was answered. Let it wait longer for CONNACK. If the \
-             tenant has a login webhook, check how long that takes."
+            "The device closed the connection before authentication finished. Increase its CONNACK timeout. If the \
+             tenant has a login webhook, check its response time."
                 .into()
         });
     }
@@ -199,32 +199,26 @@ fn advice(refusal: &Refusal, client: Option<&ClientId>) -> (&'static str, &'stat
     let reason = refusal.reason;
     if let Some(limit) = refusal.detail.user_properties.get("limit") {
         let advice = match limit {
-            "connections" => "Let other devices disconnect, or raise the tenant's limit.",
+            "connections" => "Disconnect other devices, or raise the tenant's limit.",
             _ => "Change the device, or the tenant's limit or setting.",
         };
         return ("limit_reached", advice);
     }
     if reason == ReasonCode::ClientIdentifierNotValid && client.is_some_and(is_dot_segment) {
-        return (
-            "client_identifier_invalid",
-            "Give the device another client identifier.",
-        );
+        return ("client_identifier_invalid", "Use a different client ID.");
     }
     if reason == ReasonCode::ClientIdentifierNotValid {
         return (
             "client_identifier_taken",
-            "Give each device a client identifier of its own. If this device has only changed its login, see the \
-             setting `session_handover`, or delete its stored session.",
+            "Give each device its own client ID. If this device has only changed its login, see the setting \
+             `session_handover`, or delete its persistent session.",
         );
     }
     if reason == ReasonCode::Banned {
-        return ("banned", "Delete that ban, or wait until it ends.");
+        return ("banned", "Delete the ban, or wait until it expires.");
     }
     if reason == ReasonCode::NotAuthorized {
         return ("not_allowed", "Change the policy, or the device.");
     }
-    (
-        "unavailable",
-        "The device gets in when it tries again later.",
-    )
+    ("unavailable", "The device can try again later.")
 }

@@ -52,24 +52,24 @@ Self::Refused(ReasonCode::PacketTooLarge) => "the packet is too large for the li
             Self::RateLimited(limit, value) => {
                 return format!("the limit {limit} of {value} is reached");
             }
-            Self::Dropped(DropReason::QueueFull) => "the receiver's queue is full",
+            Self::Dropped(DropReason::QueueFull) => "the subscriber's queue is full",
             Self::Dropped(DropReason::OutboxFull) => {
-                "messages of QoS 0 come faster than the receiver reads them"
+                "QoS 0 messages arrive faster than the subscriber reads them"
             }
             Self::Dropped(DropReason::TooLarge) => {
-                "the message is larger than the receiver's Maximum Packet Size"
+                "the message is larger than the subscriber's Maximum Packet Size"
             }
             Self::Dropped(DropReason::Expired) => "the message expired before it could be sent",
             Self::Dropped(DropReason::NotAuthorized) => {
-                "the receiver may not read the stored message any more, or its publisher may not publish it"
+                "a policy no longer allows the subscriber to read the queued message, or its publisher to publish it"
             }
             Self::Dropped(DropReason::Refused) => "the message is refused",
-Self::Dropped(DropReason::RateLimited) => "a rate of the tenant is exceeded",
+Self::Dropped(DropReason::RateLimited) => "a rate limit of the tenant is exceeded",
 Self::Dropped(DropReason::RetainedFull) => "it was not retained, because the limit `retained_messages` or `retained_bytes` is reached",
 Self::Dropped(DropReason::SessionEnded) => "it was still queued when the session expired, or ended in another way",
             Self::NoReceivers => "no subscription matches the topic",
-            Self::Offline => "the receiver is offline, and messages of QoS 0 are not queued",
-            Self::Filtered => "the receiver's policy does not allow this topic",
+            Self::Offline => "the subscriber is offline, and QoS 0 messages are not queued",
+            Self::Filtered => "the subscriber's policy does not allow this topic",
         }
         .to_owned()
     }

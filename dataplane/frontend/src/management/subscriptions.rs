@@ -173,6 +173,6 @@ impl Frontend {
 
 fn refused(reason: ReasonCode) -> NodeResponse {
     NodeResponse::Refused {
-        reason: reason.to_string(),
+        reason: reason.name().to_owned(),
     }
 }

@@ -107,7 +107,7 @@ impl EndReason {
             Self::KeepAliveTimeout => "nothing was heard for 1.5 times the keep alive",
             Self::CredentialRevoked => "the credential was revoked",
             Self::TokenExpired => "the token has expired",
-            Self::ConnectDenied => "the credential's policy does not allow to connect any more",
+            Self::ConnectDenied => "the credential's policy no longer allows connecting",
             Self::SubscriptionDenied => "the credential's policy denies a subscription now",
             Self::TenantClosed => "the tenant is suspended or deleted",
             Self::EndedByOperator => "an operator ended the connection",

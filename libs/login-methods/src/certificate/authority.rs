@@ -28,12 +28,10 @@ pub enum InvalidAuthority {
     #[error(transparent)]
     Form(#[from] InvalidPem),
     /// A private key is there too.
-    #[error(
-        "there is a private key beside the certificate; it is secret: send the certificate alone"
-    )]
+    #[error("the text contains a private key; keep it secret, and send only the certificate")]
     PrivateKey,
     /// Its basic constraints do not say that it is an authority's.
-    #[error("the certificate is not an authority's: its basic constraints do not say `CA:TRUE`")]
+    #[error("the certificate is not a CA certificate: its basic constraints lack `CA:TRUE`")]
     NoAuthority,
     /// Its key usage excludes certificates.
     #[error("the certificate's key usage does not allow it to sign certificates (`keyCertSign`)")]

@@ -20,7 +20,7 @@ pub(super) fn username(
     let fault = match found.map(str::parse::<DeviceUsername>) {
         Some(Ok(username)) => return Ok(username),
         Some(Err(error)) => format!("it {error}"),
-        None => "it is missing, no text, or there more than once".to_owned(),
+        None => "it is missing, is not text, or appears more than once".to_owned(),
     };
     Err(CertificateError::Username { part, fault })
 }

@@ -340,7 +340,7 @@ fn the_user_name_is_unambiguous_and_valid() {
         (&none, CommonName, "missing"),
         (&none, DnsName, "missing"),
         (&none, Uri, "missing"),
-        (&params("a\nb"), CommonName, "may not hold '\\n'"),
+        (&params("a\nb"), CommonName, "must not contain '\\n'"),
     ] {
         let refusal = verify(&issuer, &[issue(&issuer, params)], field).unwrap_err();
         assert!(refusal.to_string().contains(says), "{refusal}");

@@ -13,19 +13,21 @@ const NO_LEVEL: &[u8] = b"/";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TopicFault {
     /// MQTT has no empty filter.
-    #[error("a topic filter is not empty")]
+    #[error("a topic filter must not be empty")]
     Empty,
     /// MQTT has no NUL.
-    #[error("a topic filter holds no NUL")]
+    #[error("a topic filter must not contain NUL")]
     Nul,
     /// `+` or `#` where MQTT has none.
     #[error("`+` must be a whole level of the topic filter, and `#` its whole last level")]
     Wildcard,
     /// A brace that belongs to no variable.
-    #[error("`{{username}}` and `{{client_id}}` are the variables; each is a whole level")]
+    #[error(
+        "the only variables are `{{username}}` and `{{client_id}}`, and each must be a whole level"
+    )]
     Variable,
     /// `$share/` or `$oshare/`: shared subscriptions are judged by the filter behind the group.
-    #[error("a shared subscription is judged by its filter: leave out `$share` and the group")]
+    #[error("a shared subscription is authorized by its filter: leave out `$share` and the group")]
     Shared,
 }
 

@@ -103,37 +103,36 @@ impl LimitRow {
 }
 
 limits! {
-    /// Devices connected at once, over all nodes.
+    /// Clients connected at the same time.
     Connections {
         name: "connections", unit: "connections",
         kind: LimitKind::Total, at_limit: at_limit::CONNECTIONS,
         defaults: plans(Some(100), Some(10_000), Some(1_000_000)),
         value_max: 10_000_000, if_unset: None,
     }
-    /// PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
-    /// passes.
+    /// Messages published per second by all clients. Bursts of up to two seconds' worth are allowed.
     PublishesPerSecond {
         name: "publishes_per_second", unit: "messages per second",
         kind: LimitKind::Rate, at_limit: at_limit::WAIT,
         defaults: plans(Some(100), Some(5_000), Some(200_000)),
         value_max: 100_000_000, if_unset: None,
     }
-    /// Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
-    /// refused.
+    /// Persistent sessions, online or offline. A session that exists only for a shared subscription counts, but is
+    /// never refused.
     Sessions {
         name: "sessions", unit: "sessions",
         kind: LimitKind::Total, at_limit: at_limit::SESSIONS,
         defaults: plans(Some(100), Some(20_000), Some(2_000_000)),
         value_max: 100_000_000, if_unset: None,
     }
-    /// Bytes in the queues of all stored sessions. A message in two queues counts twice.
+    /// Total size of the messages queued for persistent sessions. A message in two queues counts twice.
     SessionBytes {
         name: "session_bytes", unit: "bytes",
         kind: LimitKind::Total, at_limit: at_limit::QUEUE,
         defaults: plans(Some(100 * MIB), Some(20 * GIB), Some(1_024 * GIB)),
         value_max: 1_024 * 1_024 * GIB, if_unset: None,
     }
-    /// Subscriptions of all stored sessions.
+    /// Subscriptions of all persistent sessions.
     Subscriptions {
         name: "subscriptions", unit: "subscriptions",
         kind: LimitKind::Total, at_limit: at_limit::SUBSCRIBE,
@@ -147,71 +146,70 @@ limits! {
         defaults: plans(Some(500), Some(50_000), Some(5_000_000)),
         value_max: 1_000_000_000, if_unset: Some(1_000_000),
     }
-    /// Bytes of all retained messages, with their topics and properties.
+    /// Total size of retained messages, including topics and properties.
     RetainedBytes {
         name: "retained_bytes", unit: "bytes",
         kind: LimitKind::Total, at_limit: at_limit::RETAIN,
         defaults: plans(Some(10 * MIB), Some(5 * GIB), Some(500 * GIB)),
         value_max: 1_024 * 1_024 * GIB, if_unset: Some(GIB),
     }
-    /// New connections per second. Wrong logins do not count.
+    /// New connections per second. Failed logins do not count.
     ConnectsPerSecond {
         name: "connects_per_second", unit: "connections per second",
         kind: LimitKind::Rate, at_limit: at_limit::CONNECT_RATE,
         defaults: plans(Some(20), Some(500), Some(10_000)),
         value_max: 10_000_000, if_unset: None,
     }
-    /// Filters per second in SUBSCRIBE and UNSUBSCRIBE packets.
+    /// Topic filters per second in SUBSCRIBE and UNSUBSCRIBE packets.
     SubscribesPerSecond {
         name: "subscribes_per_second", unit: "filters per second",
         kind: LimitKind::Rate, at_limit: at_limit::SLOWER_SUBSCRIBE,
         defaults: plans(Some(50), Some(2_000), Some(50_000)),
         value_max: 100_000_000, if_unset: None,
     }
-    /// Bytes of published messages per second: topics, payloads and properties.
+    /// Data published per second, including topics, payloads and properties.
     InboundBytesPerSecond {
         name: "inbound_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
         defaults: plans(Some(128 * KIB), Some(10 * MIB), Some(GIB)),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Published messages per second, counted once for each receiver.
+    /// Messages delivered per second, counted once for each subscriber.
     DeliveriesPerSecond {
         name: "deliveries_per_second", unit: "messages per second",
         kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
         defaults: plans(Some(1_000), Some(50_000), Some(2_000_000)),
         value_max: 1_000_000_000, if_unset: None,
     }
-    /// Bytes of published messages per second, counted once for each receiver.
+    /// Data delivered per second, counted once for each subscriber.
     OutboundBytesPerSecond {
         name: "outbound_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
         defaults: plans(Some(MIB), Some(50 * MIB), Some(5 * GIB)),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes.
+    /// Data queued or retained per second. Each copy counts as at least 1,024 bytes.
     StoredBytesPerSecond {
         name: "stored_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Rate, at_limit: at_limit::SLOWER_PUBLISH,
         defaults: plans(Some(256 * KIB), Some(20 * MIB), Some(2 * GIB)),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Subscriptions of sessions that end with their connection, on one node.
+    /// Subscriptions of non-persistent sessions, per broker node.
     TransientSubscriptions {
         name: "transient_subscriptions", unit: "subscriptions",
         kind: LimitKind::Each("node"), at_limit: at_limit::SUBSCRIBE,
         defaults: plans(Some(1_000), Some(100_000), Some(10_000_000)),
         value_max: 1_000_000_000, if_unset: None,
     }
-    /// Bytes of messages that wait in the memory of one node for connected clients. A message for two clients counts
-    /// twice.
+    /// Data buffered in memory for connected clients, per broker node. A message for two clients counts twice.
     MemoryBytes {
         name: "memory_bytes", unit: "bytes",
         kind: LimitKind::Each("node"), at_limit: at_limit::MEMORY,
         defaults: plans(Some(32 * MIB), Some(2 * GIB), Some(64 * GIB)),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Devices connected at once with one credential, on one node.
+    /// Clients connected with the same credential, per broker node.
     CredentialConnectionsMax {
         name: "credential_connections_max", unit: "connections",
         kind: LimitKind::Each("credential"), at_limit: at_limit::CONNECTIONS,
@@ -232,63 +230,63 @@ limits! {
         defaults: plans(Some(100), Some(1_000), Some(10_000)),
         value_max: 10_000, if_unset: Some(10_000),
     }
-    /// Messages in the queue of one stored session.
+    /// Messages in the queue of one persistent session.
     QueueMessages {
         name: "queue_messages", unit: "messages",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
         defaults: plans(Some(100_000), Some(10_000_000), Some(500_000_000)),
         value_max: 1_000_000_000, if_unset: Some(100_000),
     }
-    /// Bytes in the queue of one stored session.
+    /// Total size of the messages queued for one persistent session.
     QueueBytes {
         name: "queue_bytes", unit: "bytes",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
         defaults: plans(Some(40 * MIB), Some(8 * GIB), Some(400 * GIB)),
         value_max: 1_024 * GIB, if_unset: Some(64 * MIB),
     }
-    /// New connections per minute with one client identifier, on one node.
+    /// New connections per minute with the same client ID, per broker node.
     ClientConnectsPerMinute {
         name: "client_connects_per_minute", unit: "connections per minute",
         kind: LimitKind::Each("client"), at_limit: at_limit::CONNECT_RATE,
         defaults: all_plans(None),
         value_max: 60_000, if_unset: None,
     }
-    /// PUBLISH packets per second of one connection.
+    /// Messages published per second by one client.
     ClientPublishesPerSecond {
         name: "client_publishes_per_second", unit: "messages per second",
         kind: LimitKind::Each("client"), at_limit: at_limit::WAIT,
         defaults: all_plans(None),
         value_max: 100_000_000, if_unset: None,
     }
-    /// Bytes of published messages per second of one connection.
+    /// Data published per second by one client.
     ClientInboundBytesPerSecond {
         name: "client_inbound_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_PUBLISH,
         defaults: all_plans(None),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Messages per second that are sent to one connection.
+    /// Messages delivered per second to one client.
     ClientDeliveriesPerSecond {
         name: "client_deliveries_per_second", unit: "messages per second",
         kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_DELIVERY,
         defaults: all_plans(None),
         value_max: 100_000_000, if_unset: None,
     }
-    /// Bytes of PUBLISH packets per second that are sent to one connection.
+    /// Data delivered per second to one client, counted as whole PUBLISH packets.
     ClientOutboundBytesPerSecond {
         name: "client_outbound_bytes_per_second", unit: "bytes per second",
         kind: LimitKind::Each("client"), at_limit: at_limit::SLOWER_DELIVERY,
         defaults: all_plans(None),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4.
+    /// Size of any packet after CONNECT. Unlimited means 1 MiB.
     PacketBytesMax {
         name: "packet_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::PACKET,
         defaults: plans(Some(256 * KIB), Some(MIB), Some(MIB)),
         value_max: 16 * MIB, if_unset: Some(MIB),
     }
-    /// Messages of one client that wait for their acknowledgement.
+    /// Messages that a client can publish before it must wait for an acknowledgement.
     ReceiveMaximum {
         name: "receive_maximum", unit: "messages",
         kind: LimitKind::Connection, at_limit: at_limit::IN_FLIGHT,
@@ -302,7 +300,7 @@ limits! {
         defaults: all_plans(Some(32)),
         value_max: 128, if_unset: Some(32),
     }
-    /// Bytes of a topic name or filter.
+    /// Length of a topic name or filter, in bytes.
     TopicBytesMax {
         name: "topic_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::TOPIC,
@@ -316,35 +314,35 @@ limits! {
         defaults: all_plans(Some(16)),
         value_max: 256, if_unset: Some(16),
     }
-    /// Filters in one SUBSCRIBE packet.
+    /// Topic filters in one SUBSCRIBE packet.
     FiltersPerPacketMax {
         name: "filters_per_packet_max", unit: "filters",
         kind: LimitKind::Connection, at_limit: at_limit::SUBSCRIBE,
         defaults: all_plans(Some(1_024)),
         value_max: 1_024, if_unset: Some(1_024),
     }
-    /// Bytes of a client identifier.
+    /// Length of a client ID, in bytes.
     ClientIdBytesMax {
         name: "client_id_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::CLIENT_ID,
         defaults: all_plans(Some(256)),
         value_max: 256, if_unset: Some(256),
     }
-    /// Bytes of a will: topic, payload and properties.
+    /// Size of a will message, including its topic, payload and properties.
     WillBytesMax {
         name: "will_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::WILL,
         defaults: plans(Some(4 * KIB), Some(16 * KIB), Some(64 * KIB)),
         value_max: 72 * KIB, if_unset: Some(72 * KIB),
     }
-    /// The longest keep alive.
+    /// The longest keep-alive interval that a client can use.
     KeepAliveMaxSeconds {
         name: "keep_alive_max_seconds", unit: "seconds",
         kind: LimitKind::Connection, at_limit: at_limit::KEEP_ALIVE,
         defaults: plans(Some(1_200), Some(1_200), None),
         value_max: 65_535, if_unset: None,
     }
-    /// How long a stored session stays without a connection.
+    /// How long a persistent session is kept after its client disconnects.
     SessionExpiryMaxSeconds {
         name: "session_expiry_max_seconds", unit: "seconds",
         kind: LimitKind::Connection, at_limit: at_limit::SESSION_EXPIRY,
@@ -358,28 +356,28 @@ limits! {
         defaults: all_plans(None),
         value_max: u32::MAX as u64, if_unset: None,
     }
-    /// Credentials of devices.
+    /// Device credentials in the tenant.
     Credentials {
         name: "credentials", unit: "credentials",
         kind: LimitKind::Api, at_limit: at_limit::FORBIDDEN,
         defaults: plans(Some(1_000), Some(20_000), Some(2_000_000)),
         value_max: 2_000_000, if_unset: Some(2_000_000),
     }
-    /// REST requests per second about the tenant, by anybody but the platform, at one control plane.
+    /// REST API requests per second for the tenant, per API server. The operator's requests do not count.
     ApiRequestsPerSecond {
         name: "api_requests_per_second", unit: "requests per second",
         kind: LimitKind::Api, at_limit: at_limit::TOO_MANY_REQUESTS,
         defaults: all_plans(None),
         value_max: 1_000_000, if_unset: None,
     }
-    /// Events in the event log. None stays longer than 30 days.
+    /// Events kept in the event log, for up to 30 days.
     EventsKept {
         name: "events_kept", unit: "events",
         kind: LimitKind::History, at_limit: at_limit::EVENTS_KEPT,
         defaults: plans(Some(1_000), Some(100_000), Some(1_000_000)),
         value_max: 10_000_000, if_unset: Some(100_000),
     }
-    /// Clients of which the event log knows when they were last seen.
+    /// Clients whose last-seen time is kept in the event log.
     ClientsRemembered {
         name: "clients_remembered", unit: "clients",
         kind: LimitKind::History, at_limit: at_limit::CLIENTS_REMEMBERED,

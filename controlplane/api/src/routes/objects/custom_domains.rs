@@ -44,8 +44,7 @@ impl ObjectResource for CustomDomain {
     ) -> Result<TenantObject, ApiError> {
         let host = check_host_name("/host", &put.host)?;
         if at.app.endpoints.iter().any(|own| covers(own, &put.host)) {
-            let detail =
-                "is an address of this installation, at which the devices of other tenants connect";
+            let detail = "is a shared host name of this installation";
             return Err(Violation::new("/host", "invalid_domain", detail).into());
         }
         if let Some(TenantObject::CustomDomain(former)) = at.former

@@ -113,7 +113,7 @@ fn given_or_kept_headers(
         return Ok(former.headers.clone());
     }
     let detail =
-        "must be given again or removed, because the address has another scheme, host or port";
+        "must be entered again or removed, because the URL's scheme, host or port has changed";
     Err(Violation::new("/headers", "headers_needed", detail))
 }
 

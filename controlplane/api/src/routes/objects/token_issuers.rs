@@ -112,11 +112,11 @@ fn keys_of(app: &App, keys: Option<&Value>, url: Option<String>) -> Result<Token
             Ok(TokenKeys::Url(url))
         }
         (None, None) => {
-            let detail = "is required, or `keys_url` in its place";
+            let detail = "is required unless `keys_url` is set";
             Err(Violation::new("/keys", "missing", detail))
         }
         (Some(_), Some(_)) => {
-            let detail = "stands in place of `keys`: give one of the two";
+            let detail = "cannot be combined with `keys`";
             Err(Violation::new("/keys_url", "one_of_two", detail))
         }
     }

@@ -171,11 +171,13 @@ impl Vouched {
     fn new_user(&self) -> Result<UserNew, ApiError> {
         let (person, is_bound) = (&self.person, self.provider.organization.is_some());
         let email = person.email.as_deref().ok_or_else(|| {
-            ApiError::unauthenticated("the identity provider names no mail address (`email`)")
+            ApiError::unauthenticated(
+                "the identity provider did not return an email address (`email`)",
+            )
         })?;
         if !is_bound && person.email_trust == EmailTrust::Unverified {
             return Err(ApiError::unauthenticated(
-                "the identity provider names no verified mail address (`email_verified`, or `xms_edov` of Microsoft Entra)",
+                "the identity provider did not return a verified email address (`email_verified`, or `xms_edov` of Microsoft Entra)",
             ));
         }
         let email: EmailAddress = email.parse().map_err(|error| {
@@ -210,7 +212,7 @@ impl Vouched {
             None => tx.add_identity(user.id, &provider.issuer, subject).await?,
         };
         let created_at = added.ok_or_else(|| {
-            let detail = "this account at the provider belongs to another user, or you have joined another one there";
+            let detail = "this provider account is linked to another user, or you have already linked a different one";
             ApiError::new(ErrorCode::IdentityTaken, detail)
         })?;
         let shown = tessera_api_types::Identity::new(
@@ -224,7 +226,7 @@ impl Vouched {
 }
 
 fn email_taken() -> ApiError {
-    let detail = "an account with this address exists: sign in to it first, and then at this provider, to join the two; \
-        if it has no password, reset the password";
+    let detail = "an account with this email already exists: sign in to it first, then link this provider; if it has \
+     no password, reset the password";
     ApiError::new(ErrorCode::EmailTaken, detail)
 }

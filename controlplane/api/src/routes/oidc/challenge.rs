@@ -140,6 +140,6 @@ impl Challenge {
 
 fn begin_again() -> ApiError {
     ApiError::unauthenticated(
-        "no sign-in of the last ten minutes waits for a code in this browser; begin again",
+        "this sign-in has expired, or was started in another browser; start again",
     )
 }

@@ -25,7 +25,7 @@ pub(super) async fn admit(
     if let Err(refusal) = check_sign_up(&rules, person, user) {
         let invitation = tx.newest_invitation_of(&user.email).await?.ok_or(refusal)?;
         if person.email_trust != EmailTrust::Verified {
-            let detail = "the identity provider has not verified your address; open the link of your invitation instead";
+            let detail = "the identity provider has not verified your email; use your invitation link instead";
             return Err(ApiError::new(ErrorCode::SignUpClosed, detail));
         }
         return accept(tx, visitor, user, &invitation).await;
@@ -69,7 +69,7 @@ async fn accept(
     };
     let member = members::join(tx, organization, user.id, role, bound).await?;
     if !tx.delete_link(invitation.id).await? {
-        let detail = "your invitation has just been withdrawn";
+        let detail = "your invitation was revoked";
         return Err(ApiError::new(ErrorCode::LinkExpired, detail));
     }
     let audit = Audit::of("members", &user.email).after(&member.as_ref().map(shape::member));

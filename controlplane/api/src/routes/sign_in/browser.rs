@@ -64,7 +64,7 @@ async fn finish_browser_sign_in(
     let pending = || {
         ApiError::new(
             ErrorCode::ApprovalPending,
-            "nobody has approved this sign-in yet",
+            "this sign-in has not been approved yet",
         )
     };
     finishing.await?.ok_or_else(pending)
@@ -81,7 +81,7 @@ async fn begin(tx: &mut Tx, program: &Visitor) -> Result<BrowserSignInCodes, Api
         .await?;
     counted.map_err(|retry_after| {
         let detail = format!(
-            "your network address has begun {} sign-ins",
+            "your IP address has already started {} sign-ins",
             BEGUN_PER_ADDRESS.count
         );
         ApiError::rate_limited(detail, retry_after)
@@ -96,7 +96,7 @@ async fn begin(tx: &mut Tx, program: &Visitor) -> Result<BrowserSignInCodes, Api
         .create_browser_sign_in(&code, &digest, &address, &program.user_agent())
         .await?
     {
-        let detail = format!("no code is free now: at most {WAITING_MAX} sign-ins can wait");
+        let detail = format!("too many sign-ins are pending; the limit is {WAITING_MAX}");
         return Err(ApiError::new(ErrorCode::Overloaded, detail));
     }
     let mut codes = BrowserSignInCodes::default();
@@ -160,6 +160,6 @@ fn digest_of(app: &App, token: &Secret) -> SecretDigest {
 fn ended() -> ApiError {
     ApiError::new(
         ErrorCode::LinkExpired,
-        "this sign-in was denied, is finished or is too old; begin again",
+        "this sign-in has expired, was denied or is already complete; start again",
     )
 }

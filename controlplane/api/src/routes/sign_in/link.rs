@@ -157,7 +157,7 @@ async fn find(visitor: &Visitor, token: &Secret) -> Result<(LinkRow, Option<User
         GeneratedSecret::parse(SecretKind::Link, token.expose().trim()).map_err(|error| {
             ApiError::new(
                 ErrorCode::LinkExpired,
-                format!("this is not the token of a link, which begins with tsl_: {error}"),
+                format!("invalid link token (it should begin with tsl_): {error}"),
             )
         })?;
     let app = visitor.app.clone();
@@ -398,19 +398,19 @@ async fn use_up(tx: &mut Tx, link: &LinkRow) -> Result<(), ApiError> {
 fn expired() -> ApiError {
     ApiError::new(
         ErrorCode::LinkExpired,
-        "this link was used, was withdrawn or is too old",
+        "this link has expired, was revoked or was already used",
     )
 }
 
 fn account_exists() -> ApiError {
     ApiError::unauthenticated(
-        "this link is for an account that exists: send the password that it has, or sign in as that user first",
+        "this link is for an existing account: enter its current password, or sign in as that user first",
     )
 }
 
 fn email_taken() -> ApiError {
     ApiError::new(
         ErrorCode::EmailTaken,
-        "an account with this address exists: sign in, or reset its password",
+        "an account with this email already exists: sign in, or reset your password",
     )
 }

@@ -168,7 +168,7 @@ async fn a_customer_gets_half_of_the_streams_and_gives_way_to_one_with_fewer() {
         assert!(
             refusal
                 .text
-                .contains("this organization has its whole share")
+                .contains("this organization has reached its share")
         );
     }
     let mut newest = streams.pop().unwrap();

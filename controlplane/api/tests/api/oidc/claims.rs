@@ -130,7 +130,7 @@ async fn the_endpoint_for_all_directories_keeps_them_apart() {
     let begin = setup
         .rig
         .visit("/v1/login/oidc", &json!({"provider": "sso"}));
-    refused(begin, "cannot be used").await;
+    refused(begin, "is unavailable").await;
 }
 
 #[tokio::test]
@@ -175,7 +175,11 @@ async fn an_invited_person_gets_in_with_a_verified_address_while_sign_up_is_clos
     let invitation = json!({"email": "ada@example.com", "role": "admin"});
     rig.post(invitations, &invitation).expect(201).await;
     let refusal = setup.entra("ada", json!({})).await.expect(403).await;
-    assert!(refusal.text.contains("open the link"), "{}", refusal.text);
+    assert!(
+        refusal.text.contains("use your invitation link"),
+        "{}",
+        refusal.text
+    );
     let ada = setup
         .entra("ada", json!({"xms_edov": true}))
         .await

@@ -294,12 +294,8 @@ async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
         invited.text
     );
     let mail = mailbox.next_to("bob@example.com").await;
-    assert!(
-        mail.text
-            .starts_with(&format!("Hello,\n\n{} invites you to corp", owner.email)),
-        "{}",
-        mail.text
-    );
+    let beginning = format!("Hello,\n\n{} has invited you to join corp", owner.email);
+    assert!(mail.text.starts_with(&beginning), "{}", mail.text);
     assert!(
         mail.text
             .contains("curl https://cloud.example.com/v1/login/link"),

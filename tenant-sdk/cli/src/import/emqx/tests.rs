@@ -115,7 +115,7 @@ fn what_cannot_be_imported_is_named_and_the_rest_is_imported() {
     let (devices, remarks) = read(&text, "");
     assert_eq!(devices.len(), 1);
     let expected = [
-        (2, "may not hold"),
+        (2, "must not contain"),
         (
             3,
             "4 hexadecimal digits, which is not salted-sha256: give --algorithm",
