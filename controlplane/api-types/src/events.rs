@@ -1,5 +1,7 @@
 //! Events, the presence of clients, and how far an event webhook has got.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
@@ -204,6 +206,41 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why it has failed; null if it was accepted.
     pub error: Option<String>,
+    /// How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub duration_ms: Option<u32>,
+    /// What was sent. Missing without the scope `events:read`, or if the node no longer has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub request: Option<WebhookAttemptRequest>,
+    /// What the receiver responded. It also needs the scope `tenants:write`. Missing if there was no response, or if it was
+    /// longer than 256 KiB or came from a private network.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub response: Option<WebhookAttemptResponse>,
+}
+
+/// The `POST` request that was sent to a webhook.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct WebhookAttemptRequest {
+    /// Its headers, by name. The signature and the values of custom headers are `[redacted]`.
+    pub headers: BTreeMap<String, String>,
+    /// The first 4 KiB of its body.
+    pub body: String,
+    /// Whether the body was longer.
+    pub truncated: bool,
+}
+
+/// The response of a webhook's receiver.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct WebhookAttemptResponse {
+    /// The first 1 KiB of its body, as text. Secrets of the webhook that it repeats are `[redacted]`.
+    pub body: String,
+    /// Whether the body was longer.
+    pub truncated: bool,
 }
 
 impl WebhookAttempt {
@@ -221,6 +258,9 @@ impl WebhookAttempt {
             accepted: error.is_none(),
             status,
             error,
+            duration_ms: None,
+            request: None,
+            response: None,
         }
     }
 }

@@ -138,6 +138,7 @@ pub use email_changes::{EmailChange, EmailChangeRequest};
 pub use endpoints::{Endpoint, Endpoints};
 pub use events::{
     ClientPresence, Event, EventData, EventResend, EventWebhookStatus, WebhookAttempt,
+    WebhookAttemptRequest, WebhookAttemptResponse,
 };
 pub use explanations::{
     CheckResult, DeliveryCheck, DeliveryExplanation, DeliveryQuestion, DeliveryVerdict, RecentDrop,

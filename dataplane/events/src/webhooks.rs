@@ -8,6 +8,7 @@
 //! while. So tenants without webhooks cost nothing, and a slow webhook holds up only its own events.
 
 pub mod bounds;
+mod excerpt;
 mod history;
 mod log_reader;
 mod post;

@@ -465,3 +465,20 @@ async fn a_receiver_has_fifteen_seconds_to_answer() {
     let first = webhooks.attempts(tenant(1), WEBHOOK).pop().unwrap();
     assert!(first.error.unwrap().ends_with("within 15000 ms"));
 }
+
+#[tokio::test]
+async fn an_attempt_has_its_request_and_response_without_secrets() {
+    let refusal = TestReaction::Response(401, b"Bearer x has expired".to_vec());
+    let (mut server, webhooks) = receiver(vec![refusal], single_with_token).await;
+    let attempt = webhooks.test(tenant(1), WEBHOOK).await.unwrap();
+    assert!(attempt.duration_ms.is_some());
+    let (sent, kept) = (server.next_request().await, attempt.exchange.unwrap());
+    assert_eq!(kept.request.text.as_bytes(), &sent.body[..]);
+    for name in ["content-type", "webhook-id", "webhook-timestamp"] {
+        assert_eq!(kept.headers[name], sent.headers[name]);
+    }
+    for name in ["authorization", "webhook-signature"] {
+        assert_eq!(kept.headers[name], "[redacted]");
+    }
+    assert_eq!(kept.response.unwrap().text, "[redacted] has expired");
+}

@@ -46,6 +46,9 @@ pub struct Response {
     pub is_confirmed: bool,
     /// At most [`RESPONSE_BYTES_MAX`].
     pub body: Bytes,
+    /// Whether it came from a private network other than loopback. Its body must then not be shown to a customer: the
+    /// operator has allowed sending there, not reading.
+    pub is_from_private_network: bool,
 }
 
 impl Response {
@@ -357,6 +360,9 @@ impl HttpsClient {
             retry_after,
             is_confirmed,
             body: body.freeze(),
+            is_from_private_network: response
+                .remote_addr()
+                .is_some_and(|peer| is_in_private_network(peer.ip())),
         })
     }
 
@@ -388,6 +394,10 @@ fn refusal_in(error: &(dyn Error + 'static)) -> Option<RequestError> {
     } else {
         RequestError::LeadsInside { name, address }
     })
+}
+
+fn is_in_private_network(address: IpAddr) -> bool {
+    !is_public(address) && !address.is_loopback()
 }
 
 /// The header has seconds or a date (RFC 9110, 10.2.3).

@@ -2,6 +2,7 @@
 //!
 //! Nodes below level 4 know none of them.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
@@ -264,7 +265,7 @@ pub struct WebhookProgress {
 }
 
 /// One request to a webhook.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookAttempt {
     /// When it was sent, in Unix milliseconds.
     pub at_ms: u64,
@@ -274,6 +275,32 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why it has failed, in words for the tenant. `None`: it was accepted.
     pub error: Option<String>,
+    /// How long it took. Nodes up to release 0.3.0 tell neither this nor the exchange.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duration_ms: Option<u32>,
+    /// `None`: the node no longer remembers it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exchange: Option<Box<WebhookExchange>>,
+}
+
+/// What was sent to a webhook and what it responded, without the webhook's secrets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WebhookExchange {
+    /// The headers of the request.
+    pub headers: BTreeMap<String, String>,
+    /// The body of the request.
+    pub request: BodyExcerpt,
+    /// The body of the response. `None`: there was none, or it may not be shown.
+    pub response: Option<BodyExcerpt>,
+}
+
+/// The beginning of a body.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BodyExcerpt {
+    /// It has no control characters but tabs and line breaks.
+    pub text: String,
+    /// Whether the body was longer.
+    pub is_truncated: bool,
 }
 
 #[cfg(test)]
@@ -305,6 +332,8 @@ mod tests {
     #[test]
     fn the_wire_form_of_responses_is_golden() {
         let attempt = r#""at_ms":7,"events":2,"status":500,"error":"e""#;
+        let exchange =
+            r#"{"headers":{"a":"b"},"request":{"text":"[","is_truncated":true},"response":null}"#;
         let client = r#""client_id":"c","online":false,"since_ms":7,"username":"u","address":"192.0.2.7","cause":"x""#;
         for response in [
             r#""events","events":[{"cursor":"010000000000000007","json":"{}"}],"next":"010000000000000007","more":true,"end":"010000000000000007""#,
@@ -313,6 +342,7 @@ mod tests {
                 r#""webhook_status","progress":{{"cursor":"010000000000000007","backlog":2}},"attempts":[{{{attempt}}}]"#
             ),
             &format!(r#""attempt",{attempt}"#),
+            &format!(r#""attempt",{attempt},"duration_ms":9,"exchange":{exchange}"#),
             r#""done""#,
             r#""events_gone""#,
             r#""log_off""#,

@@ -5,7 +5,10 @@ use std::cmp::Reverse;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{EventResend, EventWebhook, EventWebhookStatus, WebhookAttempt};
+use tessera_api_types::{
+    EventResend, EventWebhook, EventWebhookStatus, WebhookAttempt, WebhookAttemptRequest,
+    WebhookAttemptResponse,
+};
 use tessera_domain::{Scope, Violation};
 use tessera_store::TenantRow;
 use tessera_tenancy::event_request::{
@@ -57,6 +60,9 @@ async fn get_event_webhook_status(
             .map(|(_, status)| status)
             .collect(),
     );
+    for attempt in &mut status.attempts {
+        hide_bodies(&read, &tenant, attempt);
+    }
     status.nodes_missing = all.nodes_missing;
     let expects_log = tenant.settings.effective().event_log == EventLog::On;
     if expects_log && !status.event_log && status.nodes_missing > 0 {
@@ -108,16 +114,29 @@ async fn test_event_webhook(
     let permit = read.app.webhook_tests.try_acquire(Holder::from(&tenant))?;
     read.record_order(audit_of(&tenant, &name)).await?;
     // A caller that hangs up does not end the test on the node, so it must not free the permit.
-    let app = read.app.clone();
+    let (app, id) = (read.app.clone(), tenant.id);
     let testing = read.app.tasks.spawn(async move {
         let _permit = permit;
-        app.request_events(tenant.id, EventRequest::TestWebhook { webhook })
+        app.request_events(id, EventRequest::TestWebhook { webhook })
             .await
     });
     let EventResponse::Attempt(attempt) = testing.await.map_err(|_| ApiError::internal())?? else {
         return Err(unexpected_response());
     };
-    Ok(Json(shape(attempt)).into_response())
+    let mut attempt = shape(attempt);
+    hide_bodies(&read, &tenant, &mut attempt);
+    Ok(Json(attempt).into_response())
+}
+
+/// Removes what the caller may not read. A request has events, and a response may repeat them, or the webhook's URL.
+fn hide_bodies(read: &Read, tenant: &TenantRow, attempt: &mut WebhookAttempt) {
+    let lacks = |scope: Scope| read.caller.require_in_tenant(tenant, scope.into()).is_err();
+    if lacks(Scope::EventsRead) {
+        attempt.request = None;
+    }
+    if lacks(Scope::EventsRead) || lacks(EventWebhook::WRITE) {
+        attempt.response = None;
+    }
 }
 
 /// Ends the transaction before nodes are asked, so that its connection is free meanwhile.
@@ -184,10 +203,23 @@ fn merge(of_nodes: Vec<told::WebhookStatus>) -> EventWebhookStatus {
 }
 
 fn shape(attempt: told::WebhookAttempt) -> WebhookAttempt {
-    WebhookAttempt::new(
+    let mut shown = WebhookAttempt::new(
         time_of(attempt.at_ms),
         attempt.events,
         attempt.status,
         attempt.error,
-    )
+    );
+    shown.duration_ms = attempt.duration_ms;
+    if let Some(exchange) = attempt.exchange {
+        let request = shown.request.insert(WebhookAttemptRequest::default());
+        request.headers = exchange.headers;
+        request.body = exchange.request.text;
+        request.truncated = exchange.request.is_truncated;
+        if let Some(body) = exchange.response {
+            let response = shown.response.insert(WebhookAttemptResponse::default());
+            response.body = body.text;
+            response.truncated = body.is_truncated;
+        }
+    }
+    shown
 }

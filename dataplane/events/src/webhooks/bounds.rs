@@ -41,3 +41,12 @@ pub const PAUSE_CHECK: Duration = Duration::from_secs(1);
 
 /// How long a test event may take. The control plane waits only ten seconds for the node.
 pub const TEST_TIME_MAX: Duration = Duration::from_secs(8);
+
+/// Bytes of a request's body that are remembered.
+pub const REQUEST_BYTES_KEPT: usize = 4 * 1_024;
+
+/// Bytes of a response's body that are remembered.
+pub const RESPONSE_BYTES_KEPT: usize = 1_024;
+
+/// Attempts whose bodies are remembered. The webhooks of a node share them equally, but each keeps its newest.
+pub const EXCHANGES_KEPT: usize = 4_096;

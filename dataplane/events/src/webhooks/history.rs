@@ -10,7 +10,7 @@ use tessera_tenancy::object::EventWebhook;
 use tokio::time::Instant;
 
 use super::WebhookKey;
-use super::bounds::{HISTORY_KEPT, LOG_PAUSE_MAX, RETRY_PAUSE};
+use super::bounds::{EXCHANGES_KEPT, HISTORY_KEPT, LOG_PAUSE_MAX, RETRY_PAUSE};
 
 /// A webhook that fails for longer is logged.
 const FAILURES_TOLERATED: Duration = Duration::from_secs(5);
@@ -59,6 +59,17 @@ impl Histories {
         act(history)
     }
 
+    /// Remembers an attempt, and forgets the bodies of those beyond the webhook's share.
+    pub(super) fn add(&self, key: WebhookKey, attempt: WebhookAttempt) {
+        let share = EXCHANGES_KEPT / self.0.lock().len().max(1);
+        self.with(key, |history| {
+            history.add(attempt);
+            for older in history.attempts.iter_mut().skip(share.max(1)) {
+                older.exchange = None;
+            }
+        });
+    }
+
     /// Whether the receiver has asked not to be called now.
     pub(super) fn is_paused(&self, key: WebhookKey, webhook: &EventWebhook) -> bool {
         self.with(key, |history| {
@@ -77,7 +88,7 @@ impl Histories {
 }
 
 impl History {
-    pub(super) fn add(&mut self, attempt: WebhookAttempt) {
+    fn add(&mut self, attempt: WebhookAttempt) {
         if attempt.error.is_none() {
             self.log_failures = 0;
         }
@@ -106,8 +117,26 @@ mod tests {
             at_ms,
             events: 1,
             status: Some(204),
-            error: None,
+            exchange: Some(Box::default()),
+            ..WebhookAttempt::default()
         }
+    }
+
+    #[test]
+    fn many_webhooks_share_the_memory_for_bodies() {
+        let histories = Histories::default();
+        for number in 1..EXCHANGES_KEPT as u128 / 2 {
+            histories.with((KEY.0, ObjectId::from_bytes(number.to_be_bytes())), |_| {});
+        }
+        for at_ms in 0..4 {
+            histories.add(KEY, accepted(at_ms));
+        }
+        let kept: Vec<_> = histories
+            .attempts(KEY)
+            .iter()
+            .map(|one| one.exchange.is_some())
+            .collect();
+        assert_eq!(kept, [true, true, false, false]);
     }
 
     #[test]

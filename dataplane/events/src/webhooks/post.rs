@@ -6,11 +6,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use tessera_egress::{BACKGROUND_REQUEST_TIME_MAX, RequestError, SigningKey};
-use tessera_tenancy::event_request::WebhookAttempt;
+use tessera_tenancy::event_request::{BodyExcerpt, WebhookAttempt, WebhookExchange};
 use tessera_tenancy::object::{EventWebhook, WebhookFormat};
 use tokio::time::Instant;
 
 use super::bounds::REQUESTED_PAUSE_MAX;
+use super::excerpt::{self, REDACTED};
 use super::history::RequestedPause;
 use super::{Shared, WebhookKey};
 use crate::event::short_text;
@@ -25,6 +26,13 @@ pub(super) struct Request {
     content_type: &'static str,
     body: Bytes,
     time_max: Duration,
+}
+
+/// What a receiver has responded.
+struct Reply {
+    status: u16,
+    retry_after: Option<Duration>,
+    body: Option<BodyExcerpt>,
 }
 
 /// Why a request was not accepted.
@@ -68,6 +76,44 @@ impl Request {
     pub(super) fn within(self, time_max: Duration) -> Self {
         Self { time_max, ..self }
     }
+
+    /// What is remembered of it. With the signature, a reader could send the request again.
+    fn exchange(
+        &self,
+        webhook: &EventWebhook,
+        seconds: u64,
+        response: Option<BodyExcerpt>,
+    ) -> WebhookExchange {
+        let timestamp = seconds.to_string();
+        let own = [
+            ("content-type", self.content_type),
+            ("webhook-id", self.id.as_str()),
+            ("webhook-timestamp", timestamp.as_str()),
+            ("webhook-signature", REDACTED),
+        ];
+        let headers = webhook
+            .headers
+            .names()
+            .map(|name| (name, REDACTED))
+            .chain(own);
+        WebhookExchange {
+            headers: headers
+                .map(|(name, value)| (name.to_ascii_lowercase(), value.to_owned()))
+                .collect(),
+            request: excerpt::of_request(&self.body),
+            response,
+        }
+    }
+}
+
+impl Reply {
+    /// Returns the status with which the request was accepted.
+    fn accepted(self) -> Result<u16, Failure> {
+        match self.status {
+            200..300 => Ok(self.status),
+            _ => Err(Failure::of_response(self.status, self.retry_after)),
+        }
+    }
 }
 
 impl Shared {
@@ -79,7 +125,11 @@ impl Shared {
         request: &Request,
     ) -> WebhookAttempt {
         let (tenant, name, at_ms) = (key.0, &webhook.name, date_ms());
-        let (status, error) = match self.post(webhook, request, at_ms / 1_000).await {
+        let (began, seconds) = (Instant::now(), at_ms / 1_000);
+        let mut reply = self.post(webhook, request, seconds).await;
+        let duration_ms = u32::try_from(began.elapsed().as_millis()).ok();
+        let response = reply.as_mut().ok().and_then(|reply| reply.body.take());
+        let (status, error) = match reply.and_then(Reply::accepted) {
             Ok(status) => {
                 self.accepted.fetch_add(1, Ordering::Relaxed);
                 if let Some(lasted) = self
@@ -112,19 +162,19 @@ impl Shared {
             events: request.events,
             status,
             error,
+            duration_ms,
+            exchange: Some(Box::new(request.exchange(webhook, seconds, response))),
         };
-        self.histories
-            .with(key, |history| history.add(attempt.clone()));
+        self.histories.add(key, attempt.clone());
         attempt
     }
 
-    /// Returns the status with which the request was accepted.
     async fn post(
         &self,
         webhook: &EventWebhook,
         request: &Request,
         seconds: u64,
-    ) -> Result<u16, Failure> {
+    ) -> Result<Reply, Failure> {
         let to = self.client.check_url(&webhook.url);
         let to = to.map_err(|error| Failure::new(None, error.to_string()))?;
         let keys = SigningKey::parse_all(webhook.secret.signing_keys(seconds));
@@ -139,19 +189,23 @@ impl Shared {
             &headers,
             request.body.clone(),
         );
-        // The body does not matter.
-        let (status, retry_after) = match sending.await {
-            Ok(response) => (response.status, response.retry_after),
+        match sending.await {
+            Ok(response) => Ok(Reply {
+                status: response.status,
+                retry_after: response.retry_after,
+                body: excerpt::of_response(&response, webhook, seconds),
+            }),
+            // Only the status decides whether the events were accepted.
             Err(RequestError::ResponseTooLong {
                 status,
                 retry_after,
                 ..
-            }) => (status, retry_after),
-            Err(error) => return Err(error.into()),
-        };
-        match status {
-            200..300 => Ok(status),
-            _ => Err(Failure::of_response(status, retry_after)),
+            }) => Ok(Reply {
+                status,
+                retry_after,
+                body: None,
+            }),
+            Err(error) => Err(error.into()),
         }
     }
 }

@@ -391,7 +391,7 @@ fn member_of_a_cluster() -> impl Fn(&NodeRequest) -> NodeResponse + Send + Sync 
                     at_ms: 0,
                     events: 1,
                     status: Some(204),
-                    error: None,
+                    ..WebhookAttempt::default()
                 }),
                 _ => EventResponse::Done,
             },

@@ -4,7 +4,8 @@ use futures_util::future::{Either, select};
 use serde_json::json;
 use tessera_tenancy::EventCursor;
 use tessera_tenancy::event_request::{
-    EventRequest, EventResponse, ResendStart, WebhookAttempt, WebhookProgress, WebhookStatus,
+    BodyExcerpt, EventRequest, EventResponse, ResendStart, WebhookAttempt, WebhookExchange,
+    WebhookProgress, WebhookStatus,
 };
 use tokio::sync::mpsc::unbounded_channel;
 
@@ -28,6 +29,7 @@ fn failed(at_ms: u64) -> WebhookAttempt {
         events: 3,
         status: Some(500),
         error: Some("status 500".to_owned()),
+        ..WebhookAttempt::default()
     }
 }
 
@@ -140,5 +142,54 @@ async fn a_test_tells_its_attempt_and_a_tenant_has_one_at_a_time() {
             (response.field("/accepted"), response.number("/status")),
             ("false".into(), 500)
         );
+    }
+}
+
+#[tokio::test]
+async fn a_request_is_shown_to_readers_of_events_and_a_response_to_those_who_also_change_webhooks()
+{
+    let rig = rig_with_webhook().await;
+    let body = |text: &str, is_truncated| BodyExcerpt {
+        text: text.to_owned(),
+        is_truncated,
+    };
+    let attempt = WebhookAttempt {
+        duration_ms: Some(42),
+        exchange: Some(Box::new(WebhookExchange {
+            headers: [("webhook-id".to_owned(), "7".to_owned())].into(),
+            request: body("[{", true),
+            response: Some(body("no such table", false)),
+        })),
+        ..failed(0)
+    };
+    let status = WebhookStatus {
+        progress: None,
+        attempts: vec![attempt],
+    };
+    let _node = event_node(&rig, 1, move |_, _| {
+        EventResponse::WebhookStatus(status.clone())
+    })
+    .await;
+    let request = json!({"headers": {"webhook-id": "7"}, "body": "[{", "truncated": true});
+    let response = json!({"body": "no such table", "truncated": false});
+    for (scopes, expected) in [
+        (vec!["tenants:read", "tenants:write"], (None, None)),
+        (vec!["tenants:read", "events:read"], (Some(&request), None)),
+        (
+            vec!["tenants:read", "tenants:write", "events:read"],
+            (Some(&request), Some(&response)),
+        ),
+    ] {
+        let terms = json!({"name": "reader", "role": "tenant-admin", "scopes": scopes});
+        let key = rig
+            .post("/v1/tenants/acme/api-keys", &terms)
+            .expect(201)
+            .await
+            .field("/secret");
+        let call = rig.call(reqwest::Method::GET, &format!("{WEBHOOK}/status"));
+        let status = call.by(&key).expect(200).await.json();
+        let shown = &status["attempts"][0];
+        assert_eq!(shown["duration_ms"], 42);
+        assert_eq!((shown.get("request"), shown.get("response")), expected);
     }
 }
