@@ -51,8 +51,12 @@ const USER: Name = Name {
     in_query: "username",
     in_path: "credential",
 };
+const KEY_ID: Name = Name {
+    in_query: "key_id",
+    in_path: "key_id",
+};
 
-static ALIASES: [Alias; 8] = [
+static ALIASES: [Alias; 9] = [
     Alias {
         path: "client",
         target: "clients/{client_id}",
@@ -102,6 +106,12 @@ static ALIASES: [Alias; 8] = [
         target: "credentials/{credential}/rotate",
         methods: MethodFilter::POST,
         names: &[USER],
+    },
+    Alias {
+        path: "credential/secret",
+        target: "credentials/{credential}/secrets/{key_id}",
+        methods: MethodFilter::DELETE,
+        names: &[USER, KEY_ID],
     },
 ];
 

@@ -189,6 +189,20 @@ impl Tx {
         only(self.announce_credentials(tenant, &[old.id]).await?)
     }
 
+    /// Removes one secret of a credential.
+    pub async fn revoke_secret(
+        &mut self,
+        tenant: TenantId,
+        old: &CredentialRow,
+        key_id: KeyId,
+    ) -> Result<CredentialRow, StoreError> {
+        let all = old.secrets.iter().map(|secret| secret.key_id);
+        let kept: Vec<KeyId> = all.filter(|other| *other != key_id).collect();
+        self.keep_secrets(tenant, old.id, &kept).await?;
+        self.touch_credential(tenant, old.id, None).await?;
+        only(self.announce_credentials(tenant, &[old.id]).await?)
+    }
+
     /// Deletes a credential.
     pub async fn delete_credential(
         &mut self,

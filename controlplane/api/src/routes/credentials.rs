@@ -46,9 +46,12 @@ pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(create_credential))
         .routes(routes!(get_credential, patch_credential, delete_credential))
-        .routes(routes!(rotate_credential));
+        .routes(routes!(rotate_credential))
+        .routes(routes!(revoke_credential_secret));
     let name = text_schema(&username_pattern(), USERNAME_LEN_MAX, "sensor-7");
-    Resource::new(operations).with_path_part("credential", name)
+    Resource::new(operations)
+        .with_path_part("credential", name)
+        .with_path_part("key_id", text_schema("[0-9A-Za-z]{8}", 8, "Kx2mQ81s"))
 }
 
 /// Creates a credential. A generated secret is shown here only.
@@ -445,7 +448,7 @@ impl FromRequestParts<Arc<App>> for Rotation {
 
 /// Gives a credential a new secret, which is shown here only.
 ///
-/// The former secret stays valid until the next rotation, so that no device is cut off.
+/// The former secret stays valid until it is revoked or until the next rotation, so that no device is cut off.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/credentials/{credential}/rotate", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("credential" = String, Path, description = "Its id or user name"), RotateParams,
@@ -477,6 +480,48 @@ async fn rotate_credential(
                         .after(&shape::credential(row.clone(), &tenant.slug));
                     let rotated = with_secret(row, &tenant, Some(&secret));
                     Ok(Outcome::ok(revision, &rotated, config).audited(audit))
+                })
+            },
+        )
+        .await
+}
+
+/// Revokes one generated secret of a credential.
+///
+/// Devices that logged in with it are disconnected. Its other secret, its passwords and its certificates stay valid.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/credentials/{credential}/secrets/{key_id}", tag = "credentials",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("credential" = String, Path, description = "Its id or user name"),
+        ("key_id" = String, Path, description = "The `key_id` of one of its `secrets`"), WriteParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` of the credential that was read")),
+    responses((status = 204, description = "Revoked"),
+    (status = 202, body = WriteAccepted, description = "Revoked; some node has not applied it yet")))]
+async fn revoke_credential_secret(
+    write: Write,
+    At((tenant, name, key_id)): At<(String, String, String)>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
+    write
+        .in_tenant(
+            &[Scope::CredentialsWrite],
+            &tenant,
+            &body.bytes,
+            |tx, tenant| {
+                Box::pin(async move {
+                    let old = found(tx, tenant.id, &name).await?;
+                    precondition.check(old.revision)?;
+                    let secret = old
+                        .secrets
+                        .iter()
+                        .find(|secret| secret.key_id.as_str() == key_id);
+                    let secret = secret.ok_or_else(|| ApiError::no_such("secret", &key_id))?;
+                    let row = tx.revoke_secret(tenant.id, &old, secret.key_id).await?;
+                    let config = row.config_revision;
+                    let audit = audit_of(&row)
+                        .before(&shape::credential(old, &tenant.slug))
+                        .after(&shape::credential(row, &tenant.slug));
+                    Ok(Outcome::gone(config).audited(audit))
                 })
             },
         )

@@ -69,6 +69,54 @@ async fn rotation_keeps_the_secret_before_and_ends_the_one_before_that() {
 }
 
 #[tokio::test]
+async fn either_secret_is_revoked_alone() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let other = rig
+        .post(PATH, &json!({"username": "other"}))
+        .expect(201)
+        .await;
+    let foreign = other.field("/secrets/0/key_id");
+    for (name, first, second) in [("newer", 0, 1), ("older", 1, 0)] {
+        rig.post(PATH, &json!({"username": name})).expect(201).await;
+        let path = format!("{PATH}/{name}");
+        let both = rig
+            .post(&format!("{path}/rotate"), &json!({}))
+            .expect(200)
+            .await;
+        let key_id = |at: usize| both.field(&format!("/secrets/{at}/key_id"));
+        let revoke = |key_id: &str| rig.delete(&format!("{path}/secrets/{key_id}"));
+        revoke(&key_id(first)).expect(204).await;
+        let left = rig.get(&path).expect(200).await;
+        assert_eq!(
+            left.json()["secrets"],
+            json!([both.json()["secrets"][second]])
+        );
+        assert_eq!(
+            left.number("/config_revision"),
+            both.number("/config_revision") + 1,
+            "nodes are told"
+        );
+        for unknown in [key_id(first).as_str(), foreign.as_str(), "x"] {
+            revoke(unknown).refused(404, "not_found").await;
+        }
+        revoke(&key_id(second))
+            .header("if-match", both.header("etag"))
+            .expect(412)
+            .await;
+        let by_query = format!(
+            "/v1/tenants/acme/credential/secret?username={name}&key_id={}",
+            key_id(second)
+        );
+        rig.delete(&by_query).expect(204).await;
+        assert_eq!(
+            rig.get(&path).expect(200).await.json()["secrets"],
+            json!([])
+        );
+    }
+}
+
+#[tokio::test]
 async fn user_names_are_unique_in_their_tenant_only() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

@@ -62,7 +62,7 @@ impl<'a> Trial<'a> {
         if id.ends_with("_quotas") {
             call = call.header("if-match", "*");
         }
-        let actions = ["/rotate", "/suspend", "/resume"].into_iter();
+        let actions = ["/rotate", "/secrets/", "/suspend", "/resume"].into_iter();
         let own = actions.filter_map(|action| path.split_once(action)).next();
         let own = own.map_or(path, |(resource, _)| resource);
         let before = self.rig.get(own).send().await;

@@ -96,7 +96,9 @@ async fn credentials(t: &mut Trial<'_>) {
     t.write("create_credential", &all, new, &["TO +credentials/pump"]).await;
     t.write("patch_credential", &one, json!({"password_hash": hash}), &["TO ~credentials/pump"]).await;
     t.write("rotate_credential", &format!("{one}/rotate?secret_form=short"), NONE, &["TO ~credentials/pump"]).await;
-    t.write("rotate_credential_by_query", &format!("{T}/credential/rotate?username=pump"), NONE, &["TO ~credentials/pump"]).await;
+    let rotated = t.write("rotate_credential_by_query", &format!("{T}/credential/rotate?username=pump"), NONE, &["TO ~credentials/pump"]).await;
+    let secret = format!("{one}/secrets/{}", rotated.field("/secrets/1/key_id"));
+    t.write("revoke_credential_secret", &secret, NONE, &["TO ~credentials/pump"]).await;
     let import = json!({"credentials": [{"username": "old", "password_hash": hash}, {"username": "pump", "password_hash": hash}]});
     t.write("import_credentials", &format!("{all}/import"), import, &["TO +credentials"]).await;
     assert_eq!(t.last["after"], json!({"created": 1, "usernames": ["old"]}));
