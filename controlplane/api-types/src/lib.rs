@@ -185,8 +185,8 @@ pub use page::{Applied, Page, WriteAccepted};
 pub use plan_previews::{LoweredQuota, PlanPreview};
 pub use plans::{Plan, PlanLimit};
 pub use platform::{
-    ConfigHead, ConfigStatus, Node, NodeData, NodeStatus, OlderSecrets, UnknownTenant,
-    UnknownTenantAdopt,
+    ConfigHead, ConfigStatus, Node, NodeData, NodeResources, NodeStatus, OlderSecrets,
+    ResourceUsage, UnknownTenant, UnknownTenantAdopt,
 };
 pub use policies::{
     DeviceAction, Policy, PolicyAction, PolicyEffect, PolicyRename, PolicyRule, PolicyRules,

@@ -3,7 +3,7 @@
 mod compat;
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ResourceSample, TenantId, Utilization};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -42,6 +42,49 @@ pub struct NodeStatus {
     /// When it was last heard from.
     #[serde(with = "time::serde::rfc3339")]
     pub last_seen_at: OffsetDateTime,
+    /// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0 never do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub resources: Option<NodeResources>,
+}
+
+/// What a node uses of its machine. A member is missing if the node cannot measure it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct NodeResources {
+    /// The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub cpu_millicores: Option<ResourceUsage>,
+    /// The resident memory of its process, of the machine's memory or the limit of its container or service.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub memory_bytes: Option<ResourceUsage>,
+    /// The file system of its data folder, including the files of other programs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub disk_bytes: Option<ResourceUsage>,
+}
+
+/// How much of a node's resource is in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ResourceUsage {
+    /// The amount in use.
+    pub used: u64,
+    /// The capacity.
+    pub total: u64,
+}
+
+impl From<ResourceSample> for NodeResources {
+    fn from(sample: ResourceSample) -> Self {
+        let usage = |Utilization { used, total }| ResourceUsage { used, total };
+        Self {
+            cpu_millicores: sample.cpu_millicores.map(usage),
+            memory_bytes: sample.memory_bytes.map(usage),
+            disk_bytes: sample.disk_bytes.map(usage),
+        }
+    }
 }
 
 /// The head of the configuration.

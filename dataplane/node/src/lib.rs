@@ -18,6 +18,7 @@
 //! - `backup`: writes the data of a tenant into a file for a backup, and loads it from one.
 //! - `repair`: a member with damaged data sets it aside, and copies everything from the others.
 //! - `disk`: where the configuration is stored. `clock`: where the time of the stores is saved.
+//! - `resources`: what the node uses of its processors, memory and disk.
 //! - `admin`: `/healthz`, `/readyz`, `/metrics`, `/tenants/{id}`. `figures`: what a tenant has here.
 //!
 //! # Invariants
@@ -50,6 +51,7 @@ mod metrics;
 mod options;
 mod recover;
 mod repair;
+mod resources;
 mod run;
 mod salvage;
 mod tenant_settings;

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tessera_frontend::Metrics;
+use tessera_tenancy::Utilization;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep};
 
@@ -48,23 +49,31 @@ impl DevicesLoad {
 
 /// The larger share of open files and of memory. A limit that Linux does not tell counts as none.
 fn share_of_limits(connections: u64, read: impl Fn(&str) -> Option<String>) -> f64 {
-    let number = |path: &str, label: &str| -> Option<f64> {
-        let text = read(path)?;
-        let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
-        rest.split_whitespace().next()?.parse().ok()
-    };
-    let files_max = number("/proc/self/limits", "Max open files");
-    let resident_kib = number("/proc/self/status", "VmRSS:").unwrap_or(0.0);
-    let limit_files = memory_limit_files(&read("/proc/self/cgroup").unwrap_or_default());
-    let limits = limit_files.iter().filter_map(|file| number(file, ""));
-    let cgroup_kib = limits.reduce(f64::min).map(|bytes| bytes / 1024.0);
-    let machine_kib = number("/proc/meminfo", "MemTotal:");
+    let files_max = number(&read, "/proc/self/limits", "Max open files");
     let shares = [
-        files_max.map(|max| connections as f64 / max),
-        cgroup_kib.map(|max| resident_kib / max),
-        machine_kib.map(|max| resident_kib / max),
+        files_max.map(|max| connections as f64 / max as f64),
+        memory(&read).map(|bytes| bytes.used as f64 / bytes.total as f64),
     ];
     shares.into_iter().flatten().fold(0.0, f64::max)
+}
+
+/// The resident bytes of this process, of the lowest limit that its machine and its control groups set.
+pub(crate) fn memory(read: &impl Fn(&str) -> Option<String>) -> Option<Utilization> {
+    let bytes = |kib: u64| kib.saturating_mul(1_024);
+    let limit_files = memory_limit_files(&read("/proc/self/cgroup").unwrap_or_default());
+    let limits = limit_files.iter().filter_map(|file| number(read, file, ""));
+    let total = limits
+        .chain(number(read, "/proc/meminfo", "MemTotal:").map(bytes))
+        .min()?;
+    let used = bytes(number(read, "/proc/self/status", "VmRSS:")?);
+    Some(Utilization { used, total })
+}
+
+/// The number that follows a label at the start of a line.
+fn number(read: &impl Fn(&str) -> Option<String>, path: &str, label: &str) -> Option<u64> {
+    let text = read(path)?;
+    let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
+    rest.split_whitespace().next()?.parse().ok()
 }
 
 /// The files that may limit the memory of a process with this `/proc/self/cgroup`: those of its control group and of all groups

@@ -47,6 +47,7 @@ use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
 use crate::options::NodeOptions;
 use crate::repair;
+use crate::resources::Resources;
 use crate::tenant_settings;
 use crate::unused_data::UnusedData;
 use crate::usage;
@@ -337,6 +338,8 @@ impl Node {
     }
 
     fn start_check_ins(&self, options: &NodeOptions, control_plane: &ControlPlane, tasks: &Tasks) {
+        let resources = Resources::default();
+        tasks.spawn_until_stop(resources.clone().measure(options.data_dir.clone()));
         let check_ins = CheckInClient {
             control_plane: control_plane.clone(),
             identity: self.identity,
@@ -345,6 +348,7 @@ impl Node {
             config: self.config.clone(),
             membership: self.member.as_ref().map(|member| member.membership.clone()),
             acceptance: self.acceptance.clone(),
+            resources,
         };
         tasks.spawn_until_stop(check_ins.run());
     }

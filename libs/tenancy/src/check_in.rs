@@ -34,7 +34,7 @@ impl CheckIn {
     pub const BYTES_MAX: usize = 64 * 1024;
 }
 
-/// The cluster and the keys of a node.
+/// The cluster, the keys and the resources of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProfile {
     /// Its cluster. A node that is alone is a cluster of its own.
@@ -45,6 +45,29 @@ pub struct NodeProfile {
     pub push_keys: Vec<KeyFingerprint>,
     /// Why it serves no device, or what is wrong with its keys.
     pub problem: Option<String>,
+    /// `None`: it has no recent measurement. Releases up to 0.3.0 neither send nor store one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resources: Option<ResourceSample>,
+}
+
+/// What a node uses of its machine. A part is `None` if the operating system does not tell it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResourceSample {
+    /// The processor time of its process, in thousandths of a core.
+    pub cpu_millicores: Option<Utilization>,
+    /// The resident memory of its process.
+    pub memory_bytes: Option<Utilization>,
+    /// The file system of its data folder, with the files of other programs.
+    pub disk_bytes: Option<Utilization>,
+}
+
+/// How much of a resource is in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Utilization {
+    /// What is in use.
+    pub used: u64,
+    /// What there is.
+    pub total: u64,
 }
 
 /// The one cluster that may serve the tenants of a database.
@@ -93,6 +116,10 @@ mod tests {
         ));
         let read: CheckIn = serde_json::from_str(&check_in).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), check_in);
+        let resources = r#""why","resources":{"cpu_millicores":{"used":1,"total":2},"memory_bytes":null,"disk_bytes":null}"#;
+        let measured = check_in.replace(r#""why""#, resources);
+        let read: CheckIn = serde_json::from_str(&measured).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), measured);
         let response = fill(
             r#"{"nonce":"n","accepted":ACCEPTED,"refusal":"why","server_keys":["0102030405060708"]}"#,
         );

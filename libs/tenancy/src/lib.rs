@@ -67,7 +67,9 @@ pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
 };
-pub use check_in::{AcceptedCluster, CheckIn, CheckInResponse, NodeProfile};
+pub use check_in::{
+    AcceptedCluster, CheckIn, CheckInResponse, NodeProfile, ResourceSample, Utilization,
+};
 pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
 pub use encoded_change::{ChangeBatch, EncodedBody, FrameUse, divide_into_frames};

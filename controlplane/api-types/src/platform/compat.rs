@@ -33,6 +33,7 @@ impl From<Node> for NodeStatus {
             server_key_fingerprints: Vec::new(),
             push_key_fingerprints: Vec::new(),
             gone: false,
+            resources: None,
             live: node.live,
             last_seen_at: node.last_seen_at,
         }

@@ -105,6 +105,9 @@ fn add_profile(status: &mut NodeStatus, row: CheckInRow) {
         return;
     }
     let profile = row.profile;
+    if row.silent_for < LIVE_FOR {
+        status.resources = profile.resources.map(Into::into);
+    }
     status.cluster = Some(profile.cluster.to_string());
     status.server_key_fingerprints = profile
         .server_keys

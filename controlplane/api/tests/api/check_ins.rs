@@ -28,6 +28,7 @@ fn check_in(cluster: u8, members: &[u64]) -> CheckIn {
             server_keys: ServerKey::from_bytes([0x22; 32]).short_fingerprints(),
             push_keys: Rig::push_key().short_fingerprints(),
             problem: None,
+            resources: None,
         },
         is_configured: false,
         accepted: None,
@@ -260,5 +261,25 @@ async fn new_secrets_of_devices_are_stored_under_the_first_key_that_all_live_nod
             .await
             .unwrap();
         assert_eq!(stored, digest.as_bytes(), "{key:x}");
+    }
+}
+
+#[tokio::test]
+async fn resources_are_listed_only_while_the_node_reports_them() {
+    let rig = Rig::start().await;
+    let resources = json!({"cpu_millicores": {"used": 250, "total": 2_000}, "disk_bytes": {"used": 1, "total": 9}});
+    let (of_older_version, mut measured) = (check_in(1, &[1]), check_in(1, &[1]));
+    measured.profile.resources = serde_json::from_value(resources.clone()).unwrap();
+    send(&rig, &measured).await;
+    let mut stream = Node::open(&rig, 1, None, 0).await;
+    stream.snapshot().await;
+    for (check_in, minutes, expected) in [
+        (&measured, -60, Some(&resources)),
+        (&measured, 1, None),
+        (&of_older_version, -60, None),
+    ] {
+        send(&rig, check_in).await;
+        set_ages(&rig, 1, minutes, 60).await;
+        assert_eq!(listed(&rig, 1).await.get("resources"), expected);
     }
 }

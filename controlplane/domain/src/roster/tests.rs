@@ -21,6 +21,7 @@ fn check_in(cluster: ClusterId, members: &[u64]) -> CheckIn {
             server_keys: Vec::new(),
             push_keys: Vec::new(),
             problem: None,
+            resources: None,
         },
         is_configured: false,
         accepted: None,

@@ -17,6 +17,7 @@ use tracing::warn;
 use super::backoff::Backoff;
 use super::{ControlPlane, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
+use crate::resources::Resources;
 
 /// Pause between two check-ins.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -51,6 +52,7 @@ pub(crate) struct CheckInClient {
     /// `None`: the node is alone.
     pub(crate) membership: Option<Membership>,
     pub(crate) acceptance: Acceptance,
+    pub(crate) resources: Resources,
 }
 
 /// The last response, and whether storing it fails.
@@ -138,6 +140,7 @@ impl CheckInClient {
                 server_keys: self.server_keys.clone(),
                 push_keys: self.control_plane.key.short_fingerprints(),
                 problem: self.acceptance.verdict().problem().map(str::to_owned),
+                resources: self.resources.get(),
             },
             is_configured: self.is_configured(),
             accepted: last.and_then(|last| last.accepted),
