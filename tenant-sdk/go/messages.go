@@ -14,6 +14,12 @@ func (m *ReceivedMessage) Bytes() []byte { return bytesOf(m.Payload, m.BinaryPay
 // Bytes returns the part of the payload that the response has, whether it has come as text or not. Size is that of the whole.
 func (m *StoredMessage) Bytes() []byte { return bytesOf(m.Payload, m.BinaryPayload) }
 
+// Bytes returns the payload, whether it has come as text or not.
+func (m *IntegrationMessage) Bytes() []byte { return bytesOf(m.Payload, m.BinaryPayload) }
+
+// Bytes returns the beginning of the payload, whether it has come as text or not. Size is that of the whole.
+func (m *DeadLetter) Bytes() []byte { return bytesOf(m.Payload, m.BinaryPayload) }
+
 func bytesOf(text string, binary []byte) []byte {
 	if binary != nil {
 		return binary

@@ -80,7 +80,7 @@ func startScriptedServer(t *testing.T) (scenarios []scenario) {
 
 func (s scenario) run(t *testing.T) (outcome, error) {
 	ctx, args, opts := t.Context(), s.Arguments, s.options()
-	if s.Call == "verify_webhook" {
+	if s.Call == "verify_webhook" || s.Call == "verify_integration" {
 		return s.verifyWebhook()
 	}
 	retry := tessera.WithRetry(tessera.RetryPolicy{MaxAttempts: s.Attempts, FirstPause: time.Millisecond})
@@ -149,6 +149,9 @@ func (s scenario) verifyWebhook() (outcome, error) {
 	request := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(bodyOf[string](s)))
 	for name, text := range s.Arguments.Headers {
 		request.Header.Set(name, text)
+	}
+	if s.Call == "verify_integration" {
+		return items(tessera.ReadIntegrationMessages(s.Arguments.Secret, request))
 	}
 	return items(tessera.ReadWebhookEvents(s.Arguments.Secret, request))
 }

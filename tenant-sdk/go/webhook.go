@@ -19,16 +19,15 @@ const (
 	webhookTolerance = 5 * time.Minute
 	// webhookBytesMax is far above the largest batch of events.
 	webhookBytesMax = 4 << 20
+	// integrationBytesMax has room for a message of 16 MiB in which JSON escapes every byte.
+	integrationBytesMax = 100 << 20
 )
 
 // ReadWebhookEvents reads a request to an event webhook, checks it with [VerifyWebhook], and returns its events. An event
 // may come twice, with the same ID.
 func ReadWebhookEvents(secret Secret, r *http.Request) ([]Event, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, webhookBytesMax))
+	body, err := readVerified(secret, r, webhookBytesMax)
 	if err != nil {
-		return nil, fmt.Errorf("tessera: cannot read the request to the webhook: %w", err)
-	}
-	if err := VerifyWebhook(secret, r.Header, body); err != nil {
 		return nil, err
 	}
 	// A webhook with the format single gets an event without a list around it.
@@ -42,7 +41,34 @@ func ReadWebhookEvents(secret Secret, r *http.Request) ([]Event, error) {
 	return events, nil
 }
 
-// VerifyWebhook checks the signature of a request to an event webhook or a login webhook, as Standard Webhooks defines it.
+// ReadIntegrationMessages reads a request of an HTTP integration, checks it with [VerifyWebhook], and returns its messages.
+// A message may come twice, with the same ID. It reads up to 100 MiB; [http.MaxBytesHandler] sets a lower bound.
+func ReadIntegrationMessages(secret Secret, r *http.Request) ([]IntegrationMessage, error) {
+	body, err := readVerified(secret, r, integrationBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	var batch IntegrationBatch
+	// An integration with the format single sends a message without a batch around it.
+	if err = json.Unmarshal(body, &batch); err == nil && batch.Messages == nil {
+		batch.Messages = make([]IntegrationMessage, 1)
+		err = json.Unmarshal(body, &batch.Messages[0])
+	}
+	if err != nil {
+		return nil, fmt.Errorf("tessera: the request has neither a message nor a batch of messages: %w", err)
+	}
+	return batch.Messages, nil
+}
+
+func readVerified(secret Secret, r *http.Request, bytesMax int64) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, bytesMax))
+	if err != nil {
+		return nil, fmt.Errorf("tessera: cannot read the request to the webhook: %w", err)
+	}
+	return body, VerifyWebhook(secret, r.Header, body)
+}
+
+// VerifyWebhook checks the signature of a request to any webhook or of an HTTP integration, as Standard Webhooks defines it.
 // The secret begins with whsec_. The error is [ErrInvalidSignature] unless one signature matches, and the time of the
 // request is within five minutes.
 func VerifyWebhook(secret Secret, header http.Header, body []byte) error {

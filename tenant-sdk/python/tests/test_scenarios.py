@@ -99,6 +99,8 @@ def call(
             return nodes.publish_batch(body["messages"], idempotency_key=key)
         case "request":
             return nodes.request(**body)
+        case "verify_integration":
+            return sdk.verify_integration_request(given["secret"], given["headers"], body)
         case "verify_webhook":
             return sdk.verify_event_webhook(given["secret"], given["headers"], body)
     raise AssertionError(f"unknown call: {name}")

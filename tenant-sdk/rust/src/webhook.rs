@@ -1,4 +1,4 @@
-//! Verifies the requests that Tessera sends to your webhooks, as [Standard Webhooks](https://www.standardwebhooks.com) says.
+//! Verifies the requests that Tessera sends to your webhooks and HTTP integrations, as [Standard Webhooks](https://www.standardwebhooks.com) says.
 //!
 //! ```
 //! use tessera_sdk::webhook::{HeaderMap, InvalidRequest, Verifier};
@@ -19,7 +19,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 /// The headers of a request, as the crate `http` has them.
 pub use reqwest::header::HeaderMap;
 use sha2::Sha256;
-use tessera_api_types::Event;
+use tessera_api_types::{Event, IntegrationBatch, IntegrationMessage};
 use time::OffsetDateTime;
 
 /// How far a request's time may be from ours. This bounds how long a recorded request can be replayed.
@@ -51,6 +51,9 @@ pub enum InvalidRequest {
     /// Its signature is right, but it has no events.
     #[error("the body is neither an event nor a list of events: {0}")]
     Body(String),
+    /// Its signature is right, but it is not from an integration.
+    #[error("the body is neither a message nor a batch of messages: {0}")]
+    Messages(String),
 }
 
 impl Verifier {
@@ -75,6 +78,21 @@ impl Verifier {
             crate::json::read(body)
         };
         events.map_err(|error| InvalidRequest::Body(error.to_string()))
+    }
+
+    /// Verifies the request of an HTTP integration, and returns its messages. One that comes again has the same `id`.
+    pub fn messages(
+        &self,
+        headers: &HeaderMap,
+        body: &[u8],
+    ) -> Result<Vec<IntegrationMessage>, InvalidRequest> {
+        self.verify(headers, body)?;
+        let batch = serde_json::from_slice(body).map(|batch: IntegrationBatch| batch.messages);
+        // An integration with the format `single` sends a message without a batch around it.
+        batch.or_else(|error| match serde_json::from_slice(body) {
+            Ok(message) => Ok(vec![message]),
+            Err(_) => Err(InvalidRequest::Messages(error.to_string())),
+        })
     }
 
     /// Verifies the request to any webhook. `body` must be the bytes as they arrived.

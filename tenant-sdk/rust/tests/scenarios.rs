@@ -69,7 +69,7 @@ async fn all_scenarios_pass() {
 impl Scenario {
     async fn run(&self) -> Result<Value, Error> {
         match self.call.as_str() {
-            "verify_webhook" => Ok(self.verify_webhook()),
+            "verify_webhook" | "verify_integration" => Ok(self.verify_webhook()),
             "publish" | "publish_batch" | "request" => {
                 Ok(json!({"value": self.call_nodes().await?}))
             }
@@ -170,8 +170,14 @@ impl Scenario {
             .map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap()))
             .collect();
         let verifier = Verifier::new(self.text("secret").unwrap()).unwrap();
-        match verifier.events(&headers, self.text("body").unwrap().as_bytes()) {
-            Ok(events) => json!({"items": events}),
+        let body = self.text("body").unwrap().as_bytes();
+        let items = if self.call == "verify_integration" {
+            verifier.messages(&headers, body).map(|items| json!(items))
+        } else {
+            verifier.events(&headers, body).map(|items| json!(items))
+        };
+        match items {
+            Ok(items) => json!({"items": items}),
             Err(_) => json!({"error": {"kind": "invalid_signature"}}),
         }
     }

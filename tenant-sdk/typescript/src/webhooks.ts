@@ -1,7 +1,7 @@
 import { Webhook, WebhookVerificationError } from "standardwebhooks";
 import { isBytes } from "./builtins.js";
 import { InvalidArgumentError, InvalidSignatureError } from "./errors.js";
-import type { Event } from "./generated/models.js";
+import type { Event, IntegrationBatch, IntegrationMessage } from "./generated/models.js";
 import { hide } from "./secrets.js";
 
 /** The headers of a request, as `fetch` or `node:http` has them. */
@@ -29,6 +29,20 @@ export function verifyLoginWebhook(
   body: string | Uint8Array,
 ): Record<string, unknown> {
   return hide(verify(secret, headers, body) as Record<string, unknown>, new Set(["password"]));
+}
+
+/**
+ * Verifies a request of an HTTP integration, as {@link verifyEventWebhook} does, and returns its messages. A message may
+ * come twice, with the same `id`.
+ */
+export function verifyIntegrationRequest(
+  secret: string,
+  headers: WebhookHeaders,
+  body: string | Uint8Array,
+): IntegrationMessage[] {
+  const sent = verify(secret, headers, body) as IntegrationBatch | IntegrationMessage;
+  // An integration with the format `single` sends a message without a batch around it.
+  return "messages" in sent ? sent.messages : [sent];
 }
 
 function verify(secret: string, headers: WebhookHeaders, body: string | Uint8Array): unknown {

@@ -81,6 +81,8 @@ async function run({ urls, attempts, call, arguments: given }: Scenario): Promis
       return single(nodes.publishBatch((body as sdk.MessageBatch).messages, { idempotencyKey }));
     case "request":
       return single(nodes.request(body));
+    case "verify_integration":
+      return { items: sdk.verifyIntegrationRequest(given.secret, given.headers, body) };
     case "verify_webhook":
       return { items: sdk.verifyEventWebhook(given.secret, given.headers, body) };
     default:

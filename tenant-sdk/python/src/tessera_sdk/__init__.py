@@ -22,7 +22,7 @@ from tessera_sdk._response import Response, Versioned
 from tessera_sdk._retry import RetryPolicy
 from tessera_sdk._secret import Secret
 from tessera_sdk._stream import AsyncEventStream, EventStream
-from tessera_sdk._webhooks import verify_event_webhook, verify_login_webhook
+from tessera_sdk._webhooks import verify_event_webhook, verify_integration_request, verify_login_webhook
 
 __all__ = [
     "ApiError",
@@ -50,5 +50,6 @@ __all__ = [
     "new_message",
     "payload_bytes",
     "verify_event_webhook",
+    "verify_integration_request",
     "verify_login_webhook",
 ]

@@ -7,7 +7,7 @@ from standardwebhooks.webhooks import EmptyWebhookSecretError, Webhook, WebhookV
 
 from tessera_sdk._errors import InvalidArgumentError, InvalidSignatureError
 from tessera_sdk._secret import hide_secrets
-from tessera_sdk.models import Event
+from tessera_sdk.models import Event, IntegrationMessage
 
 
 class Headers(Protocol):
@@ -35,6 +35,17 @@ def verify_event_webhook(secret: str, headers: Headers, body: str | bytes) -> li
 def verify_login_webhook(secret: str, headers: Headers, body: str | bytes) -> dict[str, Any]:
     """Verifies a request to a login webhook, as `verify_event_webhook` does, and returns what the device has sent."""
     return hide_secrets(_verify(secret, headers, body), frozenset(["password"]))
+
+
+def verify_integration_request(secret: str, headers: Headers, body: str | bytes) -> list[IntegrationMessage]:
+    """Verifies a request of an HTTP integration, as `verify_event_webhook` does, and returns its messages.
+
+    A message may come twice, with the same `id`.
+    """
+    sent = _verify(secret, headers, body)
+    # An integration with the format `single` sends a message without a batch around it.
+    messages: list[IntegrationMessage] = sent.get("messages", [sent])
+    return messages
 
 
 def _verify(secret: str, headers: Headers, body: str | bytes) -> Any:
