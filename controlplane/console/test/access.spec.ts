@@ -6,7 +6,7 @@ import { expectAccessible } from "./support/checks";
 import { expect, test } from "./support/fixtures";
 import { copiedBy, runInShell } from "./support/shell";
 
-const TOPICS = "Topic filters, one on each line";
+const TOPICS = "Topic filters, one per line";
 
 test("a narrowed policy is tested and previewed before saving disconnects the device", async ({
   page,
@@ -55,7 +55,7 @@ test("a narrowed policy is tested and previewed before saving disconnects the de
 
   await button(panel, "Rename").click();
   await field(page, "Name").fill("valves");
-  await button(dialog(page, "Rename this policy"), "Rename").click();
+  await button(dialog(page, "Rename policy"), "Rename").click();
   const renamed = dialog(page, "Policy valves");
   await expect(renamed).toContainText("down/{username}/command");
   expect((await platform.getCredential(tenant, "valve")).data.policy_name).toBe("valves");
@@ -81,14 +81,14 @@ test("neither a new policy nor an edit replaces somebody else's, and a viewer on
     const response = page.waitForResponse((one) => one.request().method() === "PUT");
     await button(page, "Save").click();
     expect((await response).status()).toBe(412);
-    await expect(page.getByRole("alert")).toContainText("Somebody else has changed this");
+    await expect(page.getByRole("alert")).toContainText("Someone else changed this");
   }
 
   await button(page, "Close").click();
   await page.getByRole("link", { name: "New policy" }).click();
   await field(page, "Name").fill("device");
   await button(page, "Create policy").click();
-  await expect(field(page, "Name")).toHaveAccessibleDescription(/A policy with this name exists/);
+  await expect(field(page, "Name")).toHaveAccessibleDescription(/A policy with this name already exists/);
   expect((await platform.getPolicy(tenant, "device")).data.statements).toEqual(theirs);
 
   await signInAs("viewer", customer.organization);
@@ -110,7 +110,7 @@ test("a ban disconnects its client, and keeps it out until it is deleted", async
   const device = await connect(login, "Truck/7 ");
   const stored = async () => (await platform.getBan(customer.tenant, "client-truck-7")).data;
   await page.goto(customer.path("bans?new&client_id=Truck%2F7%20"));
-  await page.getByRole("combobox", { name: "End" }).selectOption("In a day");
+  await page.getByRole("combobox", { name: "Expires" }).selectOption("In 1 day");
   await button(page, "Create ban").click();
   const panel = dialog(page, "Ban client-truck-7");
   await panel.getByRole("link", { name: "Edit" }).click();
@@ -142,7 +142,7 @@ test("an edit of a token issuer keeps the shared key that the page never sees", 
   await page.goto(customer.path("token-issuers?new"));
   await field(page, "Name").fill("app");
   await field(page, "Issuer").fill(issuer);
-  await page.getByRole("radio", { name: "Stored here" }).check();
+  await page.getByRole("radio", { name: "Enter manually" }).check();
   await field(page, "Key set (JWKS)").fill(
     JSON.stringify({ keys: [{ kty: "oct", kid: "one", k: Buffer.from(key).toString("base64url") }] }),
   );
@@ -151,7 +151,7 @@ test("an edit of a token issuer keeps the shared key that the page never sees", 
   await button(page, "Create token issuer").click();
   const panel = dialog(page, "Token issuer app");
   await panel.getByRole("link", { name: "Edit" }).click();
-  await field(panel, "User name claim").fill("name");
+  await field(panel, "Username claim").fill("name");
   await save(panel);
   await connect({ username: `${customer.tenant}.phone`, password: token }, "phone");
   await deleteShown(panel, "app");
@@ -172,7 +172,7 @@ test("the page's command proves an authority, whose key stays in the browser", a
   await page.goto(customer.path("authorities?new"));
   await runInShell(await copiedBy(button(page, "Copy the command")), { cwd });
   await field(page, "Name").fill("factory");
-  await field(page, "Certificate of the authority").fill(file("ca.key") + file("ca.pem"));
+  await field(page, "CA certificate").fill(file("ca.key") + file("ca.pem"));
   await field(page, "Verification certificate").fill(file("proof.pem"));
   const request = page.waitForRequest((one) => one.method() === "PUT");
   await button(page, "Create certificate authority").click();
@@ -180,7 +180,7 @@ test("the page's command proves an authority, whose key stays in the browser", a
 
   const panel = dialog(page, "Certificate authority factory");
   await panel.getByRole("link", { name: "Edit" }).click();
-  await panel.getByRole("combobox", { name: "User name from" }).selectOption("DNS name");
+  await panel.getByRole("combobox", { name: "Username from" }).selectOption("DNS name");
   await save(panel);
   const { data } = await platform.getCertificateAuthority(customer.tenant, "factory");
   expect([data.certificate.trim(), data.username_from]).toEqual([file("ca.pem").trim(), "dns_name"]);
@@ -193,8 +193,8 @@ test("a login webhook shows each secret once", async ({ page, customer, platform
   const url = "http://127.0.0.1/logins";
   await page.goto(customer.path("login-webhooks?new"));
   await field(page, "Name").fill("logins");
-  await field(page, "Address").fill(url);
-  await page.getByRole("radio", { name: "Own statements" }).check();
+  await field(page, "URL").fill(url);
+  await page.getByRole("radio", { name: "Custom permissions" }).check();
   await button(page, "Create login webhook").click();
   const secret = await shownSecret(dialog(page, "New login webhook"));
   await button(page, "Done").click();
@@ -207,7 +207,7 @@ test("a login webhook shows each secret once", async ({ page, customer, platform
   await expect(page.getByText("whsec_")).toHaveCount(0);
 
   await panel.getByRole("link", { name: "Edit" }).click();
-  await panel.getByRole("textbox", { name: "Cache time in seconds" }).fill("0");
+  await panel.getByRole("textbox", { name: "Cache duration (seconds)" }).fill("0");
   await save(panel);
   expect((await platform.getLoginWebhook(customer.tenant, "logins")).data).toMatchObject({
     url,

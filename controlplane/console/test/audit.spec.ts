@@ -13,13 +13,13 @@ test("the audit log shows a change as a difference, filters, and gives a file", 
   await platform.patchCredential(tenant, "pump", { labels: { stage: "live" } });
   await page.goto(customer.path("audit-log"));
   const rows = rowsOf(page, "Audit log");
-  await expect(rows.first()).toContainText("The operator");
+  await expect(rows.first()).toContainText("Operator");
   await page.getByRole("link", { name: "Changed credential pump" }).click();
   await expect(page.getByRole("deletion")).toHaveText(['"stage": "test"']);
   await expect(page.getByRole("insertion")).toHaveText(['"stage": "live"']);
   await expectAccessible(page);
 
-  await page.getByRole("link", { name: "History of this resource" }).click();
+  await page.getByRole("link", { name: "View resource history" }).click();
   await expect(rows.getByRole("link")).toHaveText(["Changed credential pump", "Created credential pump"]);
   await page.getByLabel("Action").selectOption("Created credential");
   await expect(rows).toHaveCount(1);
@@ -28,9 +28,9 @@ test("the audit log shows a change as a difference, filters, and gives a file", 
   const lines = (await text(await (await download).createReadStream())).trim().split("\n");
   expect(lines.slice(1)).toEqual([expect.stringContaining("create_credential")]);
   await page.getByLabel("To", { exact: true }).fill("2020-01-01");
-  await expect(page.getByText("Nothing matches")).toBeVisible();
+  await expect(page.getByText("No results")).toBeVisible();
 
   await page.goto(`/console/organizations/${organization}/audit-log`);
-  await page.getByLabel("Who").selectOption(email);
+  await page.getByLabel("Actor").selectOption(email);
   await expect(rows.getByRole("link")).toHaveText([`Joined as member ${email}`]);
 });

@@ -15,10 +15,10 @@ async function avoidTurnOfMonth() {
 }
 
 async function saveSpendLimit(page: Page, amount: string, action: RegExp) {
-  await page.getByRole("button", { name: /^(Set a spend|Change the) limit$/ }).click();
+  await page.getByRole("button", { name: /^(Set spend|Change) limit$/ }).click();
   await page.getByLabel(`Amount per month in ${CURRENCY}`).fill(amount);
   await page.getByRole("radio", { name: action }).check();
-  await page.getByRole("button", { name: "Save the limit" }).click();
+  await page.getByRole("button", { name: "Save limit" }).click();
   await expect(page.getByRole("dialog")).toBeHidden();
 }
 
@@ -31,13 +31,13 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("Currency").fill(CURRENCY);
   await panel.getByLabel("Base price").fill("8.20");
   await panel.getByLabel("Price of messages").fill("1.005");
-  await panel.getByLabel("For how many messages").fill("1,000");
+  await panel.getByLabel("Billing unit (messages)").fill("1,000");
   await panel.getByLabel("Retained bytes").fill("1.5 GiB");
   await panel.getByLabel("Name", { exact: true }).fill(plan);
   await page.keyboard.press("Enter");
   await expect(panel.getByRole("alert")).toContainText("Enter 1005, or 1.0050");
   await panel.getByLabel("Price of messages").fill("1.0050");
-  await panel.getByRole("button", { name: "Create the plan" }).click();
+  await panel.getByRole("button", { name: "Create plan" }).click();
   await expect(panel.getByRole("table", { name: "Prices" })).toContainText("€1.005 per 1,000 messages");
   expect((await platform.getPlanPrices(plan)).data.prices).toMatchObject({
     base: 8_200_000,
@@ -47,15 +47,15 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByRole("link", { name: "New version" }).click();
   await panel.getByLabel("Retained bytes").fill("2 GiB");
   await panel.getByLabel("Charge for this plan").uncheck();
-  await panel.getByRole("button", { name: "Create the version" }).click();
+  await panel.getByRole("button", { name: "Create version" }).click();
   await expect(panel.getByRole("row", { name: /^Retained bytes/ })).toContainText("2 GiB1.5 GiB in version 1");
-  await expect(panel).toContainText("This version has no prices");
+  await expect(panel).toContainText("This version is free");
   expect((await platform.getPlanPrices(plan)).data).toMatchObject({ version: 2, prices: null });
 
   await page.goto("/console/platform/plans?new");
   await panel.getByLabel("Name", { exact: true }).fill(plan);
-  await panel.getByRole("button", { name: "Create the plan" }).click();
-  await expect(panel.getByLabel("Name", { exact: true })).toHaveAccessibleDescription(/exists already/);
+  await panel.getByRole("button", { name: "Create plan" }).click();
+  await expect(panel.getByLabel("Name", { exact: true })).toHaveAccessibleDescription(/already exists/);
   await expectAccessible(page);
 });
 
@@ -98,7 +98,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
 
   await page.getByRole("button", { name: "Remove" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-  await expect(page.getByRole("button", { name: "Set a spend limit" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Set spend limit" })).toBeVisible();
   await expect(platform.getTenantSpendLimit(customer.tenant)).rejects.toMatchObject({ status: 404 });
 
   await page.goto(`/console/organizations/${customer.organization}/billing`);
@@ -109,7 +109,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   });
   await page.getByRole("button", { name: "Remove" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-  await expect(page.getByRole("button", { name: "Set a spend limit" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Set spend limit" })).toBeVisible();
   await page.getByLabel("Plan to compare").selectOption("free");
   await expect(page.getByText("With free, this month would have cost €0.00")).toBeVisible();
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
@@ -118,11 +118,11 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await signInAs("platform-viewer");
   await page.goto("/console/platform/invoices?by=tenant");
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").first().click();
-  await expect(page.getByRole("dialog")).toContainText(/of the plan|by the plan/);
+  await expect(page.getByRole("dialog")).toContainText(/(of|on) the \S+ plan/);
 
   await signInAs("viewer", customer.organization);
   await page.goto(customer.path("billing"));
-  await expect(page.getByText("Your role does not allow this")).toBeVisible();
+  await expect(page.getByText("Permission required")).toBeVisible();
 });
 
 test("a change of plan keeps the lines of the former plan", async ({ page, customer, platform, connect }) => {
@@ -137,7 +137,7 @@ test("a change of plan keeps the lines of the former plan", async ({ page, custo
     await expect.poll(charged).toBe(before + price);
   }
   await page.goto(customer.path("billing"));
-  const periods = page.getByRole("table", { name: /^Charges of .* from .* to / });
+  const periods = page.getByRole("table", { name: /^Charges for .* from .* to / });
   await expect(periods).toContainText(["€1.00 per message€1.00", "€3.00 per message€3.00"]);
   await expectAccessible(page);
 });
@@ -165,11 +165,11 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
   await page.goto("/console/platform/seller");
   await page.getByLabel("Legal name").fill("Example Cloud Ltd");
   await page.getByRole("button", { name: "Save" }).click();
-  await expect(page.getByText("The seller details are saved.")).toBeVisible();
+  await expect(page.getByText("Seller details saved.")).toBeVisible();
   await page.goto(`/console/organizations/${customer.organization}/billing`);
-  await submit("Grant a credit", { Amount: "2", Description: "Welcome credit" });
+  await submit("Grant credit", { Amount: "2", Description: "Welcome credit" });
   await submit("Set customer ID", { "Customer ID": "C-1042" });
-  await submit("Set a credit limit", { Amount: "4" });
+  await submit("Set credit limit", { Amount: "4" });
   await expect.poll(() => device.connected).toBe(false);
 
   await signInAs("owner", customer.organization);

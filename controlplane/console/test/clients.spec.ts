@@ -54,11 +54,11 @@ test("a sleeping device: its subscriptions, its queue, and why it gets nothing",
   await page.getByRole("searchbox", { name: "Identifier begins with" }).fill("back");
   await expect(clients).toHaveText([/^backend-1/]);
   await page.getByRole("searchbox", { name: "User name is" }).fill("valves");
-  await expect(page.getByText("Nothing matches")).toBeVisible();
+  await expect(page.getByText("No results")).toBeVisible();
   await page.getByRole("searchbox", { name: "Identifier begins with" }).clear();
   await expect(clients).toHaveText([/^valve-1/]);
   await page.getByRole("radio", { name: "Online" }).click();
-  await expect(page.getByText("Nothing matches")).toBeVisible();
+  await expect(page.getByText("No results")).toBeVisible();
   await page.getByRole("radio", { name: "Offline" }).click();
   await page.getByRole("link", { name: "valve-1" }).click();
   await expect(rowsOf(page, "Subscriptions")).toHaveText(["down/valve-1/command1"]);
@@ -107,7 +107,7 @@ test("a trace goes on during a pause, and says why it has ended", async ({ page,
   await page.getByLabel("Follow").selectOption("Topics");
   await page.getByLabel("Topic filter").fill("up/#/x");
   await page.getByRole("button", { name: "Start trace" }).click();
-  await expect(page.getByRole("alert")).toContainText("This was refused");
+  await expect(page.getByRole("alert")).toContainText("Request refused");
   await page.getByLabel("Topic filter").fill("up/#");
   await page.getByRole("button", { name: "Start trace" }).click();
   await expect(page.getByText("Recording")).toBeVisible();
@@ -176,7 +176,7 @@ test("what devices write is only text, and each action reaches the right client"
   expect(await platform.listSubscriptionsByQuery(tenant, "../..").toArray()).toEqual([]);
   await confirm(page, "Disconnect");
   await expect.poll(() => dots.connected).toBe(false);
-  await expect(page.getByText("An administrator ended the connection.")).toBeVisible();
+  await expect(page.getByText("An administrator disconnected it.")).toBeVisible();
   expect(reversed.connected).toBe(true);
 
   await page.getByRole("main").getByRole("link", { name: "Clients" }).click();

@@ -39,7 +39,7 @@ function answersOf({
   };
 }
 
-const findings = (page: Page) => page.getByRole("list", { name: "What needs attention" }).getByRole("listitem");
+const findings = (page: Page) => page.getByRole("list", { name: "Needs attention" }).getByRole("listitem");
 
 test("the cluster shows its three nodes and where a tenant is, and a viewer can give no orders", async ({
   page,
@@ -69,14 +69,14 @@ test("a dead node needs attention, also while the cluster does not answer, and c
   const answers = answersOf(state);
   const writes = await mockPlatform(page, answers);
   await page.goto("/console/platform");
-  await expect(page.getByText("The nodes are healthy")).toBeVisible();
+  await expect(page.getByText("All nodes are healthy")).toBeVisible();
 
   state.nodes[2].live = false;
   state.members[2].is_reachable = false;
   answers.cluster = undefined;
   await page.reload();
-  await expect(findings(page)).toContainText(["Node 3 is down", "The state of the cluster cannot be read"]);
-  await expect(page.getByText("The nodes are healthy")).toBeHidden();
+  await expect(findings(page)).toContainText(["Node 3 is down", "Cluster status could not be loaded"]);
+  await expect(page.getByText("All nodes are healthy")).toBeHidden();
   await expectAccessible(page);
 
   answers.cluster = state.cluster;
@@ -123,7 +123,7 @@ test("unknown tenants are deleted and adopted", async ({ page, signInAs, ready }
     "unknown-tenants/ten_b/adopt": { slug: ready.tenant },
   });
   await page.goto("/console/platform/unknown-tenants?tenant=ten_a");
-  await clickAndConfirm(page, "Delete its data", "ten_a");
+  await clickAndConfirm(page, "Delete data", "ten_a");
   await page.getByRole("link", { name: "ten_b" }).click();
   await page.getByRole("textbox", { name: "Name" }).fill("found");
   await page.keyboard.press("Enter");

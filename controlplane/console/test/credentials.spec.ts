@@ -23,7 +23,7 @@ test("a credential that the page creates connects, and is edited, rotated and de
   const form = dialog(page, "New credential");
   await form.getByRole("radio", { name: "Shared policy" }).check();
   await form.getByRole("combobox", { name: "Policy" }).selectOption("open");
-  await button(form, "Add a label").click();
+  await button(form, "Add label").click();
   await field(form, "Label 1: name").fill("Site");
   await field(form, "Label 1: value").fill("north");
   await button(form, "Create credential").click();
@@ -48,7 +48,7 @@ test("a credential that the page creates connects, and is edited, rotated and de
   await expect(panel.getByText("Denied", { exact: true })).toBeVisible();
 
   await button(panel, "Rotate secret").click();
-  await page.getByRole("checkbox", { name: "Make the secret short" }).check();
+  await page.getByRole("checkbox", { name: "Use short secret" }).check();
   await button(page, "Create secret").click();
   const newSecret = await shownSecret(dialog(page, "The new secret"));
   expect(newSecret).toHaveLength(32);
@@ -78,10 +78,10 @@ test("a credential that the page creates connects, and is edited, rotated and de
 test("the copied curl command creates the credential of the form", async ({ page, customer, platform, ready }) => {
   const name = `O'Brien "$HOME" \`id\``;
   await page.goto(customer.path("credentials?new"));
-  await field(page, "User name").fill(name);
+  await field(page, "Username").fill(name);
   await page.getByRole("radio", { name: /^Client certificate/ }).check();
   await field(page, "Certificate").fill("ab".repeat(32));
-  await page.getByRole("radio", { name: "Own statements" }).check();
+  await page.getByRole("radio", { name: "Custom permissions" }).check();
   await button(page, "Read only").click();
   const command = await copiedBy(button(page, "Copy as curl"));
   expect(await platform.listCredentials(customer.tenant).toArray()).toEqual([]);
@@ -93,7 +93,7 @@ test("the copied curl command creates the credential of the form", async ({ page
     policy: { statements: [{ effect: "allow", actions: ["subscribe"], topics: ["#"] }] },
   });
   await button(page, "Create credential").click();
-  await expect(field(page, "User name")).toHaveAccessibleDescription(/taken/);
+  await expect(field(page, "Username")).toHaveAccessibleDescription(/taken/);
 });
 
 test("an import names what it refuses, and the filters find the rest", async ({ page, customer, connect }) => {
@@ -105,7 +105,7 @@ test("an import names what it refuses, and the filters find the rest", async ({ 
   ];
   await page.goto(customer.path("credentials?import"));
   const chooser = page.waitForEvent("filechooser");
-  await button(page, "Choose a file").click();
+  await button(page, "Choose file").click();
   await (await chooser).setFiles({
     name: "pumps.json",
     mimeType: "application/json",
@@ -114,7 +114,7 @@ test("an import names what it refuses, and the filters find the rest", async ({ 
   await expect(field(page, "Credentials as JSON")).toHaveValue(/pump-2/);
   await button(page, "Import").click();
   await expect(page.getByText("Imported 2 of 3 credentials")).toBeVisible();
-  await expect(page.getByRole("table", { name: "Refused entries" })).toContainText(/gateway.*taken/);
+  await expect(page.getByRole("table", { name: "Failed entries" })).toContainText(/gateway.*taken/);
   await button(page, "Done").click();
 
   const names = page.getByRole("table", { name: "Credentials" }).getByRole("link");
@@ -122,7 +122,7 @@ test("an import names what it refuses, and the filters find the rest", async ({ 
   await page.getByRole("radio", { name: "Online" }).click();
   await expect(names).toHaveText(["gateway"]);
   await page.getByRole("radio", { name: "All" }).click();
-  await page.getByRole("searchbox", { name: "User name begins with" }).fill("pump");
+  await page.getByRole("searchbox", { name: "Search by username prefix" }).fill("pump");
   await expect(names).toHaveText(["pump-1", "pump-2"]);
   await page.getByRole("searchbox", { name: "Label" }).fill("site=north");
   await expect(names).toHaveText(["pump-1"]);
@@ -145,12 +145,12 @@ test("refused connections are grouped by cause, and lead to their mend", async (
   await expect.poll(() => platform.listConnectAttempts(tenant).toArray()).toHaveLength(3);
 
   await page.goto(customer.path("refusals"));
-  await expect(page.getByRole("heading", { level: 2 })).toHaveText(["Banned", "Unknown user name"]);
+  await expect(page.getByRole("heading", { level: 2 })).toHaveText(["Banned", "Unknown username"]);
   await expect(page.getByRole("table", { name: "Banned" }).getByRole("link")).toHaveCount(2);
   await page.getByRole("link", { name: "stranger" }).click();
-  const panel = dialog(page, "Unknown user name");
+  const panel = dialog(page, "Unknown username");
   await expect(panel).toContainText("There is no credential for stranger.");
   await expect(panel).toContainText("<b>1");
-  await panel.getByRole("link", { name: "Create the credential" }).click();
-  await expect(field(page, "User name")).toHaveValue("stranger");
+  await panel.getByRole("link", { name: "Create credential" }).click();
+  await expect(field(page, "Username")).toHaveValue("stranger");
 });

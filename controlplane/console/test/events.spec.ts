@@ -47,8 +47,8 @@ test("live events follow the history without a gap or a duplicate", async ({ pag
   page.on("requestfinished", (request) => streams.delete(request));
   page.on("requestfailed", (request) => streams.delete(request));
   await page.goto(customer.path("events"));
-  await page.getByRole("button", { name: "Turn on the event log" }).click();
-  await expect(page.getByText("There are no events yet")).toBeVisible();
+  await page.getByRole("button", { name: "Turn on event log" }).click();
+  await expect(page.getByText("No events yet")).toBeVisible();
   const login = await customer.addCredential("sensors");
 
   const events = rowsOf(page, "Events");
@@ -75,11 +75,11 @@ test("live events follow the history without a gap or a duplicate", async ({ pag
   const all = [/third connected/, /second connected/, /went offline: the device closed/, /> connected/];
   await expect(events).toHaveText(all);
 
-  await page.getByRole("searchbox", { name: "Client identifier is" }).fill(MARKUP);
+  await page.getByRole("searchbox", { name: "Filter by client ID" }).fill(MARKUP);
   await expect(events).toHaveText(all.slice(2));
   await page.getByRole("radio", { name: "History" }).click();
   await expect.poll(() => streams.size).toBe(0);
-  await page.getByLabel("Type of event").selectOption("Client disconnected");
+  await page.getByLabel("Event type").selectOption("Client disconnected");
   await expect(events).toHaveText(all.slice(2, 3));
   await events.getByRole("link").click();
   await expect(page.getByRole("dialog")).toContainText(`"subject": "${MARKUP}"`);
@@ -105,14 +105,14 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
   await page.goto(customer.path("webhooks?new"));
   const form = page.getByRole("dialog", { name: "New webhook" });
   await form.getByLabel("Name").fill("taken");
-  await form.getByLabel("Address").fill(service.url);
-  await form.getByLabel("Only some events").check();
+  await form.getByLabel("URL").fill(service.url);
+  await form.getByLabel("Selected events").check();
   await form.getByLabel("Client connected").check();
-  await form.getByLabel("One event").check();
+  await form.getByLabel("Single event").check();
   await form.getByLabel("Add headers").check();
   await form.getByRole("textbox", { name: "Headers" }).fill("Authorization: Bearer a:b");
   await form.getByRole("button", { name: "Create webhook" }).click();
-  await expect(form.getByText("Another webhook has this name.")).toBeVisible();
+  await expect(form.getByText("A webhook with this name already exists.")).toBeVisible();
   await expectAccessible(page);
   await form.getByLabel("Name").fill("backend");
   await form.getByRole("button", { name: "Create webhook" }).click();
@@ -136,11 +136,11 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
   await expect.poll(() => subjects(secret)).toContain("sensor-1");
 
   await panel.getByRole("link", { name: "Settings" }).click();
-  await panel.getByRole("button", { name: "Rotate the secret" }).click();
-  await page.getByLabel("The former secret").selectOption("Keep it for an hour");
+  await panel.getByRole("button", { name: "Rotate secret" }).click();
+  await page.getByLabel("Previous secret").selectOption("Expire in 1 hour");
   await page.getByRole("button", { name: "Rotate", exact: true }).click();
-  const rotated = await takeSecret(page.getByRole("dialog", { name: "Rotate the secret" }));
-  await expect(panel.getByText("also signed with the former secret")).toBeVisible();
+  const rotated = await takeSecret(page.getByRole("dialog", { name: "Rotate secret" }));
+  await expect(panel.getByText("also signed with the previous secret")).toBeVisible();
   await panel.getByLabel("All events").check();
   await panel.getByRole("button", { name: "Save" }).click();
   await expect.poll(async () => (await platform.getEventWebhook(tenant, "backend")).data.events ?? []).toEqual([]);
@@ -152,8 +152,8 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
     authorization: "Bearer a:b",
     "content-type": "application/json",
   });
-  await expect(panel.getByText("Requests have Authorization.")).toBeVisible();
-  await panel.getByLabel("Replace the headers").check();
+  await expect(panel.getByText("Current headers: Authorization.")).toBeVisible();
+  await panel.getByLabel("Replace headers").check();
   await panel.getByRole("button", { name: "Save" }).click();
   await expect(panel.getByLabel("Add headers")).not.toBeChecked();
 

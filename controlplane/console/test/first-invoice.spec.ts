@@ -46,17 +46,17 @@ test("a stranger signs up with a second factor, upgrades in mid-month, and gets 
   await openForBusiness(platform);
 
   await page.goto("/console/");
-  await page.getByRole("link", { name: "Create an account" }).click();
+  await page.getByRole("link", { name: "Create account" }).click();
   await page.getByLabel("Organization").fill("Initech");
   await page.getByLabel("Email address").fill(EMAIL);
   await page.getByRole("button", { name: "Sign up" }).click();
   await page.goto(await mailedLink(EMAIL, dev.mailFolder));
   await page.getByLabel("Your name").fill("Ada Lovelace");
   await page.getByLabel("New password").fill(PASSWORD);
-  await page.getByRole("button", { name: "Create the account" }).click();
+  await page.getByRole("button", { name: "Create account" }).click();
   const { nextCode } = await enrol(page);
   await expect(page.getByText("€30.00 per month")).toBeVisible();
-  await page.getByRole("button", { name: "Create the tenant" }).click();
+  await page.getByRole("button", { name: "Create tenant" }).click();
   await expect(page).toHaveURL("/console/tenants/initech/start");
 
   const login = await platform.createCredential("initech", { username: "pump" }, { wait: "applied" });

@@ -28,7 +28,7 @@ async function checkScopesAndDelete(page: Page, client: Tessera) {
 
 test("a key that is made in the page works until it is deleted", async ({ page, customer, ready }) => {
   await page.goto(customer.path("keys"));
-  await page.getByRole("link", { name: "Create a key" }).click();
+  await page.getByRole("link", { name: "Create key" }).click();
   await page.getByRole("radio", { name: /^Administrator/ }).check();
   await page.getByLabel("Expires").selectOption("In 30 days");
   const backend = await createKey(page, ready.api_url, "Backend");
@@ -38,7 +38,7 @@ test("a key that is made in the page works until it is deleted", async ({ page, 
   await checkScopesAndDelete(page, backend);
 
   await page.goto(`/console/organizations/${customer.organization}/keys?new`);
-  await page.getByLabel("Choose its scopes one by one").check();
+  await page.getByLabel("Customize scopes").check();
   await page.getByLabel("billing:read").check();
   await page.getByLabel("usage:read").check();
   await expectAccessible(page);

@@ -19,13 +19,13 @@ test("an administrator's override reaches a device, and the customer sees it", a
 
   await page.goto(customer.path("limits?limit=connections"));
   await panel.getByLabel("New limit").fill("0");
-  await panel.getByRole("button", { name: "Save the override" }).click();
+  await panel.getByRole("button", { name: "Save override" }).click();
   await expect(panel.getByLabel("New limit")).toHaveAccessibleDescription(/Must be at least 1/);
   await expectAccessible(page);
   await panel.getByLabel("New limit").fill("1");
   await panel.getByLabel("Reason").fill("Unpaid invoice");
-  await panel.getByLabel(/^End/).fill(`${new Date().getUTCFullYear() + 2}-01-01T00:00`);
-  await panel.getByRole("button", { name: "Save the override" }).click();
+  await panel.getByLabel(/^Expires/).fill(`${new Date().getUTCFullYear() + 2}-01-01T00:00`);
+  await panel.getByRole("button", { name: "Save override" }).click();
   await expect(panel).toBeHidden();
   expect(await connections()).toMatchObject({ limit: 1, reason: "Unpaid invoice", ends_at: expect.any(String) });
 
@@ -34,7 +34,7 @@ test("an administrator's override reaches a device, and the customer sees it", a
 
   await page.context().addCookies(ownersCookies);
   await page.goto(customer.path("limits"));
-  const row = page.getByRole("table", { name: "Near or exceeded" }).getByRole("row", { name: /^Connections/ });
+  const row = page.getByRole("table", { name: "Needs attention" }).getByRole("row", { name: /^Connections/ });
   await expect(row).toContainText(/100%.*\d times?/);
   await row.getByRole("link").click();
   await expect(panel).toContainText("Unpaid invoice");
@@ -43,7 +43,7 @@ test("an administrator's override reaches a device, and the customer sees it", a
 
   await page.context().addCookies(adminsCookies);
   await page.reload();
-  await panel.getByRole("button", { name: "Remove the override" }).click();
+  await panel.getByRole("button", { name: "Remove override" }).click();
   await expect(panel).toBeHidden();
   expect(await connections()).toMatchObject({ source: "plan" });
 });
@@ -52,7 +52,7 @@ test("dropped messages are shown with their cause", async ({ page, customer, con
   const device = await connect(await customer.addCredential("pump"), "pump");
   await device.publishAsync("$delayed/5/valve", "open");
   await page.goto(customer.path("limits"));
-  await expect(page.getByRole("table", { name: "Dropped messages" })).toContainText(/not accepted.*1 message/);
+  await expect(page.getByRole("table", { name: "Dropped messages" })).toContainText(/invalid topic.*1 message/);
   await expectAccessible(page);
 });
 
@@ -66,28 +66,28 @@ test("an owner changes a setting and the labels, and deletes the tenant once its
   const tenant = async () => (await platform.getTenant(customer.tenant)).data;
   await platform.patchTenant(customer.tenant, { labels: { site: "oslo" } });
   await page.goto(customer.path("settings"));
-  await expect(page.getByLabel("Protocol versions")).toHaveAccessibleDescription(/versions of MQTT/);
+  await expect(page.getByLabel("Protocol versions")).toHaveAccessibleDescription(/MQTT versions/);
   await page.getByLabel("Protocol versions").selectOption("Only 5");
-  await page.getByRole("button", { name: "Save the settings" }).click();
-  await expect(page.getByText("Not saved")).toBeHidden();
+  await page.getByRole("button", { name: "Save settings" }).click();
+  await expect(page.getByText("Unsaved")).toBeHidden();
   await expect(connect(login, "old", { protocolVersion: 4 })).rejects.toThrow("Unacceptable protocol version");
 
-  await page.getByRole("button", { name: "Edit the labels" }).click();
+  await page.getByRole("button", { name: "Edit labels" }).click();
   await page.getByRole("button", { name: "Remove label 1" }).click();
-  await page.getByRole("button", { name: "Add a label" }).click();
+  await page.getByRole("button", { name: "Add label" }).click();
   await page.getByLabel("Label 1: name").fill("stage");
   await page.getByLabel("Label 1: value").fill("live");
-  await page.getByRole("button", { name: "Save the labels" }).click();
+  await page.getByRole("button", { name: "Save labels" }).click();
   await expect(page.getByText("stage=live", { exact: true })).toBeVisible();
   expect((await tenant()).labels).toEqual({ stage: "live" });
 
-  await page.getByRole("button", { name: "Protect", exact: true }).click();
-  await expect(page.getByRole("button", { name: "Delete the tenant" })).toBeDisabled();
+  await page.getByRole("button", { name: "Enable protection", exact: true }).click();
+  await expect(page.getByRole("button", { name: "Delete tenant" })).toBeDisabled();
   expect((await tenant()).deletion_protection).toBe(true);
-  await page.getByRole("button", { name: "Lift the protection" }).click();
-  await page.getByRole("button", { name: "Delete the tenant" }).click();
+  await page.getByRole("button", { name: "Disable protection" }).click();
+  await page.getByRole("button", { name: "Delete tenant" }).click();
   await page.getByRole("dialog").getByRole("textbox").fill(customer.tenant);
-  await page.getByRole("dialog").getByRole("button", { name: "Delete the tenant" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete tenant" }).click();
   await expect(page).toHaveURL(/\/console\/organizations\//);
   await expect(tenant()).rejects.toMatchObject({ status: 404 });
 });
@@ -111,18 +111,18 @@ test("an administrator suspends a tenant, resumes it, and gives it another plan,
   await page.getByRole("button", { name: "Resume" }).click();
   await expect(page.getByText("This tenant is suspended")).toBeHidden();
 
-  await page.getByRole("button", { name: "Move the tenant" }).click();
+  await page.getByRole("button", { name: "Move tenant" }).click();
   await dialog.getByLabel("New owner").fill(organization);
-  await dialog.getByRole("button", { name: "Move the tenant" }).click();
+  await dialog.getByRole("button", { name: "Move tenant" }).click();
   await expect(page.getByRole("main").getByRole("link", { name: "Globex" })).toBeVisible();
 
   await page.getByRole("button", { name: "Change plan" }).click();
   await dialog.getByRole("radio", { name: plan }).check();
   await dialog.getByRole("button", { name: "Confirm change" }).click();
   await expect(page.getByText(`${plan}, version 2`)).toBeVisible();
-  await page.getByRole("button", { name: "Change the version" }).click();
+  await page.getByRole("button", { name: "Change version" }).click();
   await dialog.getByRole("combobox").selectOption("Version 1");
-  await dialog.getByRole("button", { name: "Change the version" }).click();
+  await dialog.getByRole("button", { name: "Change version" }).click();
   await expect(page.getByText(`${plan}, version 1`)).toBeVisible();
   expect((await platform.getQuotas(slug)).data.data).toContainEqual(
     expect.objectContaining({ name: "connections", limit: 7 }),
@@ -165,7 +165,7 @@ test("a setting and a limit of a later server appear without a change of the con
   await expect(field.getByRole("option")).toHaveText(["Weak (default)", "Very strong"]);
   await field.selectOption("Very strong");
   const sent = page.waitForRequest((one) => one.method() === "PATCH");
-  await page.getByRole("button", { name: "Save the settings" }).click();
+  await page.getByRole("button", { name: "Save settings" }).click();
   expect((await sent).postDataJSON()).toEqual({ settings: { tea_strength: "very_strong" } });
 });
 

@@ -17,18 +17,18 @@ test("a retained message is set, found in the tree, edited and removed", async (
   const topic = `site//${MARKUP}`;
   const stored = async () => (await platform.getRetainedMessage(customer.tenant, topic)).data;
   await page.goto(customer.path("retained"));
-  await page.getByRole("link", { name: "Set the first message" }).click();
+  await page.getByRole("link", { name: "Create retained message" }).click();
   await page.getByRole("textbox", { name: "Topic", exact: true }).fill("site/+");
   await page.getByRole("textbox", { name: "Payload" }).fill(`{"a":1,"a":"${MARKUP}"}`);
   await page.getByRole("button", { name: "Save and publish" }).click();
-  await expect(page.getByRole("alert")).toContainText("cannot have the wildcards");
+  await expect(page.getByRole("alert")).toContainText("allowed only in topic filters");
   await page.getByRole("textbox", { name: "Topic", exact: true }).fill(topic);
   await page.getByRole("button", { name: "MQTT 5 properties" }).click();
   await page.getByLabel("Content type").fill("application/json");
   await page.getByRole("button", { name: "Save and publish" }).click();
 
   const rows = page.getByRole("treeitem");
-  const chosen = page.getByRole("region", { name: "Chosen topic" });
+  const chosen = page.getByRole("region", { name: "Selected topic" });
   await expect(rows).toHaveText(["site", "(empty level)", MARKUP]);
   await expect(chosen.locator("pre")).toHaveText(`{ "a": 1, "a": "${MARKUP}" }`);
   await expect(page.locator("img")).toHaveCount(0);
@@ -87,7 +87,7 @@ test("a long level is paged, a large payload downloaded, and a purge counted fir
   await page.getByRole("link", { name: "Purge" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Topic filter").fill("devices/+/state");
-  await dialog.getByRole("button", { name: "Count the messages" }).click();
+  await dialog.getByRole("button", { name: "Count messages" }).click();
   await expect(dialog).toContainText("matches 1,050 retained messages");
   await dialog.getByLabel("to confirm").fill("devices");
   await dialog.getByRole("button", { name: "Purge" }).click();
@@ -105,11 +105,11 @@ test("a viewer sees who would receive a topic, but no payload", async ({ page, c
   await (await connect(login, "worker")).subscribeAsync("$share/pool/jobs/#");
   await signInAs("viewer", customer.organization);
   await page.goto(customer.path("retained"));
-  await expect(page.getByText("Your role does not allow this")).toBeVisible();
+  await expect(page.getByText("Permission required")).toBeVisible();
 
   await page.getByRole("link", { name: "Messages", exact: true }).click();
   await page.getByRole("searchbox").fill("Jobs/1");
-  await expect(page.getByText("Nobody subscribes to this topic")).toBeVisible();
+  await expect(page.getByText("No subscribers")).toBeVisible();
   await page.getByRole("searchbox").fill("jobs/1");
   await expect(page.getByRole("row", { name: /^worker/ })).toContainText("$share/pool/jobs/#");
   await page.getByRole("row", { name: /^a\/b/ }).getByRole("link", { name: "Why not delivered?" }).click();

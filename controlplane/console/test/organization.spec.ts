@@ -27,7 +27,7 @@ test("an invited viewer reads, cannot write, and is promoted and removed", async
       .getByLabel(/password/i)
       .and(viewer.locator("input"))
       .fill(PASSWORD);
-    await viewer.getByRole("button", { name: "Accept the invitation" }).click();
+    await viewer.getByRole("button", { name: "Accept invitation" }).click();
     await expect(viewer).toHaveURL(new RegExp(`/tenants/${tenant}`));
     const refused: string[] = [];
     viewer.on("response", (response) => response.status() === 403 && refused.push(response.url()));
@@ -37,7 +37,7 @@ test("an invited viewer reads, cannot write, and is promoted and removed", async
     await expect(viewer.getByRole("button", { name: "New credential" })).toBeDisabled();
     await viewer.goto(`/console/organizations/${organization}/members`);
     await expect(rowsOf(viewer, "Members")).toHaveCount(2);
-    await expect(viewer.getByRole("button", { name: "Invite a member" })).toBeDisabled();
+    await expect(viewer.getByRole("button", { name: "Invite member" })).toBeDisabled();
     await expect(viewer.getByRole("link", { name: "Audit log" })).toHaveCount(0);
     expect(refused).toEqual([]);
     const write = () =>
@@ -66,10 +66,10 @@ test("an invited viewer reads, cannot write, and is promoted and removed", async
     expect(await write()).toBe(404);
   });
 
-  await page.getByRole("link", { name: "Invite a member" }).click();
+  await page.getByRole("link", { name: "Invite member" }).click();
   await page.getByLabel("Email").fill(email);
   await page.keyboard.press("Enter");
-  await clickAndConfirm(page, "Withdraw");
+  await clickAndConfirm(page, "Revoke");
   expect(await platform.listInvitations(organization).toArray()).toEqual([]);
 });
 
@@ -94,7 +94,7 @@ test("an owner creates a tenant within the limits, and changes and deletes the o
   expect((await platform.getTenant(slug)).data.plan).toBe("free");
 
   await page.goBack();
-  await expect(page.getByText("This organization may have no further tenant")).toBeVisible();
+  await expect(page.getByText("Tenant limit reached")).toBeVisible();
   await page.getByRole("searchbox").fill("staging");
   await expect(rowsOf(page, "Tenants").getByRole("link")).toHaveText([slug]);
 
@@ -102,7 +102,7 @@ test("an owner creates a tenant within the limits, and changes and deletes the o
   await page.getByRole("textbox", { name: "Name" }).fill("Acme Inc.");
   await page.getByRole("button", { name: "Save" }).click();
   await expect(page.getByRole("complementary")).toContainText("Acme Inc.");
-  await page.getByLabel("Address for bills").fill("1 Main Street\nSpringfield");
+  await page.getByLabel("Billing address").fill("1 Main Street\nSpringfield");
   await page.getByRole("button", { name: "Save" }).click();
   await expect
     .poll(async () => (await platform.getOrganization(organization)).data.billing_address)
@@ -110,7 +110,7 @@ test("an owner creates a tenant within the limits, and changes and deletes the o
 
   await Promise.all([slug, customer.tenant].map((tenant) => platform.deleteTenant(tenant, { wait: "applied" })));
   await clickAndConfirm(page, "Delete organization", organization);
-  await expect(page.getByText("You are in no organization")).toBeVisible();
+  await expect(page.getByText("No organizations")).toBeVisible();
 });
 
 test("a user changes name and password, ends a session, links a provider, leaves and deletes the account", async ({
@@ -138,10 +138,10 @@ test("a user changes name and password, ends a session, links a provider, leaves
   await page.getByRole("link", { name: "Change password" }).click();
   await page.getByLabel("Current password").fill(PASSWORD);
   await page.getByLabel("New password", { exact: true }).fill(password);
-  await page.getByLabel("New password again").fill("a typing error");
+  await page.getByLabel("Confirm new password").fill("a typing error");
   await page.keyboard.press("Enter");
-  await expect(page.getByRole("alert")).toContainText("This differs");
-  await page.getByLabel("New password again").fill(password);
+  await expect(page.getByRole("alert")).toContainText("Passwords do not match");
+  await page.getByLabel("Confirm new password").fill(password);
   await page.keyboard.press("Enter");
   await expect(page.getByRole("dialog")).toBeHidden();
   await expect(await signIn(password)).toBeOK();
@@ -158,7 +158,7 @@ test("a user changes name and password, ends a session, links a provider, leaves
     await platform.putIdentityProvider(name, { issuer: provider.url, client_id: "tessera", client_secret: "a secret" });
     await page.goto("/console/account?edit=provider");
     await page.getByRole("combobox", { name: "Provider" }).selectOption(name);
-    await page.getByRole("button", { name: "Continue to the provider" }).click();
+    await page.getByRole("button", { name: "Continue to provider" }).click();
     await page.getByRole("link", { name: "Allow" }).click();
     await expect(rowsOf(page, "Identity providers")).toContainText([name]);
     await clickAndConfirm(page, "Unlink");
@@ -169,7 +169,7 @@ test("a user changes name and password, ends a session, links a provider, leaves
   }
 
   await clickAndConfirm(page, "Leave");
-  await expect(page.getByText("You are in no organization")).toBeVisible();
+  await expect(page.getByText("No organizations")).toBeVisible();
   await clickAndConfirm(page, "Delete account", email);
   await expect(page).toHaveURL(/\/console\/login/);
   await expect(platform.getUser(email)).rejects.toMatchObject({ status: 404 });

@@ -49,7 +49,7 @@ test("the overview and the usage count a real device", async ({ page, customer, 
 test("the platform sees which tenants cause the load", async ({ page, signInAs, ready }) => {
   await signInAs("platform-viewer");
   await page.goto("/console/platform/usage");
-  await page.getByLabel("Order").selectOption("Sort by connection minutes");
+  await page.getByLabel("Sort order").selectOption("Sort by connection minutes");
   await expect(page.getByRole("columnheader").nth(1)).toHaveText("Connection minutes");
   await page.getByRole("link", { name: ready.tenant, exact: true }).click();
   await expect(page.getByRole("img", { name: "Chart: Messages in" })).toBeVisible();

@@ -24,7 +24,7 @@ test("pictures of the demo", async ({ page, context, platform, ready }) => {
 
   const other = await context.newPage();
   await other.goto(`${tenant}/start`);
-  await other.getByRole("button", { name: "Create the device" }).click();
+  await other.getByRole("button", { name: "Create credential" }).click();
   await expect(other.getByText(/^Waiting for/)).toBeVisible();
   await save(other, "start");
 

@@ -13,8 +13,8 @@ test("an administrator creates an organization, sets its limits and gives it a t
   await page.goto("/console/platform/organizations?new");
   await page.getByLabel("Name", { exact: true }).fill(slug.replace("globex-", "Globex "));
   await page.keyboard.press("Enter");
-  await page.getByLabel("Tenants at most").fill("7");
-  await page.getByLabel("Members at most").fill("");
+  await page.getByLabel("Maximum tenants").fill("7");
+  await page.getByLabel("Maximum members").fill("");
   await page.getByRole("checkbox", { name: "pro", exact: true }).check();
   await page.getByRole("button", { name: "Save limits" }).click();
   await expect
@@ -31,7 +31,7 @@ test("an administrator creates an organization, sets its limits and gives it a t
   await expect(rowsOf(page, "Tenants").getByRole("link")).toHaveText([tenant]);
   await expect(rowsOf(page, "Tenants")).toContainText([slug]);
   await page.getByRole("radio", { name: "Suspended" }).click();
-  await expect(page.getByText("Nothing matches")).toBeVisible();
+  await expect(page.getByText("No results")).toBeVisible();
 
   await page.goto(`/console/platform/audit-log?tenant=${tenant}`);
   await expect(rowsOf(page, "Audit log").getByRole("link")).toHaveText([`Created tenant ${tenant}`]);
@@ -55,7 +55,7 @@ test("an administrator invites a user by a link, changes the role, makes links, 
   };
   await page.goto("/console/platform/users?new");
   await page.getByRole("textbox", { name: "Email" }).fill(email);
-  await page.getByLabel("Show me the link").check();
+  await page.getByLabel("Show link").check();
   await page.getByRole("button", { name: "Invite", exact: true }).click();
   await useShownLink("the first phrase for tests");
 
@@ -65,9 +65,9 @@ test("an administrator invites a user by a link, changes the role, makes links, 
   await page.getByRole("radio", { name: /^None/ }).check();
   await page.getByRole("button", { name: "Save role" }).click();
   await expect.poll(async () => (await platform.getUser(email)).data.platform_role).toBeNull();
-  await page.getByRole("button", { name: "Make a password reset link" }).click();
+  await page.getByRole("button", { name: "Create password reset link" }).click();
   await useShownLink("the second phrase for tests");
-  await page.getByRole("button", { name: "Make a sign-in link" }).click();
+  await page.getByRole("button", { name: "Create sign-in link" }).click();
   await useShownLink();
   await expect(await request.get("/v1/me")).toBeOK();
 
@@ -80,7 +80,7 @@ test("an administrator invites a user by a link, changes the role, makes links, 
   const { data: invitation } = await platform.createPlatformInvitation({ email: `x${email}`, role: "platform-viewer" });
   await page.goto("/console/platform/users?tab=invitations");
   await rowsOf(page, "Invitations").filter({ hasText: invitation.email }).getByRole("button").click();
-  await confirm(page, "Withdraw");
+  await confirm(page, "Revoke");
   await expect(platform.getPlatformInvitation(invitation.id)).rejects.toMatchObject({ status: 404 });
 });
 
@@ -95,14 +95,14 @@ test("an administrator manages an identity provider and the settings of sign-up"
   await page.goto("/console/platform/sign-in?new");
   await page.getByLabel("Short name").fill(name);
   await page.getByLabel("Issuer").fill("https://sso.example.com");
-  await page.getByLabel("Client id").fill("tessera");
+  await page.getByLabel("Client ID").fill("tessera");
   await page.getByLabel("Client secret").fill("a secret");
-  await page.getByLabel("Only for the organization").fill(name);
+  await page.getByLabel("Restrict to organization").fill(name);
   await page.getByRole("button", { name: "Create provider" }).click();
 
   const panel = page.getByRole("dialog", { name: `Identity provider ${name}` });
   await expect(panel).toContainText(`/console/login/oidc/${name}`);
-  await panel.getByLabel("Name on the button").fill(`SSO of ${name}`);
+  await panel.getByLabel("Display name").fill(`SSO of ${name}`);
   await panel.getByLabel("Client secret").fill("another secret");
   await expectAccessible(page);
   await panel.getByRole("button", { name: "Save" }).click();
@@ -117,9 +117,9 @@ test("an administrator manages an identity provider and the settings of sign-up"
       ? route.fulfill({ json: route.request().postDataJSON(), headers: { etag: '"r2"' } })
       : route.fallback(),
   );
-  await page.getByLabel("Let newcomers sign up").check();
+  await page.getByLabel("Allow sign-ups").check();
   await page.getByLabel("Allowed email domains").fill("Example.com\n\n example.org ");
-  await page.getByLabel("Sign-ups in 24 hours").fill("5");
+  await page.getByLabel("Daily sign-up limit").fill("5");
   const put = page.waitForRequest((sent) => sent.method() === "PUT");
   await page.getByRole("button", { name: "Save" }).click();
   const expected = { enabled: true, mail_domains: ["example.com", "example.org"], sign_ups_per_day: 5 };

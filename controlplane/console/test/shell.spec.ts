@@ -26,12 +26,12 @@ test("a page of another customer is not found, and the platform's pages are refu
   ready,
 }) => {
   await page.goto(`/console/tenants/${ready.tenant}/clients`);
-  await expect(page.getByRole("alert")).toContainText("This was not found");
-  await page.getByRole("link", { name: "Go to the start page" }).click();
+  await expect(page.getByRole("alert")).toContainText("Not found");
+  await page.getByRole("link", { name: "Go to home page" }).click();
   await expect(page).toHaveURL(new RegExp(customer.tenant));
 
   await page.goto("/console/platform/users");
-  await expect(page.getByText("Your role does not allow this")).toBeVisible();
+  await expect(page.getByText("Permission required")).toBeVisible();
 });
 
 test("a session that has ended leads to the sign-in page, which remembers the address", async ({

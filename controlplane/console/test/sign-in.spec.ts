@@ -32,14 +32,14 @@ test("a password leads back to the page that was asked for, and can be reset", a
   await forgetSession(page);
   await page.goto(customer.path("start?code=go"));
   await signIn(page, customer.email, "not the password");
-  await expect(page.getByRole("alert")).toContainText("password is wrong");
+  await expect(page.getByRole("alert")).toContainText("Incorrect email or password");
   await expectAccessible(page);
   await signIn(page, customer.email, PASSWORD);
   await expect(page).toHaveURL(customer.path("start?code=go"));
 
   await forgetSession(page);
   await page.goto("/console/login");
-  await page.getByRole("link", { name: "Forgot it?" }).click();
+  await page.getByRole("link", { name: "Forgot password?" }).click();
   await expect(page.getByRole("heading", { name: "Reset your password" })).toBeVisible();
   await page.getByLabel("Email address").fill(customer.email);
   await page.getByRole("button", { name: "Email me a link" }).click();
@@ -90,13 +90,13 @@ test("an invitation asks an account for its password, unless it is signed in", a
   };
   const first = await invite();
   await expect(page.getByRole("textbox")).toHaveCount(0);
-  await page.getByRole("button", { name: "Accept the invitation" }).click();
+  await page.getByRole("button", { name: "Accept invitation" }).click();
   await expect(page).toHaveURL(first);
 
   await forgetSession(page);
   const second = await invite();
   await page.getByLabel("Password").fill(PASSWORD);
-  await page.getByRole("button", { name: "Accept the invitation" }).click();
+  await page.getByRole("button", { name: "Accept invitation" }).click();
   await expect(page).toHaveURL(second);
   expect((await (await page.request.get("/v1/me")).json()).memberships).toHaveLength(3);
 });
@@ -144,15 +144,15 @@ test("a customer's own provider signs a newcomer in", async ({ page, customer, p
     await page.goto(`/console/login?provider=${name}&next=/tenants/${customer.tenant}/start`);
     await page.getByRole("button", { name: "Continue" }).click();
     await page.getByRole("link", { name: "Cancel" }).click();
-    await expect(page.getByRole("alert")).toContainText("you have cancelled");
+    await expect(page.getByRole("alert")).toContainText("you cancelled");
 
     await page.getByRole("link", { name: "Go back" }).click();
     await page.getByRole("link", { name: "single sign-on" }).click();
-    await page.getByLabel("Name of the provider").fill(name);
+    await page.getByLabel("Provider name").fill(name);
     await page.keyboard.press("Enter");
     await page.getByRole("link", { name: "Allow" }).click();
     await expect(page).toHaveURL(customer.path("start"));
-    await expect(page.getByText("Your role does not allow this")).toBeVisible();
+    await expect(page.getByText("Permission required")).toBeVisible();
     expect((await platform.getMember(customer.organization, email)).data.role).toBe("viewer");
   } finally {
     provider.close();

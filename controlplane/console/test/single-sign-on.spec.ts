@@ -51,6 +51,6 @@ test("a user authorizes the command line, once", async ({ page, customer, reques
   const finished = await request.post("/v1/login/browser/finish", { headers, data: { token } });
   expect((await finished.json()).email).toBe(customer.email);
   await page.reload();
-  await expect(page.getByRole("alert")).toContainText("No sign-in waits with this code");
+  await expect(page.getByRole("alert")).toContainText("This code is invalid or has expired");
   await expectAccessible(page);
 });

@@ -38,7 +38,7 @@ function step(page: Page, title: string) {
 }
 
 function code(page: Page) {
-  return step(page, "Create a device").locator("pre");
+  return step(page, "Create a credential").locator("pre");
 }
 
 async function codeIn(page: Page, language: string, mark: string) {
@@ -57,7 +57,7 @@ test("the first five minutes lead from sign-up to a message and one back", async
   await platform.putSignUpSettings({ enabled: true, plan: "free" });
   try {
     await page.goto("/console/");
-    await page.getByRole("link", { name: "Create an account" }).click();
+    await page.getByRole("link", { name: "Create account" }).click();
     await page.getByLabel("Organization").fill(tenant);
     await page.getByLabel("Email address").fill(email);
     await page.getByRole("button", { name: "Sign up" }).click();
@@ -65,60 +65,60 @@ test("the first five minutes lead from sign-up to a message and one back", async
     await page.goto(await mailedLink(email));
     await page.getByLabel("Your name").fill("Ada Lovelace");
     await page.getByLabel("New password").fill(PASSWORD);
-    await page.getByRole("button", { name: "Create the account" }).click();
+    await page.getByRole("button", { name: "Create account" }).click();
     await expect(page.getByRole("radio", { name: "free" })).toBeChecked();
   } finally {
     await platform.putSignUpSettings({ enabled: false });
   }
-  await page.getByRole("button", { name: "Create the tenant" }).click();
+  await page.getByRole("button", { name: "Create tenant" }).click();
   await expect(page).toHaveURL(`/console/tenants/${tenant}/start`);
 
-  await page.getByRole("button", { name: "Create the device" }).click();
-  await expect(step(page, "Connect it")).toContainText("Waiting for sensor-1");
+  await page.getByRole("button", { name: "Create credential" }).click();
+  await expect(step(page, "Connect your device")).toContainText("Waiting for sensor-1");
   const first = await code(page).innerText();
   await run("sh", "-c", first.replaceAll(/tsd_\w+/g, "mistyped")).exited;
-  const refusal = step(page, "Connect it").getByRole("alert");
-  await expect(refusal).toContainText("The password is wrong");
+  const refusal = step(page, "Connect your device").getByRole("alert");
+  await expect(refusal).toContainText("Wrong password for");
   await expectAccessible(page);
-  await refusal.getByRole("button", { name: "Create a new secret" }).click();
+  await refusal.getByRole("button", { name: "Create new secret" }).click();
   await expect(refusal).toBeHidden();
   const mended = await code(page).innerText();
   expect(mended).not.toBe(first);
 
   const device = run("sh", "-c", mended);
-  await expect(step(page, "Connect it (done)")).toContainText("sensor-1 is connected");
+  await expect(step(page, "Connect your device (done)")).toContainText("sensor-1 is connected");
   await expect(step(page, "Exchange messages (done)")).toContainText("Hello from mosquitto");
   await expectSubscriber(platform, tenant, "sensor-1");
   await page.getByLabel("Your message").fill("open the valve");
-  await page.getByRole("button", { name: "Send one back" }).click();
+  await page.getByRole("button", { name: "Send reply" }).click();
   await expect.poll(device.output).toBe("down/sensor-1/commands open the valve\n");
-  await expect(page.getByRole("heading", { name: "Where to go next" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Next steps" })).toBeVisible();
   await expectAccessible(page);
 
   expect(await page.evaluate(() => JSON.stringify([location, localStorage, sessionStorage]))).not.toContain("tsd_");
   await page.goto(`/console/tenants/${tenant}/start`);
   await expect(step(page, "Exchange messages (done)")).toContainText("Hello from mosquitto");
-  await page.getByRole("button", { name: "Show the code" }).click();
+  await page.getByRole("button", { name: "Show code" }).click();
   await expect(code(page)).toContainText("YOUR_SECRET");
-  await page.getByRole("button", { name: "Create a new secret" }).click();
-  await confirm(page, "Create a new secret");
+  await page.getByRole("button", { name: "Create new secret" }).click();
+  await confirm(page, "Create new secret");
   await expect(code(page)).toContainText("tsd_");
 });
 
 test("the browser plays the device", async ({ page, customer, platform }) => {
   await customer.addCredential("sensor-1");
   await page.goto(customer.path("start"));
-  await expect(page.getByLabel("Name of the device")).toHaveValue("sensor-2");
-  await page.getByRole("button", { name: "Try it here" }).click();
+  await expect(page.getByLabel("Username")).toHaveValue("sensor-2");
+  await page.getByRole("button", { name: "Simulate device" }).click();
   await expect(step(page, "Exchange messages (done)")).toContainText("Hello from the browser");
-  await page.getByRole("button", { name: "Send one back" }).click();
+  await page.getByRole("button", { name: "Send reply" }).click();
   await expect(page.getByRole("log")).toContainText("received: Hello from the console");
 
   await page.getByRole("button", { name: "Stop" }).click();
-  await expect(step(page, "Connect it (done)")).toContainText("is offline now");
+  await expect(step(page, "Connect your device (done)")).toContainText("is offline now");
 
   await page.reload();
-  await page.getByRole("button", { name: "Try it here" }).click();
+  await page.getByRole("button", { name: "Simulate device" }).click();
   await expect(page.getByRole("log")).toContainText("published to up/sensor-2/hello");
   expect((await platform.getCredential(customer.tenant, "sensor-2")).data.secrets).toHaveLength(1);
 });
@@ -130,10 +130,10 @@ test("the code quotes any name, and a message is found that came while the page 
   run,
 }) => {
   await page.goto(customer.path("start"));
-  await page.getByLabel("Name of the device").fill("a/b");
+  await page.getByLabel("Username").fill("a/b");
   await page.keyboard.press("Enter");
-  await expect(page.getByRole("alert")).toContainText("a level of a topic");
-  await page.getByLabel("Name of the device").fill(AWKWARD_NAME);
+  await expect(page.getByRole("alert")).toContainText("used in topics");
+  await page.getByLabel("Username").fill(AWKWARD_NAME);
   await page.keyboard.press("Enter");
   const curl = await codeIn(page, "curl", "Hello from curl");
   const node = await codeIn(page, "Node.js", "Hello from Node.js");
@@ -143,14 +143,14 @@ test("the code quotes any name, and a message is found that came while the page 
   await run("sh", "-c", curl).exited;
   await page.goto(address);
   await expect(step(page, "Exchange messages (done)")).toContainText("Hello from curl");
-  await page.getByRole("button", { name: "Send one back" }).click();
-  await expect(page.getByText("Nobody subscribes to this topic")).toBeVisible();
+  await page.getByRole("button", { name: "Send reply" }).click();
+  await expect(page.getByText("No subscribers")).toBeVisible();
 
   const device = run(process.execPath, "--input-type=module", "--eval", node);
   await expect(step(page, "Exchange messages")).toContainText("Hello from Node.js");
-  await expect(step(page, "Connect it")).toContainText(`${AWKWARD_NAME} is connected`);
+  await expect(step(page, "Connect your device")).toContainText(`${AWKWARD_NAME} is connected`);
   await expectSubscriber(platform, customer.tenant, AWKWARD_NAME);
-  await page.getByRole("button", { name: "Send one back" }).click();
+  await page.getByRole("button", { name: "Send reply" }).click();
   await expect.poll(device.output).toContain("received: Hello from the console");
 });
 
@@ -158,10 +158,10 @@ test("a client with an identifier and a topic of its own ticks the steps off", a
   const login = await customer.addCredential("meter");
   await page.goto(customer.path("start?device=meter"));
   await expect(connect({ username: `${customer.tenant}.metre`, password: "mistyped" }, "007")).rejects.toThrow();
-  await expect(step(page, "Connect it").getByRole("link", { name: "Create the credential" })).toBeVisible();
+  await expect(step(page, "Connect your device").getByRole("link", { name: "Create credential" })).toBeVisible();
 
   const device = await connect(login, "007");
-  await expect(step(page, "Connect it (done)")).toContainText("meter is connected");
+  await expect(step(page, "Connect your device (done)")).toContainText("meter is connected");
   await expect(page.getByRole("alert")).toBeHidden();
   // The page sees such a message only once its trace runs.
   await expect(async () => {
@@ -174,7 +174,7 @@ test("simulating a device again and again does not lock the real one out", async
   const login = await customer.addCredential("pump");
   for (let visit = 0; visit < 2; visit++) {
     await page.goto(customer.path("start?device=pump"));
-    await page.getByRole("button", { name: "Try it here" }).click();
+    await page.getByRole("button", { name: "Simulate device" }).click();
     await expect(page.getByRole("log")).toContainText("published to");
   }
   expect((await connect(login, "pump")).connected).toBe(true);
@@ -188,15 +188,15 @@ test("the suggested policy keeps the first device working, and one that does not
 }) => {
   const { tenant } = customer;
   await page.goto(customer.path("start"));
-  await page.getByRole("button", { name: "Create the device" }).click();
+  await page.getByRole("button", { name: "Create credential" }).click();
   const curl = await codeIn(page, "curl", "Hello from curl");
   const node = await codeIn(page, "Node.js", "Hello from Node.js");
   const device = run(process.execPath, "--input-type=module", "--eval", node);
   await expectSubscriber(platform, tenant, "sensor-1");
 
-  await page.getByRole("link", { name: "Limit what it may do" }).click();
+  await page.getByRole("link", { name: "Restrict permissions" }).click();
   await page.getByRole("link", { name: "Edit", exact: true }).click();
-  await page.getByRole("radio", { name: "Own statements" }).click();
+  await page.getByRole("radio", { name: "Custom permissions" }).click();
   const preview = page.getByRole("status").filter({ hasText: "This policy" });
   await page.getByRole("button", { name: "Backend" }).click();
   await expect(preview).toContainText(/would deny.*up\/sensor-1\/hello.*down\/sensor-1\/commands/);
@@ -204,12 +204,12 @@ test("the suggested policy keeps the first device working, and one that does not
   await page.getByRole("button", { name: "Device", exact: true }).click();
   await expect(preview).toContainText("still allows");
   await page.getByRole("button", { name: "Save" }).click();
-  await expect(page.getByText("The credential is saved.")).toBeVisible();
+  await expect(page.getByText("Credential saved.")).toBeVisible();
 
   await run("sh", "-c", curl).exited;
   await page.goto(customer.path("start"));
   await expect(step(page, "Exchange messages (done)")).toContainText("Hello from curl");
-  await page.getByRole("button", { name: "Send one back" }).click();
+  await page.getByRole("button", { name: "Send reply" }).click();
   await expect.poll(device.output).toContain("received: Hello from the console");
 
   await platform.patchCredential(tenant, "sensor-1", { policy: { statements: [] } }, { wait: "applied" });
@@ -225,19 +225,19 @@ test("an address that is missing, or that a board cannot reach, is pointed out",
   signInAs,
 }) => {
   await page.goto(customer.path("start"));
-  await page.getByRole("button", { name: "Create the device" }).click();
+  await page.getByRole("button", { name: "Create credential" }).click();
   for (const board of ["ESP-IDF", "Arduino"]) {
     await codeIn(page, board, `Hello from ${board}`);
-    await expect(page.getByText("A board cannot reach this address")).toBeVisible();
+    await expect(page.getByText("Other devices cannot reach this host")).toBeVisible();
   }
   await expectAccessible(page);
 
   await page.route("**/v1/tenants/*/endpoints", (route) => route.fulfill({ json: { data: [] } }));
   await page.reload();
-  await page.getByRole("button", { name: "Show the code" }).click();
+  await page.getByRole("button", { name: "Show code" }).click();
   await expect(code(page)).toContainText("YOUR_BROKER_HOST");
   await expect(page.getByText("The broker's address is not configured")).toBeVisible();
-  await expect(page.getByRole("button", { name: "Try it here" })).toBeHidden();
+  await expect(page.getByRole("button", { name: "Simulate device" })).toBeHidden();
 
   await signInAs("platform-viewer");
   await page.goto("/console/platform");

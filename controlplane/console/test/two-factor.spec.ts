@@ -70,7 +70,7 @@ test("a user changes their address, and the operator resets their factor and del
   await expectAccessible(page);
   await enterCode(page, recoveryCodes[0]);
   await page.goto(await mailedLink(email));
-  await page.getByRole("button", { name: "Confirm address" }).click();
+  await page.getByRole("button", { name: "Confirm email" }).click();
   await expect(page.getByText("9 left")).toBeVisible();
   await expect(page.getByRole("main")).toContainText(email);
 
@@ -79,5 +79,5 @@ test("a user changes their address, and the operator resets their factor and del
   await clickAndConfirm(page, "Reset two-factor", email);
   await expect(page.getByRole("dialog").getByText("Off", { exact: true })).toBeVisible();
   await clickAndConfirm(page, "Delete user", email);
-  await expect(page.getByText("The user is deleted.")).toBeVisible();
+  await expect(page.getByText("User deleted.")).toBeVisible();
 });

@@ -7,7 +7,7 @@ import { enrol, enterCode } from "./support/secondFactor";
 async function beginDraft(page: Page, customer: Customer): Promise<Locator> {
   await page.goto(customer.path("credentials"));
   await page.getByRole("link", { name: "New credential" }).first().click();
-  const field = page.getByRole("dialog").getByLabel("User name");
+  const field = page.getByRole("dialog").getByLabel("Username");
   await field.fill("half-typed");
   return field;
 }
@@ -42,7 +42,7 @@ test("Escape and the back button ask before they discard a draft or a secret", a
 
 test("a link asks before it discards the form of a page", async ({ page, customer }) => {
   await page.goto(customer.path("start"));
-  await page.getByLabel("Name of the device").fill("half-typed");
+  await page.getByLabel("Username").fill("half-typed");
   await page.getByRole("link", { name: "Limits", exact: true }).click();
   await confirm(page, "Discard");
   await expect(page).toHaveURL(customer.path("limits"));

@@ -59,7 +59,7 @@ test("the workbench receives, publishes with properties, and asks a device", asy
   await fill("Payload", "00 ff10");
   await click("MQTT 5 properties");
   await fill("Content type", "application/octet-stream");
-  await click("Add a user property");
+  await click("Add user property");
   await fill("The name of user property 1", "__proto__");
   await fill("The value of user property 1", "a");
   const command = nextPacket(device);
@@ -67,11 +67,11 @@ test("the workbench receives, publishes with properties, and asks a device", asy
   expect(await command).toMatchObject({ topic: "down/valve", qos: 1, payload: Buffer.from([0, 255, 16]) });
   expect((await command).properties?.contentType).toBe("application/octet-stream");
   expect(Object.entries((await command).properties?.userProperties ?? {})).toEqual([["__proto__", "a"]]);
-  await expect(page.getByText("The server has accepted it.")).toBeVisible();
+  await expect(page.getByText("The broker accepted it.")).toBeVisible();
 
   await page.getByRole("radio", { name: "Request" }).check();
   const request = nextPacket(device);
-  await click("Send the request");
+  await click("Send request");
   const { responseTopic = "", correlationData } = (await request).properties ?? {};
   await device.publishAsync(responseTopic, "other", { qos: 1, properties: { correlationData: Buffer.from("x") } });
   await device.publishAsync(responseTopic, "open", { qos: 1, properties: { correlationData } });
@@ -80,12 +80,12 @@ test("the workbench receives, publishes with properties, and asks a device", asy
   await expectAccessible(page);
 
   await fill("Topic", "nobody/listens");
-  await click("Send the request");
-  await expect(page.getByText("nobody subscribes to its topic")).toBeVisible();
+  await click("Send request");
+  await expect(page.getByText("the topic has no subscribers")).toBeVisible();
   await subscribe("$SYS/broker/uptime");
   await expect(subscription("$SYS/broker/uptime")).toContainText(/QoS \d · \d+ message/);
   await page.reload();
-  await expect(subscription("up/#")).toContainText("QoS 1 · Waits for the connection");
+  await expect(subscription("up/#")).toContainText("QoS 1 · Waiting for connection");
 });
 
 test("a viewer logs in as a device, and reads each refusal in words", async ({
@@ -105,28 +105,30 @@ test("a viewer logs in as a device, and reads each refusal in words", async ({
   await page.goto(customer.path("workbench"));
   const logIn = async (password: string) => {
     await click("Connect");
-    await fill("MQTT user name", login.mqtt_username);
+    await fill("MQTT username", login.mqtt_username);
     await fill("Password", password);
-    await fill("Client identifier", "lamp");
-    await expect(page.getByText("takes its session over")).toBeVisible();
+    await fill("Client ID", "lamp");
+    await expect(page.getByText("takes over its session")).toBeVisible();
     await page.getByRole("dialog").getByRole("button", { name: "Connect" }).click();
     await expect(page.getByRole("dialog")).toBeHidden();
   };
   await logIn("wrong");
-  await expect(page.getByRole("alert")).toContainText("(0x87). User name and password name no credential.");
+  await expect(page.getByRole("alert")).toContainText("Not authorized. Invalid username or password.");
   await logIn(login.secret ?? "");
   await expect(status).toContainText("Connected");
 
   await subscribe("#");
-  await expect(subscription("#")).toContainText("(0x87). The credential's policy does not allow this subscription.");
+  await expect(subscription("#")).toContainText(
+    "Not authorized. The credential's policy does not allow this subscription.",
+  );
   await click("Unsubscribe from #");
   await fill("Topic", "down/lamp");
   await click("Publish");
-  await expect(page.getByRole("alert")).toContainText("The server does not allow this (0x87).");
+  await expect(page.getByRole("alert")).toContainText("Not authorized.");
   await expect(rows).toContainText(["Failed"]);
 
   await connect(login, "lamp");
-  await expect(page.getByText("has taken the session over (0x8E)")).toBeVisible();
+  await expect(page.getByText("took over the session")).toBeVisible();
   await expect(status).toContainText("Not connected");
 });
 
@@ -145,14 +147,14 @@ test("subscriptions outlast a new token and a lost connection", async ({ page, c
   const renewal = page.waitForResponse((response) => response.url().endsWith("/tokens"));
   await page.clock.fastForward("13:00");
   expect((await renewal).ok()).toBe(true);
-  await expect(status).toContainText("The token was renewed");
+  await expect(status).toContainText("Token renewed");
   await expect(subscription("up/#")).toContainText("1 message");
   await device.publishAsync("up/reading", "7", { qos: 1 });
   await expect(subscription("up/#")).toContainText("2 messages");
 
   // Only a loss brings the retained message again.
   await sockets.at(-1)?.close();
-  await expect(status).toContainText("It has reconnected");
+  await expect(status).toContainText("Reconnected");
   await expect(subscription("up/#")).toContainText("3 messages");
 
   await page.getByRole("link", { name: "Limits" }).click();
@@ -206,5 +208,5 @@ test("an idle workbench names the next step, pings within a minute, and notices 
   await page.clock.fastForward(30_000);
   await expect.poll(() => swallowed).toBeGreaterThan(0);
   await page.clock.fastForward(30_000);
-  await expect(status).toContainText("It has reconnected");
+  await expect(status).toContainText("Reconnected");
 });

@@ -28,12 +28,12 @@ export function describeFailure(error: unknown): Failure {
     return {
       kind: "failed",
       title: "The API cannot be reached",
-      detail: "Devices do not depend on it, and stay connected.",
+      detail: "Devices are not affected and stay connected.",
       advice: "Check your network, and try again.",
     };
   }
   const detail = sentence(error instanceof Error ? error.message : String(error));
-  return { kind: "failed", title: "This did not work", detail };
+  return { kind: "failed", title: "Something went wrong", detail };
 }
 
 function describeProblem({ status, problem }: ApiError): Failure {
@@ -41,14 +41,14 @@ function describeProblem({ status, problem }: ApiError): Failure {
   if (problem.missing_scope) {
     return {
       kind: "refused",
-      title: "Your role does not allow this",
+      title: "Permission required",
       detail: `It needs the scope ${problem.missing_scope}.`,
-      advice: "An owner or an administrator can give you another role.",
+      advice: "Ask an owner or administrator for access.",
     };
   }
   if (problem.code === "cross_origin") {
     const advice = "Open the console at the public URL of this installation, or use an API key.";
-    return { kind: "refused", title: "This does not work at this address", detail, advice };
+    return { kind: "refused", title: "Wrong console URL", detail, advice };
   }
   if (problem.code === "nodes_unavailable") {
     return {
@@ -59,13 +59,13 @@ function describeProblem({ status, problem }: ApiError): Failure {
       requestId: problem.request_id,
     };
   }
-  if (status === 404) return { kind: "missing", title: "This was not found", detail };
+  if (status === 404) return { kind: "missing", title: "Not found", detail };
   if (status === 412) {
-    const advice = "Reload the page to see their change, and then make yours again.";
-    return { kind: "refused", title: "Somebody else has changed this", detail: "Nothing was saved.", advice };
+    const advice = "Reload the page to see the latest version, then try again.";
+    return { kind: "refused", title: "Someone else changed this", detail: "Nothing was saved.", advice };
   }
-  if (status < 500 && status !== 429) return { kind: "refused", title: "This was refused", detail };
-  const title = status === 429 ? "There were too many requests" : "The server could not do this";
+  if (status < 500 && status !== 429) return { kind: "refused", title: "Request refused", detail };
+  const title = status === 429 ? "Too many requests" : "Server error";
   return { kind: "failed", title, detail, advice: "Try again in a moment.", requestId: problem.request_id };
 }
 

@@ -11,7 +11,7 @@ export function WebhookAddress({ url }: { url: string }): ReactNode {
   return (
     <>
       <Mono text={url} wraps />
-      <p className="text-muted">Only people who can edit this webhook see its full address.</p>
+      <p className="text-muted">Only users who can edit this webhook can see its full URL.</p>
     </>
   );
 }

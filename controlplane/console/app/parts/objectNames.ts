@@ -1,7 +1,7 @@
 import { InvalidField } from "../api/failure";
 
 export const NAME_LENGTH_MAX = 63;
-const NAME_RULE = "Use lower-case letters, digits and hyphens. Begin with a letter, and do not end with a hyphen.";
+const NAME_RULE = "Use lowercase letters, digits and hyphens. Begin with a letter, and do not end with a hyphen.";
 
 /** A name is part of the request's path, so the API cannot point at its field. Throws `InvalidField`. */
 export function checkName(name: string): void {

@@ -52,7 +52,7 @@ export function Frame({ area: wholeArea, scopes, organization, children }: Props
   return (
     <ScopesContext value={scopes}>
       <Button className="fixed! top-2 left-2 z-20 not-focus:-translate-y-16" onClick={() => main.current?.focus()}>
-        Skip to the page
+        Skip to content
       </Button>
       <aside className="fixed inset-y-0 left-0 flex w-60 border-r bg-canvas max-lg:hidden">
         <Sidebar {...sidebar} />

@@ -41,7 +41,11 @@ export function Palette({ area, onClose }: { area: Area; onClose: () => void }):
           aria-expanded={matches.length > 0}
           aria-controls={id}
           aria-activedescendant={chosen >= 0 ? `${id}-${chosen}` : undefined}
-          placeholder={area.params.tenant ? "Go to a page, tenant, client or credential" : "Go to a page or tenant"}
+          placeholder={
+            area.params.tenant
+              ? "Search pages, actions, tenants, clients and credentials"
+              : "Search pages, actions and tenants"
+          }
           spellCheck={false}
           className="h-12 min-w-0 grow outline-none"
           value={text}
@@ -70,7 +74,7 @@ export function Palette({ area, onClose }: { area: Area; onClose: () => void }):
         ))}
       </div>
       <p role="status" className="p-8 text-center text-muted empty:hidden">
-        {matches.length === 0 && (isSearching ? "Searching…" : "Nothing has this name.")}
+        {matches.length === 0 && (isSearching ? "Searching…" : "No results")}
       </p>
     </Modal>
   );

@@ -24,7 +24,7 @@ export function SuspensionBanner(): ReactNode {
           : { to: "/tenants/$tenant/billing", params: { tenant: slug } }
       }
     >
-      See the {limit}
+      View {limit}
     </ButtonLink>
   );
   return (
@@ -32,8 +32,8 @@ export function SuspensionBanner(): ReactNode {
       <Notice tone="warn" title="This tenant is suspended" action={action}>
         {isForSpend
           ? `${isOfOrganization ? "Its organization" : "It"} has reached its ${limit}. ${advice}`
-          : "An operator has suspended it, and can resume it."}{" "}
-        Its devices are refused, and its data is kept.
+          : "Contact support to restore service."}{" "}
+        Devices cannot connect. Your data is kept.
       </Notice>
     </div>
   );

@@ -79,8 +79,8 @@ export function PlatformArea(): ReactNode {
         <Outlet />
       ) : (
         <Page title="Platform">
-          <Empty icon={Lock} title="Your role does not allow this">
-            These pages are for those who run this installation. One of them can give you a role of the platform.
+          <Empty icon={Lock} title="Permission required">
+            These pages require a platform role. Ask a platform administrator for access.
           </Empty>
         </Page>
       )}

@@ -12,7 +12,7 @@ import { Logo } from "../ui/Logo";
 import { Page, useDocumentTitle } from "../ui/Page";
 
 function HomeLink(): ReactNode {
-  return <ButtonLink link={{ to: "/" }}>Go to the start page</ButtonLink>;
+  return <ButtonLink link={{ to: "/" }}>Go to home page</ButtonLink>;
 }
 
 /** Fills the screen if the caller, the tenant or the organization of a page cannot be read. */
@@ -40,8 +40,8 @@ function Withheld(): ReactNode {
 export function NotFound(): ReactNode {
   return (
     <Page title="Page not found">
-      <Empty icon={Signpost} title="No page has this address" action={<HomeLink />}>
-        Check the address for a typing error.
+      <Empty icon={Signpost} title="This page does not exist" action={<HomeLink />}>
+        Check the URL and try again.
       </Empty>
     </Page>
   );

@@ -94,12 +94,12 @@ export const TENANT_TOPICS: readonly Topic[] = [
     icon: MessagesSquare,
     pages: [
       { title: "Retained messages", to: "/tenants/$tenant/retained", needs: "messages:read" },
-      { title: "Receivers", to: "/tenants/$tenant/receivers" },
+      { title: "Subscribers", to: "/tenants/$tenant/receivers" },
       { title: "Trace", to: "/tenants/$tenant/trace", needs: "messages:read" },
     ],
   },
   single("Topic explorer", ListTree, "/tenants/$tenant/explorer", "tokens:write"),
-  single("Workbench", FlaskConical, "/tenants/$tenant/workbench"),
+  single("Web client", FlaskConical, "/tenants/$tenant/workbench"),
   {
     title: "Events",
     icon: Activity,
@@ -145,7 +145,7 @@ export const PLATFORM_TOPICS: readonly Topic[] = [
     icon: Boxes,
     pages: [
       { title: "All tenants", to: "/platform/tenants", needs: "tenants:read" },
-      { title: "By load", to: "/platform/usage" },
+      { title: "Usage by tenant", to: "/platform/usage" },
       { title: "Near limits", to: "/platform/near-limits", needs: "platform:read" },
       { title: "Unknown tenants", to: "/platform/unknown-tenants", needs: "platform:read" },
     ],

@@ -13,7 +13,7 @@ export async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    showToast("warn", "The browser does not let this page copy. Select the text and copy it yourself.");
+    showToast("warn", "Could not access the clipboard. Select the text and copy it manually.");
     return false;
   }
 }

@@ -24,7 +24,7 @@ export function FileTextArea(props: ComponentProps<typeof TextArea> & { label: s
       <TextArea isMono {...props} />
       <div className="absolute -top-1 right-0">
         <Button variant="quiet" isSmall icon={Upload} onClick={() => chooser.current?.click()}>
-          Choose a file
+          Choose file
         </Button>
       </div>
       <input ref={chooser} type="file" hidden onChange={read} />

@@ -140,7 +140,7 @@ function FormFailure({ error, pointers }: Omit<FormState, "clearError">): ReactN
   const { title, detail, advice, requestId } = describeFailure(error);
   return (
     <Notice tone="bad" title={title}>
-      {detail} {advice} {requestId && `The id of the request is ${requestId}.`}
+      {detail} {advice} {requestId && `Request ID: ${requestId}.`}
     </Notice>
   );
 }
@@ -149,7 +149,7 @@ function CurlButton({ send }: Pick<WriteOptions<unknown>, "send">): ReactNode {
   const copy = async (): Promise<void> => {
     try {
       const isCopied = await copyText(await curlCommand(location.origin, send));
-      if (isCopied) showToast("good", "The command is copied. It takes an API key from TESSERA_API_KEY.");
+      if (isCopied) showToast("good", "Command copied. Set TESSERA_API_KEY before you run it.");
     } catch (error) {
       showToast("warn", describeFailure(error).detail);
     }

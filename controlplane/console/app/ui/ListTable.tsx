@@ -17,10 +17,10 @@ interface ListProps<T, P extends Page<T>> extends TableProps<T> {
 /** A table of a list of the API, with its pages, and with states for loading, empty, refused and failed. */
 export function ListTable<T, P extends Page<T>>({ list, isFiltered = false, ...table }: ListProps<T, P>): ReactNode {
   const { read, back, next } = list;
-  const advice = next ? "Only a part was searched. Go to the next page to search on." : "Change or clear the filter.";
+  const advice = next ? "Partial results. Go to the next page to continue searching." : "Change or clear the filter.";
   const noMatch = (
-    <Empty icon={SearchX} title={isFiltered ? "Nothing matches" : "This page is empty"}>
-      {isFiltered || next ? advice : "Go back to the page before."}
+    <Empty icon={SearchX} title={isFiltered ? "No results" : "This page is empty"}>
+      {isFiltered || next ? advice : "Go back to the previous page."}
     </Empty>
   );
   return (

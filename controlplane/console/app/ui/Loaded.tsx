@@ -64,7 +64,7 @@ export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unk
         {detail} {advice}
         {requestId && (
           <p className="mt-2">
-            Request <Copyable text={requestId} />
+            Request ID <Copyable text={requestId} />
           </p>
         )}
       </Empty>

@@ -6,7 +6,7 @@ import { Notice } from "./Notice";
 export function SecretOnce({ secret, what }: { secret: string; what: string }): ReactNode {
   return (
     <div data-shown-once className="flex flex-col gap-3">
-      <Notice tone="warn">Copy {what} now. It is not shown again.</Notice>
+      <Notice tone="warn">Copy {what} now. It will not be shown again.</Notice>
       <CodeBlock text={secret} what={what} wraps />
     </div>
   );

@@ -25,7 +25,7 @@ test("JSON of which the form would lose a part stays JSON", () => {
   const changes = [{ note: "x" }, { topics: ["a\nb"] }, { actions: ["read"] }, { actions: ["connect"] }, { effect: 1 }];
   for (const change of changes) {
     const text = JSON.stringify([publish, { ...publish, ...change }]);
-    expect(() => inOtherView({ view: "json", text }, ""), text).toThrow("statement 2");
+    expect(() => inOtherView({ view: "json", text }, ""), text).toThrow("Statement 2");
   }
   expect(() => inOtherView({ view: "json", text: "[" }, "")).toThrow("not valid JSON");
   expect(draftOf([{ effect: "allow", actions: ["publish"], topics: ["a\nb"] }]).view).toBe("json");
@@ -52,7 +52,7 @@ test("a proposed name is valid for any client identifier", () => {
   for (const id of ["..", "🙂", "007", "A/b+", `${"x".repeat(55)}/y`]) {
     expect(() => checkName(proposeName("client", id)), id).not.toThrow();
   }
-  expect(() => checkName("Test")).toThrow("lower-case");
+  expect(() => checkName("Test")).toThrow("lowercase");
 });
 
 test("private keys are removed, also one that is cut off", () => {
@@ -66,7 +66,7 @@ test("a patch removes the labels that are gone, and no name may occur twice", ()
     site: null,
     constructor: "",
   });
-  expect(() => labelsOf([row, row])).toThrow("Two labels");
+  expect(() => labelsOf([row, row])).toThrow("must be unique");
 });
 
 test("an imported credential keeps its own policy", () => {
@@ -89,7 +89,7 @@ test("a preview that has missed a node is no good news", () => {
   expect(summarize(preview).tone).toBe("good");
   expect(summarize({ ...preview, examined: 0, nodes_missing: 1 })).toMatchObject({
     tone: "warn",
-    sentences: [expect.stringContaining("1 node did not answer"), expect.any(String)],
+    sentences: [expect.stringContaining("Part of the broker did not respond"), expect.any(String)],
   });
 });
 

@@ -24,21 +24,21 @@ test("nothing needs attention if all is well, if a node is alone, or if nothing 
 test("a node that is down differs from one that only the cluster or only the control plane misses", () => {
   expect(withSecond({ live: false, applied_revision: 1 }, { is_reachable: false })).toEqual([`bad: ${SECOND} is down`]);
   expect(withSecond({}, { is_reachable: false })).toEqual([`bad: ${SECOND} is cut off from the cluster`]);
-  expect(withSecond({ live: false })).toEqual([`warn: ${SECOND} does not reach the control plane`]);
+  expect(withSecond({ live: false })).toEqual([`warn: ${SECOND} cannot reach the control plane`]);
 });
 
 test("a node that is gone matters only while it runs", () => {
   const removed = { state: "removed", is_reachable: false } as const;
   expect(withSecond({ gone: true, live: false }, removed)).toEqual([]);
-  expect(withSecond({ gone: true }, removed)).toEqual([`bad: ${SECOND} runs, but does not belong to the cluster`]);
+  expect(withSecond({ gone: true }, removed)).toEqual([`bad: ${SECOND} is running outside the cluster`]);
 });
 
 test("the troubles of a node come worst first, and a problem explains a late configuration", () => {
   expect(withSecond({ applied_revision: REVISION - 1 }, { state: "leaving", is_behind: true, disk: "full" })).toEqual([
     `bad: ${SECOND} has a full disk`,
-    `warn: ${SECOND} lacks the newest configuration`,
-    `warn: ${SECOND} is behind`,
-    `info: ${SECOND} is leaving`,
+    `warn: ${SECOND} has an outdated configuration`,
+    `warn: ${SECOND} is lagging`,
+    `info: ${SECOND} is draining`,
   ]);
   expect(withSecond({ applied_revision: null, problem: "wrong key" })).toEqual([`bad: ${SECOND} reports a problem`]);
   expect(withSecond({ applied_revision: REVISION + 1 })).toEqual([]);
@@ -46,8 +46,8 @@ test("the troubles of a node come worst first, and a problem explains a late con
 
 test("if all nodes are down, one finding says so", () => {
   const nodes = healthyCluster().nodes.map((node) => ({ ...node, live: false }));
-  expect(titlesOf({ nodes, cluster: null })).toEqual(["bad: No node reports to the control plane"]);
-  expect(titlesOf({ nodes: [], cluster: null })).toEqual(["bad: There is no node"]);
+  expect(titlesOf({ nodes, cluster: null })).toEqual(["bad: No nodes are reporting to the control plane"]);
+  expect(titlesOf({ nodes: [], cluster: null })).toEqual(["bad: No nodes"]);
 });
 
 test("a range without leader is urgent, and a relayed pair is told once", () => {

@@ -76,7 +76,7 @@ test("limits that are near or were exceeded come first, the fullest at the top",
     quota("near", { usage: 80, limit: 100 }),
   ]);
   expect(groups.map(({ title, quotas }) => `${title}: ${quotas.map(({ name }) => name)}`)).toEqual([
-    "Near or exceeded: near,refusing",
+    "Needs attention: near,refusing",
     "Totals: roomy",
     "Rates: speed",
     "Per connection: aliases",

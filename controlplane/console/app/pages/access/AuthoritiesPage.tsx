@@ -15,14 +15,13 @@ const AUTHORITIES: ObjectKind<CertificateAuthority> = {
   noun: "certificate authority",
   title: "Certificate authorities",
   description:
-    "Each device with a client certificate from one of your authorities can log in, and needs no credential.",
+    "Authenticate devices with client certificates from your own CA, without creating a credential for each.",
   icon: FileBadge,
-  advice:
-    "Register the authority that issues your devices' certificates. You need its key once, to prove that it is yours.",
-  loss: "Devices that logged in with its certificates are disconnected, and those certificates are refused from now on.",
+  advice: "Register the CA that issues your device certificates. You need its private key once, to verify ownership.",
+  loss: "Devices that use its certificates will be disconnected and can no longer connect.",
   param: "authority",
   columns: [
-    { title: "User name from", cell: usernameSource, from: "sm" },
+    { title: "Username from", cell: usernameSource, from: "sm" },
     { title: "Policy", cell: (authority) => <PolicyName of={authority} /> },
   ],
   list: (api, ...request) => api.listCertificateAuthorities(...request),
@@ -44,7 +43,7 @@ function AuthorityDetails({ object: authority }: { object: CertificateAuthority 
   return (
     <>
       <Facts>
-        <Fact name="User name from">{usernameSource(authority)}</Fact>
+        <Fact name="Username from">{usernameSource(authority)}</Fact>
         <HistoryFacts of={authority} />
       </Facts>
       <PolicySection of={authority} />

@@ -17,16 +17,15 @@ import { ValueList } from "./ValueList";
 const BANS: ObjectKind<Ban> = {
   noun: "ban",
   title: "Bans",
-  description: "A ban keeps clients out although their login is right, and disconnects them at once.",
+  description: "Block clients even if their credentials are valid. Connected clients are disconnected immediately.",
   icon: BanIcon,
-  advice:
-    "Ban a client identifier, a user name or a network, such as that of a device that floods. A ban can end by itself.",
-  loss: "The clients that it keeps out can connect again at once.",
+  advice: "Block a client ID, username or IP range, permanently or for a limited time.",
+  loss: "The banned clients can reconnect immediately.",
   param: "ban",
   columns: [
-    { title: "Keeps out", cell: (ban) => <Mono text={valuesOf(ban).join(", ")} />, from: "sm" },
+    { title: "Applies to", cell: (ban) => <Mono text={valuesOf(ban).join(", ")} />, from: "sm" },
     { title: "Reason", cell: reasonOf, from: "md" },
-    { title: "State", cell: (ban) => <BanState ban={ban} />, width: "@lg:w-48" },
+    { title: "Status", cell: (ban) => <BanState ban={ban} />, width: "@lg:w-48" },
   ],
   list: (api, ...request) => api.listBans(...request),
   get: (api, ...request) => api.getBan(...request),
@@ -48,12 +47,12 @@ function reasonOf({ reason }: Ban): ReactNode {
 }
 
 function BanState({ ban: { expires_at } }: { ban: Ban }): ReactNode {
-  if (!expires_at) return <Status tone="warn">In force</Status>;
-  if (Date.parse(expires_at) <= Date.now()) return <Status tone="neutral">Ended</Status>;
+  if (!expires_at) return <Status tone="warn">Active</Status>;
+  if (Date.parse(expires_at) <= Date.now()) return <Status tone="neutral">Expired</Status>;
   return (
     <Status tone="warn">
       <span>
-        Ends <Time at={expires_at} />
+        Expires <Time at={expires_at} />
       </span>
     </Status>
   );
@@ -62,18 +61,18 @@ function BanState({ ban: { expires_at } }: { ban: Ban }): ReactNode {
 function BanDetails({ object: ban }: { object: Ban }): ReactNode {
   return (
     <Facts>
-      <Fact name="State">
+      <Fact name="Status">
         <BanState ban={ban} />
       </Fact>
-      <Fact name="End">{ban.expires_at ? formatDateTime(ban.expires_at) : <None>Never</None>}</Fact>
+      <Fact name="Expires">{ban.expires_at ? formatDateTime(ban.expires_at) : <None>Never</None>}</Fact>
       <Fact name="Reason">{reasonOf(ban)}</Fact>
-      <Fact name="Client identifiers">
+      <Fact name="Client IDs">
         <ValueList values={ban.client_ids} />
       </Fact>
-      <Fact name="User names">
+      <Fact name="Usernames">
         <ValueList values={ban.usernames} />
       </Fact>
-      <Fact name="Addresses">
+      <Fact name="IP addresses">
         <ValueList values={ban.addresses} />
       </Fact>
       <HistoryFacts of={ban} />

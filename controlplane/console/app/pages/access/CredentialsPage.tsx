@@ -27,8 +27,8 @@ const ONLINE_CHOICES = [
 ];
 
 const COLUMNS: readonly Column<Credential>[] = [
-  { title: "User name", cell: ({ username }) => <Mono text={username} /> },
-  { title: "Logs in with", cell: loginMethods, width: "w-36", from: "lg" },
+  { title: "Username", cell: ({ username }) => <Mono text={username} /> },
+  { title: "Authentication", cell: loginMethods, width: "w-36", from: "lg" },
   { title: "Policy", cell: (credential) => <PolicyName of={credential} />, width: "w-36", from: "sm" },
   { title: "Labels", cell: ({ labels }) => <LabelBadges labels={labels} />, width: "w-1/3", from: "md" },
   { title: "Last used", cell: ({ last_used_at }) => <Time at={last_used_at} />, width: "w-32" },
@@ -62,19 +62,14 @@ export function CredentialsPage(): ReactNode {
   return (
     <Page
       title="Credentials"
-      description="A device logs in with a credential: a user name, and a secret, a password or a certificate."
+      description="Devices connect with a credential: a username plus a generated secret, your own password or a certificate."
       actions={actions}
     >
       <div className="flex flex-col gap-3">
         <Toolbar>
-          <SearchBox label="User name begins with" value={prefix} onChange={setPrefix} />
+          <SearchBox label="Search by username prefix" value={prefix} onChange={setPrefix} />
           <SearchBox label="Label, or label=value" value={label} onChange={setLabel} />
-          <Segments
-            label="Whether a device is connected"
-            choices={ONLINE_CHOICES}
-            value={online}
-            onChange={setOnline}
-          />
+          <Segments label="Connection status" choices={ONLINE_CHOICES} value={online} onChange={setOnline} />
         </Toolbar>
         <ListTable
           label="Credentials"
@@ -86,10 +81,10 @@ export function CredentialsPage(): ReactNode {
           empty={
             <Empty
               icon={KeyRound}
-              title="There are no credentials"
-              action={<ButtonLink {...CREATE}>Create a credential</ButtonLink>}
+              title="No credentials"
+              action={<ButtonLink {...CREATE}>Create credential</ButtonLink>}
             >
-              Give each device its own. You can then end one device's login without disturbing the others.
+              Give each device its own credential, so you can revoke one without affecting the others.
             </Empty>
           }
         />
@@ -111,5 +106,5 @@ function OpenPanel(): ReactNode {
 function loginMethods({ secrets, passwords = [], certificates = [] }: Credential): ReactNode {
   const methods = Object.entries({ Secret: secrets, Password: passwords, Certificate: certificates });
   const held = methods.filter(([, valid]) => valid.length > 0).map(([method]) => method);
-  return held.join(", ") || <None>Nothing</None>;
+  return held.join(", ") || <None>None</None>;
 }

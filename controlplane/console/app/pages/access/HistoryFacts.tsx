@@ -15,7 +15,7 @@ export function HistoryFacts({ of }: { of: { id: string; created_at: string; upd
           <Time at={of.updated_at} />
         </Fact>
       )}
-      <Fact name="Id">
+      <Fact name="ID">
         <Copyable text={of.id} />
       </Fact>
     </>

@@ -20,13 +20,13 @@ import { RotateButton } from "./RotateButton";
 const LOGIN_WEBHOOKS: ObjectKind<LoginWebhook> = {
   noun: "login webhook",
   title: "Login webhooks",
-  description: "If a device's user name has no credential, your own web service decides whether it may log in.",
+  description: "Authenticate devices with your own HTTP service when their username has no credential.",
   icon: Webhook,
-  advice: "Use one if your devices' passwords are in a database of your own, and should stay there.",
-  loss: "Devices that only this service knows can no longer log in. Its secret is lost.",
+  advice: "Use a login webhook to keep device passwords in your own database.",
+  loss: "Devices that rely on this webhook can no longer connect. Its signing secret is deleted.",
   param: "webhook",
   columns: [
-    { title: "Address", cell: ({ url }) => <Mono text={url} /> },
+    { title: "URL", cell: ({ url }) => <Mono text={url} /> },
     { title: "Policy", cell: (webhook) => <PolicyName of={webhook} />, width: "w-36", from: "sm" },
   ],
   list: (api, ...request) => api.listLoginWebhooks(...request),
@@ -45,12 +45,12 @@ function WebhookDetails({ object: webhook }: { object: LoginWebhook }): ReactNod
   return (
     <>
       <Facts>
-        <Fact name="Address">
+        <Fact name="URL">
           <WebhookAddress url={webhook.url} />
         </Fact>
-        <Fact name="Cache time">{formatDuration(webhook.cache_seconds ?? DEFAULT_CACHE_SECONDS)}</Fact>
+        <Fact name="Cache duration">{formatDuration(webhook.cache_seconds ?? DEFAULT_CACHE_SECONDS)}</Fact>
         {webhook.former_secret_expires_at && (
-          <Fact name="End of former secret">
+          <Fact name="Previous secret expires">
             <Time at={webhook.former_secret_expires_at} />
           </Fact>
         )}
@@ -69,11 +69,11 @@ function RotateWebhookSecret({ object: { name } }: { object: LoginWebhook }): Re
   return (
     <RotateButton label="Rotate secret" send={(api) => api.rotateLoginWebhook(tenant.id, name, options)}>
       <p className="text-muted">
-        For a day, requests are signed with both secrets, so your service has time to change.
+        Requests are signed with both secrets for 24 hours, so you have time to update your service.
       </p>
       <Checkbox
-        label="End the former secret at once"
-        hint="Choose this if it has leaked."
+        label="Revoke previous secret now"
+        hint="Choose this if the secret was compromised."
         value={hasLeaked}
         onChange={setHasLeaked}
       />

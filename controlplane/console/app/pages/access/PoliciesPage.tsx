@@ -21,11 +21,10 @@ const ROW_STATEMENTS_MAX = 3;
 const POLICIES: ObjectKind<SharedPolicy> = {
   noun: "policy",
   title: "Policies",
-  description: "A policy says to which topics devices may publish and subscribe. Many credentials can share one.",
+  description: "Control which topics devices can publish and subscribe to. Credentials can share a policy.",
   icon: ShieldCheck,
-  advice:
-    "Without a policy, a device may use all of the tenant's topics. One policy can confine each device to its own.",
-  loss: "Its statements are lost. A policy cannot be deleted while a credential or another login uses it.",
+  advice: "Without a policy, a device can use every topic. A single policy can restrict each device to its own topics.",
+  loss: "This cannot be undone. A policy cannot be deleted while it is in use.",
   param: "policy",
   hasWidePanel: true,
   columns: [{ title: "Statements", cell: (policy) => <StatementLines policy={policy} /> }],
@@ -63,7 +62,7 @@ function StatementLines({ policy: { statements } }: { policy: SharedPolicy }): R
 function PolicyDetails({ object: policy }: { object: SharedPolicy }): ReactNode {
   return (
     <PolicyColumns aside={<PolicyTest policy={{ statements: policy.statements }} />}>
-      <Section title="Statements" description="What none of them allows is denied, and Deny wins over Allow.">
+      <Section title="Statements" description="Anything not allowed is denied. Deny overrides Allow.">
         <StatementList statements={policy.statements} />
       </Section>
       <Facts>

@@ -56,8 +56,8 @@ export function PolicyTest({ credential, policy, edited }: Props): ReactNode {
     return { asked, decision: data };
   };
   const description = edited
-    ? "Ask whether a device may do something. The statements are judged as you have edited them, without saving."
-    : "Ask whether a device may do something, and by which statement.";
+    ? "Check whether an action is allowed. The test includes your unsaved changes."
+    : "Check whether an action is allowed, and by which statement.";
   return (
     <Section title="Test" description={description}>
       <Form submit="Test" variant="secondary" changesNothing send={send} onDone={setAnswer}>
@@ -76,8 +76,8 @@ function QuestionFields(props: { question: Question; bind: Bind<Question>; asksF
   const { action, username } = question;
   return (
     <div className="grid grid-cols-2 gap-3">
-      {asksForUsername && <TextField label="User name" isMono {...bind("username")} />}
-      <TextField label="Client identifier" required={false} isMono placeholder={username} {...bind("client_id")} />
+      {asksForUsername && <TextField label="Username" isMono {...bind("username")} />}
+      <TextField label="Client ID" required={false} isMono placeholder={username} {...bind("client_id")} />
       <div className={asksForUsername ? "col-span-2" : ""}>
         <SelectField
           label="Action"
@@ -99,7 +99,7 @@ function Decision({ decision: { allowed, reason, statement, nearest } }: { decis
   return (
     <div className="flex flex-col gap-2">
       <Notice tone={allowed ? "good" : "warn"} title={allowed ? "Allowed" : "Denied"}>
-        <Prose text={sentence(reason)} /> {nearest && "This one comes nearest."}
+        <Prose text={sentence(reason)} /> {nearest && "This is the closest match."}
       </Notice>
       {shown && <StatementList statements={[shown]} />}
     </div>

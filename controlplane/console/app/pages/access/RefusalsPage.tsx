@@ -14,7 +14,7 @@ import { RefusalPanel } from "./refusals/RefusalPanel";
 const ATTEMPTS_MAX = 200;
 const REFRESH_MS = 5_000;
 
-const MISSING_DEVICE = "A device that fails in TLS, or that names no tenant, is not listed here.";
+const MISSING_DEVICE = "TLS handshake failures and attempts that identify no tenant are not listed.";
 
 export function RefusalsPage(): ReactNode {
   const { id } = useTenant();
@@ -26,7 +26,7 @@ export function RefusalsPage(): ReactNode {
   return (
     <Page
       title="Refused connections"
-      description="These devices could not connect in the last 24 hours. You see the exact cause, and the device is told less."
+      description="Failed connection attempts in the last 24 hours, with more detail than the device receives."
       isLive
     >
       <Loaded read={read} skeleton={<Skeleton className="h-56" />}>
@@ -45,13 +45,13 @@ function Causes({ attempts }: { attempts: readonly ConnectAttempt[] }): ReactNod
       ))}
       {groups.length === 0 ? (
         <Card>
-          <Empty icon={ShieldCheck} title="No connection was refused">
+          <Empty icon={ShieldCheck} title="No refused connections">
             {MISSING_DEVICE}
           </Empty>
         </Card>
       ) : (
         <p className="text-muted text-xs">
-          {attempts.length >= ATTEMPTS_MAX && "Only the newest refusals are kept, so there were probably more. "}
+          {attempts.length >= ATTEMPTS_MAX && "Only the most recent attempts are kept, so there may have been more. "}
           {MISSING_DEVICE}
         </p>
       )}

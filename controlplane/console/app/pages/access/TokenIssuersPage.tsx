@@ -18,10 +18,11 @@ import { ValueList } from "./ValueList";
 const TOKEN_ISSUERS: ObjectKind<TokenIssuer> = {
   noun: "token issuer",
   title: "Token issuers",
-  description: "Devices and apps can log in with a token (JWT) from your identity provider, and need no credential.",
+  description:
+    "Authenticate devices and apps with JWTs from your identity provider, without creating a credential for each.",
   icon: Ticket,
   advice: "Register the service that signs your tokens. A device then sends its token as its password.",
-  loss: "Devices that logged in with its tokens are disconnected, and those tokens are refused from now on.",
+  loss: "Devices that use its tokens will be disconnected and can no longer connect.",
   param: "issuer",
   columns: [
     {
@@ -66,10 +67,10 @@ function IssuerDetails({ object: issuer }: { object: TokenIssuer }): ReactNode {
           )}
         </Fact>
         <Fact name="Algorithms">{algorithms.join(", ")}</Fact>
-        <Fact name="User name claim">
+        <Fact name="Username claim">
           <Mono text={username_claim} wraps />
         </Fact>
-        <Fact name="Client identifier claim">{client_id_claim && <Mono text={client_id_claim} wraps />}</Fact>
+        <Fact name="Client ID claim">{client_id_claim && <Mono text={client_id_claim} wraps />}</Fact>
         <Fact name="Policy claim">{policy_claim && <Mono text={policy_claim} wraps />}</Fact>
         <HistoryFacts of={issuer} />
       </Facts>

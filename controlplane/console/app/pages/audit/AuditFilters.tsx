@@ -27,7 +27,7 @@ export function AuditFilters({ log, entries, isFiltered }: Props): ReactNode {
   return (
     <Toolbar>
       <Select
-        aria-label="Who"
+        aria-label="Actor"
         className="grow basis-32"
         choices={withChosen(actorChoices(entries), actor)}
         value={actor}
@@ -96,7 +96,7 @@ function DayFilter({ name, label }: { name: "from" | "to"; label: string }): Rea
 
 function actorChoices(entries: readonly AuditEntry[]): Choice<string>[] {
   const titles = new Map([
-    ["", "Anybody"],
+    ["", "Anyone"],
     ["platform", titleOfActor({ type: "platform" })],
     ["system", titleOfActor({ type: "system" })],
     ...entries.map(({ actor }) => [filterOfActor(actor), titleOfActor(actor)] as const),

@@ -30,16 +30,16 @@ const TENANT: Column<AuditEntry> = {
 };
 
 const COLUMNS: readonly Column<AuditEntry>[] = [
-  { title: "What", wraps: true, cell: (entry) => <DeedLine entry={entry} /> },
-  { title: "Who", width: "w-1/4", from: "sm", cell: ({ actor }) => <Actor actor={actor} /> },
+  { title: "Action", wraps: true, cell: (entry) => <DeedLine entry={entry} /> },
+  { title: "Actor", width: "w-1/4", from: "sm", cell: ({ actor }) => <Actor actor={actor} /> },
   TENANT,
-  { title: "When", width: "w-30", cell: ({ time }) => <Time at={time} /> },
+  { title: "Time", width: "w-30", cell: ({ time }) => <Time at={time} /> },
 ];
 
 const SUBJECTS = {
   tenant: "in this tenant",
   organization: "in this organization and its tenants",
-  platform: "in the whole installation",
+  platform: "across the platform",
 };
 
 export function TenantAuditPage(): ReactNode {
@@ -80,7 +80,7 @@ function AuditPage({ log }: { log: AuditLog }): ReactNode {
               </Button>
             }
           >
-            The entry that this address names is not on this page. Newer entries may have moved it to a later one.
+            The linked entry is not on this page. It may have moved to a later page.
           </Notice>
         )}
         <ListTable
@@ -91,9 +91,8 @@ function AuditPage({ log }: { log: AuditLog }): ReactNode {
           rowKey={({ id }) => id}
           rowLink={({ id }) => searchLink({ entry: id })}
           empty={
-            <Empty icon={ScrollText} title="Nothing was changed yet">
-              Each change that is made in the console or through the API is listed here, with its values before and
-              after.
+            <Empty icon={ScrollText} title="No activity yet">
+              Changes made in the console or through the API appear here.
             </Empty>
           }
         />

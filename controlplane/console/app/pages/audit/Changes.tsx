@@ -17,7 +17,7 @@ export function Changes({ entry: { before, after } }: { entry: AuditEntry }): Re
   const [extent = ""] = useSearchParam("lines");
   const change = useChangeSearch();
   const lines = useMemo(() => differenceOf(before, after), [before, after]);
-  if (lines.length === 0) return <Notice>This entry has no values from before or after that you can see.</Notice>;
+  if (lines.length === 0) return <Notice>No change details are available for this entry.</Notice>;
   if (!before || !after) {
     return (
       <Section title={after ? "After" : "Before"}>
@@ -35,7 +35,7 @@ export function Changes({ entry: { before, after } }: { entry: AuditEntry }): Re
       {shown.length > 0 ? (
         <ChangedLines lines={shown} />
       ) : (
-        <Notice>No value differs. Secrets are never recorded, so a new secret does not show here.</Notice>
+        <Notice>No visible changes. Secrets are never recorded in the audit log.</Notice>
       )}
     </Section>
   );

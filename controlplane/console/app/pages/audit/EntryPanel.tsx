@@ -21,10 +21,10 @@ export function EntryPanel({ entry, onClose }: { entry: AuditEntry; onClose: () 
   return (
     <Panel title={name ? `${action} ${name}` : action} onClose={onClose}>
       <Facts>
-        <Fact name="Who">
+        <Fact name="Actor">
           <Actor actor={actor} />
         </Fact>
-        <Fact name="When">{formatDateTime(time)}</Fact>
+        <Fact name="Time">{formatDateTime(time)}</Fact>
         {address && (
           <Fact name="From">
             <Copyable text={address} />
@@ -42,17 +42,17 @@ export function EntryPanel({ entry, onClose }: { entry: AuditEntry; onClose: () 
           <Copyable text={operation} />
         </Fact>
         {request_id && (
-          <Fact name="Request">
+          <Fact name="Request ID">
             <Copyable text={request_id} />
           </Fact>
         )}
       </Facts>
       <Toolbar>
         <ButtonLink isSmall link={only({ resource })}>
-          History of this resource
+          View resource history
         </ButtonLink>
         <ButtonLink isSmall link={only({ actor: filterOfActor(actor) })}>
-          All by this actor
+          View actor's activity
         </ButtonLink>
       </Toolbar>
       <Changes entry={entry} />

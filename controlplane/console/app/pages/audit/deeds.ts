@@ -57,8 +57,8 @@ function nameOf({ operation, before, after }: AuditEntry, collection: string, pa
 
 /** Who did it, in words. */
 export function titleOfActor({ type, name }: AuditActor): string {
-  if (type === "system") return "The system";
-  if (type === "platform") return "The operator";
+  if (type === "system") return "System";
+  if (type === "platform") return "Operator";
   return name ? visible(name) : titleOf(type);
 }
 

@@ -31,7 +31,7 @@ export function BillingDetailsSection(): ReactNode {
       <Card>
         <Facts>
           <Fact name="Name">{visible(name)}</Fact>
-          <Fact name="Address">
+          <Fact name="Billing address">
             {billing_address && <span className="whitespace-pre-line">{visibleLines(billing_address)}</span>}
           </Fact>
           <Fact name="Tax ID">{tax_id && visible(tax_id)}</Fact>
@@ -51,7 +51,7 @@ function CustomerIdDialog({ onClose }: { onClose: () => void }): ReactNode {
       <Form
         submit="Save"
         send={(api) => api.putCustomerId(id, { customer_id: draft.customer_id.trim() || null })}
-        done="The customer ID is saved."
+        done="Customer ID saved."
         onDone={onClose}
         onCancel={onClose}
       >

@@ -24,8 +24,8 @@ export function BillingPage({ billed, description, actions, children }: Props): 
       {isAllowed ? (
         <Content billed={billed}>{children}</Content>
       ) : (
-        <Empty icon={Lock} title="Your role does not allow this">
-          Only owners and administrators see costs and invoices. One of them can give you another role.
+        <Empty icon={Lock} title="Permission required">
+          Viewing costs and invoices requires the Administrator role.
         </Empty>
       )}
     </Page>

@@ -39,23 +39,21 @@ export function CreditLimitSection({ invoice }: { invoice: Invoice }): ReactNode
                 <Charged limit={limit.data} />
               ) : (
                 <p className="text-muted">
-                  There is none. Set one to limit this customer's monthly charges. Only operators can change it.
+                  No credit limit. Set one to cap this customer's monthly charges. Only operators can change it.
                 </p>
               )}
             </div>
             {isOperator && (
               <div className="flex gap-2">
-                <Button onClick={() => setIsEdited(true)}>
-                  {limit ? "Change credit limit" : "Set a credit limit"}
-                </Button>
+                <Button onClick={() => setIsEdited(true)}>{limit ? "Change credit limit" : "Set credit limit"}</Button>
                 {limit && (
                   <ConfirmButton
                     label="Remove"
-                    title="Remove the credit limit?"
+                    title="Remove credit limit?"
                     send={(api) => api.deleteCreditLimit(id, { ifMatch: limit.etag })}
-                    done="The credit limit is removed."
+                    done="Credit limit removed."
                   >
-                    Devices that it has stopped may connect again.
+                    Devices stopped by this limit can reconnect.
                   </ConfirmButton>
                 )}
               </div>
@@ -105,9 +103,9 @@ function CreditLimitDialog({ invoice, limit, onClose }: DialogProps): ReactNode 
   return (
     <Dialog title="Credit limit" onClose={onClose}>
       <Form
-        submit="Save the limit"
+        submit="Save limit"
         send={(api) => api.putCreditLimit(id, { amount: moneyIn(amount, "/amount") }, { ifMatch })}
-        done="The credit limit is saved."
+        done="Credit limit saved."
         onDone={onClose}
         onCancel={onClose}
       >
@@ -117,8 +115,8 @@ function CreditLimitDialog({ invoice, limit, onClose }: DialogProps): ReactNode 
           {...bind("amount")}
         />
         {stopsAtOnce && (
-          <Notice tone="warn" title="This stops all devices at once">
-            This month's charges are {formatExactMoney(spent, invoice.currency)} already.
+          <Notice tone="warn" title="This stops all devices immediately">
+            This month's charges are already {formatExactMoney(spent, invoice.currency)}.
           </Notice>
         )}
       </Form>

@@ -46,7 +46,7 @@ export function CreditsSection({ invoice }: { invoice: Invoice }): ReactNode {
     <Section
       title="Credits"
       description={`${formatMoney(credit, currency)} is applied to this month so far, and ${formatMoney(credit_left, currency)} remains.`}
-      actions={isOperator && <Button onClick={() => setIsGranting(true)}>Grant a credit</Button>}
+      actions={isOperator && <Button onClick={() => setIsGranting(true)}>Grant credit</Button>}
     >
       <ListTable
         label="Credits"
@@ -54,7 +54,7 @@ export function CreditsSection({ invoice }: { invoice: Invoice }): ReactNode {
         columns={columns}
         rowKey={(granted) => granted.id}
         empty={
-          <Empty icon={Gift} title="There are no credits">
+          <Empty icon={Gift} title="No credits">
             A credit reduces this month's invoice. The rest carries over.
           </Empty>
         }
@@ -71,12 +71,12 @@ function GrantDialog({ invoice, onClose }: { invoice: Invoice; onClose: () => vo
     if (parseMoney(amount) === 0) throw new InvalidField("/amount", "Enter an amount above zero.");
   };
   return (
-    <Dialog title="Grant a credit" onClose={onClose}>
+    <Dialog title="Grant credit" onClose={onClose}>
       <Form
         submit="Grant credit"
         check={check}
         send={(api) => api.createCredit(id, { amount: moneyIn(amount, "/amount"), description: description.trim() })}
-        done="The credit is granted."
+        done="Credit granted."
         onDone={onClose}
         onCancel={onClose}
       >
@@ -85,7 +85,7 @@ function GrantDialog({ invoice, onClose }: { invoice: Invoice; onClose: () => vo
           hint={`It applies to invoices from ${formatMonth(invoice.month)} on, until it is used up.`}
           {...bind("amount")}
         />
-        <TextField label="Description" hint="The customer sees this." {...bind("description")} />
+        <TextField label="Description" hint="Visible to the customer." {...bind("description")} />
       </Form>
     </Dialog>
   );
@@ -95,11 +95,11 @@ function WithdrawButton({ credit }: { credit: Credit }): ReactNode {
   const { id } = useOrganization();
   return (
     <ConfirmButton
-      label="Withdraw"
-      title="Withdraw this credit?"
+      label="Revoke"
+      title="Revoke this credit?"
       isSmall
       send={(api) => api.deleteCredit(id, credit.id)}
-      done="The credit is withdrawn."
+      done="Credit revoked."
     >
       It no longer reduces this month's invoice or later ones.
     </ConfirmButton>

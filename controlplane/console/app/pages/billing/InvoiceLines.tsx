@@ -38,20 +38,20 @@ export function PagedInvoice({ billed, month }: { billed: Billed; month: string 
         invoice?.lines?.length ? (
           <InvoiceLines invoice={invoice}>
             {(cursor || next) && (
-              <nav aria-label="Pages of the invoice" className="flex gap-2">
+              <nav aria-label="Invoice pages" className="flex gap-2">
                 <Button isSmall disabled={!cursor} onClick={() => setCursor(undefined)}>
-                  First tenants
+                  First page
                 </Button>
                 <Button isSmall disabled={!next} onClick={() => setCursor(next)}>
-                  Further tenants <ChevronRight className="size-3.5" />
+                  More tenants <ChevronRight className="size-3.5" />
                 </Button>
               </nav>
             )}
           </InvoiceLines>
         ) : (
           <Card>
-            <Empty icon={Receipt} title="Nothing is charged for this month">
-              A tenant costs nothing in a month in which it has neither connections nor stored messages.
+            <Empty icon={Receipt} title="No charges this month">
+              Tenants are not charged for months without connections or stored messages.
             </Empty>
           </Card>
         )
@@ -100,12 +100,12 @@ function Period({
           <Mono text={tenant_slug} wraps />
         </span>{" "}
         {hasPrices
-          ? `is charged by the plan ${plan}, version ${plan_version}${time && `,${time}`}.`
-          : `is free${time}: version ${plan_version} of the plan ${plan} has no prices.`}
+          ? `is billed on the ${plan} plan, version ${plan_version}${time && `,${time}`}.`
+          : `is free${time}: version ${plan_version} of the ${plan} plan has no prices.`}
       </p>
       {hasPrices && (
         <Table
-          label={`Charges of ${tenant_slug}${time}`}
+          label={`Charges for ${tenant_slug}${time}`}
           columns={columnsIn(currency)}
           rows={lines}
           rowKey={({ item }) => item}

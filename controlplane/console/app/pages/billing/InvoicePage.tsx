@@ -100,7 +100,7 @@ function InvoicePage({ name, parent, get, download }: Props): ReactNode {
           invoice ? (
             <InvoiceDocument invoice={invoice} />
           ) : (
-            <Empty icon={Receipt} title="There is no such invoice">
+            <Empty icon={Receipt} title="Invoice not found">
               A month without usage has no invoice.
             </Empty>
           )

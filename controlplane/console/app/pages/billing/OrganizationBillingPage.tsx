@@ -20,10 +20,7 @@ export function OrganizationBillingPage(): ReactNode {
   const { id } = useOrganization();
   const billed = billedOrganization(id);
   return (
-    <BillingPage
-      billed={billed}
-      description="What all tenants of this organization cost, by calendar month and before tax."
-    >
+    <BillingPage billed={billed} description="Monthly costs for all tenants in this organization, before tax.">
       {(invoice) =>
         invoice.currency ? (
           <>
@@ -57,8 +54,8 @@ function Invoices(): ReactNode {
         rowKey={({ month }) => month}
         rowLink={({ month }) => searchLink({ month })}
         empty={
-          <Empty icon={Receipt} title="There are no invoices yet">
-            Each month in which a tenant is used gets one.
+          <Empty icon={Receipt} title="No invoices yet">
+            An invoice is created for each month with usage.
           </Empty>
         }
       />

@@ -31,7 +31,7 @@ export function PlanComparison({
           {plans.includes(plan) ? (
             <CostAtPlan key={plan} billed={billed} plan={plan} />
           ) : (
-            <p className="text-muted">See what this month's usage would cost with another plan. Nothing is changed.</p>
+            <p className="text-muted">Estimate this month's cost on another plan. Your plan does not change.</p>
           )}
         </div>
       </Card>

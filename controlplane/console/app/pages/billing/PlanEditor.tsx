@@ -36,7 +36,7 @@ export function PlanEditor({ plan, onSaved, onClose }: Props): ReactNode {
     <Panel title={plan ? `New version of ${plan}` : "New plan"} isWide onClose={onClose}>
       {plan === undefined && (
         <SelectField
-          label="Begin with a copy of"
+          label="Copy from"
           className="max-w-64"
           choices={plans.map(({ slug }) => ({ value: slug, label: slug }))}
           value={template}
@@ -80,17 +80,17 @@ function PlanForm({ origin, currency, newName, onSaved, onClose }: FormProps): R
   const slug = newName?.value ?? origin.slug;
   return (
     <Form
-      submit={newName ? "Create the plan" : "Create the version"}
+      submit={newName ? "Create plan" : "Create version"}
       hasStickyButtons
       check={(api) => newName && checkIsFree(api, slug)}
       send={(api) => api.createPlanVersion(slug, changeOf(origin, texts, hasPrices, newName !== undefined))}
-      done={newName ? "The plan is created." : "The version is saved. New tenants get it, and the others keep theirs."}
+      done={newName ? "Plan created." : "Version saved. It applies to new tenants only."}
       onDone={() => onSaved(slug)}
       onCancel={onClose}
     >
       {newName && (
         <div className="max-w-64">
-          <TextField label="Name" hint="Lower-case letters, digits and hyphens." isMono maxLength={63} {...newName} />
+          <TextField label="Name" hint="Lowercase letters, digits and hyphens." isMono maxLength={63} {...newName} />
         </div>
       )}
       <Section title="Prices">
@@ -99,7 +99,7 @@ function PlanForm({ origin, currency, newName, onSaved, onClose }: FormProps): R
       </Section>
       <Section
         title="Limits"
-        description="An empty field means unlimited. Sizes and times take a unit, as in 10 MiB or 7 d."
+        description="Leave a field empty for unlimited. Add a unit to sizes and durations, such as 10 MiB or 7 d."
       >
         <LimitFields limits={origin.limits} bind={bind} />
       </Section>
@@ -109,5 +109,5 @@ function PlanForm({ origin, currency, newName, onSaved, onClose }: FormProps): R
 
 /** The API would add a version to a plan that has the name. */
 async function checkIsFree(api: Tessera, slug: string): Promise<void> {
-  if (await unlessMissing(api.getPlan(slug))) throw new InvalidField("/plan", "A plan with this name exists already.");
+  if (await unlessMissing(api.getPlan(slug))) throw new InvalidField("/plan", "A plan with this name already exists.");
 }

@@ -31,7 +31,7 @@ function Versions({ versions }: { versions: readonly Plan[] }): ReactNode {
     versions.findIndex(({ version }) => String(version) === chosen),
   );
   const [shown, former] = versions.slice(index);
-  if (!shown) return <Notice>No plan has this name.</Notice>;
+  if (!shown) return <Notice>Plan not found.</Notice>;
   const choices = versions.map(({ version }, place) => ({
     value: String(version),
     label: `Version ${version}${place === 0 ? " (newest)" : ""}`,
@@ -54,7 +54,7 @@ function Versions({ versions }: { versions: readonly Plan[] }): ReactNode {
         {shown.prices ? (
           <PriceTable prices={shown.prices} />
         ) : (
-          <Notice>This version has no prices, so its tenants are charged nothing. A new version can have some.</Notice>
+          <Notice>This version is free. Create a new version to add prices.</Notice>
         )}
       </Section>
       <Section title="Limits">

@@ -25,7 +25,7 @@ export function PlansPage(): ReactNode {
   return (
     <Page
       title="Plans and prices"
-      description="A plan has the limits and prices of its tenants. Each change makes a new version, and tenants keep theirs until you give them another."
+      description="Plans define limits and prices. Each change creates a new version; existing tenants keep theirs until you move them."
       actions={
         <ButtonLink variant="primary" icon={Plus} needs="quotas:write" link={searchLink({ new: "" })}>
           New plan

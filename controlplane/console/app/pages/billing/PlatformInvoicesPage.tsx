@@ -53,7 +53,7 @@ export function PlatformInvoicesPage(): ReactNode {
   return (
     <Page
       title="Invoices"
-      description="What to collect from each payer: an organization, or a tenant without one. No payments are taken, and no tax is added."
+      description="Amounts due from each organization or standalone tenant. Payment collection and tax are not included."
       actions={
         <DownloadButton fileName={`invoices-${month}.csv`} open={(api) => api.listPlatformInvoicesCsv({ month })}>
           Download CSV
@@ -61,7 +61,7 @@ export function PlatformInvoicesPage(): ReactNode {
       }
     >
       <Toolbar>
-        <Button icon={ChevronLeft} aria-label="Month before" onClick={() => setMonth(addMonths(month, -1))} />
+        <Button icon={ChevronLeft} aria-label="Previous month" onClick={() => setMonth(addMonths(month, -1))} />
         <span aria-live="polite" className="w-32 text-center font-medium">
           {formatMonth(month)}
         </span>
@@ -81,7 +81,7 @@ export function PlatformInvoicesPage(): ReactNode {
         rowKey={keyOf}
         rowLink={(invoice) => searchLink({ invoice: keyOf(invoice) })}
         empty={
-          <Empty icon={Receipt} title="This month has no invoices">
+          <Empty icon={Receipt} title="No invoices this month">
             No tenant had connections or stored messages in {formatMonth(month)}.
           </Empty>
         }

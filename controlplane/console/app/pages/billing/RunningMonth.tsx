@@ -40,19 +40,16 @@ export function RunningMonth({ billed, invoice, children }: Props): ReactNode {
             )
           }
         />
-        <Stat name="Forecast" value={money(forecast ?? total)} note="If usage goes on at its average rate" />
+        <Stat name="Forecast" value={money(forecast ?? total)} note="Based on average usage so far" />
         <Stat
-          name="Charged for usage"
+          name="Usage charges"
           value={money(usage_charges - waived)}
-          note={waived > 0 ? <>A further {money(waived)} is waived</> : "The rest is base prices"}
+          note={waived > 0 ? <>A further {money(waived)} is waived</> : "Excludes base prices"}
         />
       </Stats>
       <SpendLimitSection billed={billed} invoice={invoice} />
       {children}
-      <Section
-        title="This month"
-        description="The invoice is a preview until one day after the month has ended in UTC."
-      >
+      <Section title="This month" description="The invoice is finalized one day after the month ends (UTC).">
         <PagedInvoice billed={billed} month={RUNNING_MONTH} />
       </Section>
     </>
@@ -66,9 +63,9 @@ export function NoPrices({ plan }: { plan?: string }): ReactNode {
   );
   return (
     <Card>
-      <Empty icon={Tag} title="Nothing is charged" action={setPrices}>
-        {plan ? `This tenant's version of the plan ${plan} has no prices.` : "No plan of this installation has prices."}{" "}
-        Usage is metered all the same, and limits apply.
+      <Empty icon={Tag} title="No charges" action={setPrices}>
+        {plan ? `This tenant's version of the ${plan} plan is free.` : "No prices are configured."} Usage is still
+        metered, and limits apply.
       </Empty>
     </Card>
   );

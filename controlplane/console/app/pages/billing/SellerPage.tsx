@@ -43,7 +43,7 @@ function SellerForm({ stored }: { stored: Versioned<Seller> | null }): ReactNode
       submit="Save"
       needs="billing:write"
       send={(api) => api.putSeller(body, { ifMatch })}
-      done="The seller details are saved."
+      done="Seller details saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >
       <TextField label="Legal name" disabled={disabled} {...bind("name")} />

@@ -13,7 +13,7 @@ const ACTIONS: readonly Choice<SpendAction>[] = [
   {
     value: "notify",
     label: "Notify",
-    hint: "Owners get an email at 50, 80 and 100 percent. Devices go on, and all usage is charged.",
+    hint: "Owners get an email at 50%, 80% and 100%. Devices stay connected, and all usage is charged.",
   },
   {
     value: "stop",
@@ -41,21 +41,21 @@ export function SpendLimitDialog({ billed, invoice, limit, onClose }: Props): Re
   return (
     <Dialog title="Spend limit" onClose={onClose}>
       <Form
-        submit="Save the limit"
+        submit="Save limit"
         send={(api) => billed.putSpendLimit(api, { amount: moneyIn(amount, "/amount"), action }, ifMatch)}
-        done="The spend limit is saved."
+        done="Spend limit saved."
         onDone={onClose}
         onCancel={onClose}
       >
         <TextField
           label={`Amount per month${invoice.currency ? ` in ${invoice.currency}` : ""}`}
-          hint="Only charges for usage count, and base prices do not. 0 allows only what the plan includes."
+          hint="Applies to usage charges, not base prices. Enter 0 to allow only the plan's included usage."
           {...bind("amount")}
         />
-        <RadioField label="When it is reached" choices={ACTIONS} {...bind("action")} />
+        <RadioField label="When the limit is reached" choices={ACTIONS} {...bind("action")} />
         {stopsAtOnce && (
-          <Notice tone="warn" title="This stops all devices at once">
-            Usage has cost {formatExactMoney(spent, invoice.currency)} this month already.
+          <Notice tone="warn" title="This stops all devices immediately">
+            This month's usage charges are already {formatExactMoney(spent, invoice.currency)}.
           </Notice>
         )}
       </Form>

@@ -37,13 +37,13 @@ export function SpendLimitSection({ billed, invoice }: { billed: Billed; invoice
                 <Spending billed={billed} limit={limit.data} />
               ) : (
                 <p className="text-muted">
-                  There is none. Set one to be notified, or to stop devices, before usage costs too much.
+                  No spend limit. Set one to get alerts or stop devices when usage charges reach your budget.
                 </p>
               )}
             </div>
             <div className="flex gap-2">
               <Button needs={SCOPE} onClick={() => setEdited("spend-limit")}>
-                {limit ? "Change the limit" : "Set a spend limit"}
+                {limit ? "Change limit" : "Set spend limit"}
               </Button>
               {limit && <RemoveButton billed={billed} etag={limit.etag} />}
             </div>
@@ -77,7 +77,7 @@ function Spending({ billed, limit }: { billed: Billed; limit: SpendLimit }): Rea
             <Money amount={cap ?? amount} currency={currency} />, plus any included usage that a downgrade takes back.
           </>
         ) : (
-          "Owners are notified at 50, 80 and 100 percent. Devices go on, and all usage is charged."
+          "Owners are notified at 50%, 80% and 100%. Devices stay connected, and all usage is charged."
         )}
       </p>
     </>
@@ -88,12 +88,13 @@ function RemoveButton({ billed, etag }: { billed: Billed; etag: string }): React
   return (
     <ConfirmButton
       label="Remove"
-      title="Remove the spend limit?"
+      title="Remove spend limit?"
       needs={SCOPE}
       send={(api) => billed.deleteSpendLimit(api, etag)}
-      done="The spend limit is removed."
+      done="Spend limit removed."
     >
-      Devices that it has stopped may connect again. All usage of this month is then charged, also what was waived.
+      Devices stopped by this limit can reconnect. All of this month's usage will be charged, including any waived
+      amount.
     </ConfirmButton>
   );
 }

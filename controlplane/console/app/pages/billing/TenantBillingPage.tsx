@@ -22,7 +22,7 @@ export function TenantBillingPage(): ReactNode {
     <BillingPage
       billed={billed}
       actions={<ChangePlanButton />}
-      description="What this tenant costs, by calendar month and before tax."
+      description="Monthly costs for this tenant, before tax."
     >
       {(invoice) => (
         <>
@@ -54,7 +54,7 @@ function CostAndPrices({ billed, invoice }: { billed: Billed; invoice: Invoice }
           )}
           {/* An invoice with lines has these prices in them. */}
           {prices && !invoice.lines?.some((line) => line.plan === plan && line.plan_version === version) && (
-            <Section title="Prices" description={`These are the prices of the plan ${plan}, version ${version}.`}>
+            <Section title="Prices" description={`Prices for the ${plan} plan, version ${version}.`}>
               <PriceTable prices={prices} />
             </Section>
           )}
@@ -68,9 +68,9 @@ function CostAndPrices({ billed, invoice }: { billed: Billed; invoice: Invoice }
 function EarlierInvoices({ runningMonth }: { runningMonth: string }): ReactNode {
   const months = monthsBetween(monthOf(useTenant().created_at), runningMonth).reverse();
   return (
-    <Section title="Earlier invoices">
+    <Section title="Past invoices">
       {months.length === 0 ? (
-        <p className="text-muted">There are none, because this is the tenant's first month.</p>
+        <p className="text-muted">No past invoices. This is the tenant's first month.</p>
       ) : (
         <Toolbar>
           {months.map((month) => (

@@ -24,7 +24,7 @@ export function byPeriod(lines: readonly InvoiceLine[]): PeriodLines[] {
 /** What a line has used. A base price can be for a part of the month, or stand in an earlier period. */
 export function formatUsed({ item, used, per, unit }: Pick<InvoiceLine, "item" | "used" | "per" | "unit">): string {
   if (item !== "base" || used === per) return formatQuantity(used, unit);
-  return used === 0 ? "Charged already" : `${formatNumber((100 * used) / per)}% of the month`;
+  return used === 0 ? "Already charged" : `${formatNumber((100 * used) / per)}% of the month`;
 }
 
 /** An amount in the unit of a line. Seconds become minutes, since prices are given for those. */

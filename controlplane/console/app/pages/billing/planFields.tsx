@@ -19,14 +19,14 @@ export function PriceFields({ bind }: { bind: Bind }): ReactNode {
       <div className={GRID}>
         <TextField
           label="Base price"
-          hint="For each month in which a tenant is used."
+          hint="Charged for each month with usage."
           placeholder="Free"
           required={false}
           {...bind(BASE_PRICE)}
         />
         <TextField
           label="Currency"
-          hint="Such as EUR. The first prices decide it for good."
+          hint="For example, EUR. The currency cannot be changed later."
           maxLength={3}
           {...bind(CURRENCY)}
         />
@@ -39,7 +39,7 @@ export function PriceFields({ bind }: { bind: Bind }): ReactNode {
             required={false}
             {...bind(pricePointer(item, "price"))}
           />
-          <TextField label={`For how many ${item.unit[1]}`} {...bind(pricePointer(item, "per"))} />
+          <TextField label={`Billing unit (${item.unit[1]})`} {...bind(pricePointer(item, "per"))} />
           <TextField
             label={`Included ${item.unit[1]} per month`}
             placeholder="None"

@@ -9,7 +9,7 @@ export function EventsPage(): ReactNode {
   return (
     <Page
       title="Live events"
-      description="Clients that connect and disconnect, sessions that begin and end, and limits that come near."
+      description="Connection, session and limit events as they happen."
       isLive={hasEventLog(tenant)}
     >
       <EventLog />

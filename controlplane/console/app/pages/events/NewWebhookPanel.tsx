@@ -22,9 +22,10 @@ export function NewWebhookPanel({ onClose }: { onClose: () => void }): ReactNode
   const [secret, setSecret] = useState<string>();
   const openWebhook = (): void => change({ new: undefined, webhook: name }, { replace: true });
   const check = async (api: Tessera): Promise<void> => {
-    if (!NAME.test(name)) throw new InvalidField("/name", "Use up to 63 of a-z, 0-9 and -, with a letter first.");
+    if (!NAME.test(name))
+      throw new InvalidField("/name", "Use up to 63 lowercase letters, digits and hyphens, starting with a letter.");
     if (await unlessMissing(api.getEventWebhook(tenant.id, name)))
-      throw new InvalidField("/name", "Another webhook has this name.");
+      throw new InvalidField("/name", "A webhook with this name already exists.");
   };
   return (
     <Panel title="New webhook" onClose={onClose}>
@@ -34,13 +35,13 @@ export function NewWebhookPanel({ onClose }: { onClose: () => void }): ReactNode
           needs="tenants:write"
           check={check}
           send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), { ...APPLIED, ifNoneMatch: "*" })}
-          done="The webhook is created."
+          done="Webhook created."
           onDone={({ data }) => setSecret(data.secret)}
           onCancel={onClose}
         >
           <TextField
             label="Name"
-            hint="Lower-case letters, digits and hyphens. It cannot be changed."
+            hint="Lowercase letters, digits and hyphens. It cannot be changed."
             placeholder="backend"
             pointer="/name"
             isMono

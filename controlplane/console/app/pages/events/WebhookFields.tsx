@@ -6,13 +6,17 @@ import { Checkbox, RadioField, TextArea, TextField } from "../../ui/fields";
 import type { WebhookDraft } from "./webhookDraft";
 
 const SELECTIONS = [
-  { value: "all", label: "All events", hint: "This includes types that are added later." },
-  { value: "some", label: "Only some events" },
+  { value: "all", label: "All events", hint: "Includes event types added in the future." },
+  { value: "some", label: "Selected events" },
 ] as const;
 
 const FORMATS = [
-  { value: "batch", label: "A list of events", hint: "As application/cloudevents-batch+json. This is faster." },
-  { value: "single", label: "One event", hint: "As application/json, which most services read." },
+  {
+    value: "batch",
+    label: "Batch of events",
+    hint: "Sent as application/cloudevents-batch+json, for higher throughput.",
+  },
+  { value: "single", label: "Single event", hint: "Sent as application/json, which most services accept." },
 ] as const;
 
 interface Props {
@@ -27,8 +31,8 @@ export function WebhookFields({ bind, headerNames }: Props): ReactNode {
   return (
     <>
       <TextField
-        label="Address"
-        hint="It must answer a POST with a status of 200 to 299 within 15 seconds."
+        label="URL"
+        hint="Must respond to a POST with a 2xx status within 15 seconds."
         placeholder="https://example.com/events"
         inputMode="url"
         isMono
@@ -36,7 +40,7 @@ export function WebhookFields({ bind, headerNames }: Props): ReactNode {
       />
       <RadioField label="Events" choices={SELECTIONS} {...selection} />
       {selection.value === "some" && (
-        <FieldGroup label="Types of events" pointer={pointer}>
+        <FieldGroup label="Event types" pointer={pointer}>
           <div className="grid gap-x-4 gap-y-2 sm:grid-cols-2">
             {ALL_TYPES.map((type) => (
               <Checkbox
@@ -50,7 +54,7 @@ export function WebhookFields({ bind, headerNames }: Props): ReactNode {
           </div>
         </FieldGroup>
       )}
-      <RadioField label="Each request has" choices={FORMATS} {...bind("format")} />
+      <RadioField label="Payload format" choices={FORMATS} {...bind("format")} />
       <HeaderFields {...{ bind, headerNames }} />
     </>
   );
@@ -62,8 +66,10 @@ function HeaderFields({ bind, headerNames = [] }: Props): ReactNode {
   return (
     <>
       <Checkbox
-        label={hasHeaders ? "Replace the headers" : "Add headers"}
-        hint={hasHeaders ? `Requests have ${headerNames.join(", ")}.` : "For a service that needs a token or a key."}
+        label={hasHeaders ? "Replace headers" : "Add headers"}
+        hint={
+          hasHeaders ? `Current headers: ${headerNames.join(", ")}.` : "For endpoints that require a token or API key."
+        }
         pointer={replaces ? undefined : "/headers"}
         value={replaces}
         onChange={onChange}
@@ -71,7 +77,7 @@ function HeaderFields({ bind, headerNames = [] }: Props): ReactNode {
       {replaces && (
         <TextArea
           label="Headers"
-          hint="One in each line, or none. Their values cannot be shown again."
+          hint="One per line. Values are hidden after you save."
           placeholder="Authorization: Bearer …"
           isOptional
           isMono

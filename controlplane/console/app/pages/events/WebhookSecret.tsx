@@ -8,8 +8,7 @@ export function WebhookSecret({ secret, onDone }: { secret: string; onDone: () =
     <div className="flex flex-col gap-4">
       <SecretOnce secret={secret} what="the secret" />
       <p className="text-muted">
-        Your service verifies each request with this secret. Our SDKs do that, and so does any library for Standard
-        Webhooks.
+        Use this secret to verify request signatures, with our SDKs or any Standard Webhooks library.
       </p>
       <Button autoFocus variant="primary" className="self-start" onClick={onDone}>
         Done

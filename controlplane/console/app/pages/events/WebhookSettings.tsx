@@ -16,11 +16,11 @@ import { WebhookSecret } from "./WebhookSecret";
 import { draftOf, requestOf } from "./webhookDraft";
 
 const OVERLAPS = [
-  { value: "0", label: "End it now, since it has leaked" },
-  { value: "3600", label: "Keep it for an hour" },
-  { value: "86400", label: "Keep it for a day" },
-  { value: "604800", label: "Keep it for a week" },
-  { value: "2592000", label: "Keep it for 30 days" },
+  { value: "0", label: "Revoke now" },
+  { value: "3600", label: "Expire in 1 hour" },
+  { value: "86400", label: "Expire in 1 day" },
+  { value: "604800", label: "Expire in 7 days" },
+  { value: "2592000", label: "Expire in 30 days" },
 ];
 
 interface Props {
@@ -41,7 +41,7 @@ export function WebhookSettings({ webhook, onDeleted }: Props): ReactNode {
         submit="Save"
         needs="tenants:write"
         send={(api) => api.putEventWebhook(tenant.id, name, requestOf(draft), { ...APPLIED, ifMatch: etag })}
-        done="The webhook is saved."
+        done="Webhook saved."
         onDone={(saved) => {
           setEtag(saved.etag);
           bind("replacesHeaders").onChange(false);
@@ -55,12 +55,12 @@ export function WebhookSettings({ webhook, onDeleted }: Props): ReactNode {
         title="Secret"
         description={
           overlapEnd
-            ? `Until ${formatDateTime(overlapEnd)}, requests are also signed with the former secret.`
-            : "It signs each request, and cannot be shown again."
+            ? `Until ${formatDateTime(overlapEnd)}, requests are also signed with the previous secret.`
+            : "Used to sign requests. It cannot be shown again."
         }
         actions={
           <Button icon={KeyRound} needs="tenants:write" onClick={() => setIsRotating(true)}>
-            Rotate the secret
+            Rotate secret
           </Button>
         }
       >
@@ -75,10 +75,10 @@ export function WebhookSettings({ webhook, onDeleted }: Props): ReactNode {
           needs="tenants:write"
           name={name}
           send={(api) => api.deleteEventWebhook(tenant.id, name, APPLIED)}
-          done="The webhook is deleted."
+          done="Webhook deleted."
           onDone={onDeleted}
         >
-          Your service gets no more events, not even those of the backlog. The secret is lost.
+          Your endpoint will stop receiving events, including pending ones. This cannot be undone.
         </ConfirmButton>
       </div>
     </>
@@ -97,14 +97,14 @@ function RotateDialog({ name, etag, onRotated, onClose }: RotateProps): ReactNod
   const [overlap, setOverlap] = useState("86400");
   const [secret, setSecret] = useState<string>();
   return (
-    <Dialog title="Rotate the secret" onClose={onClose}>
+    <Dialog title="Rotate secret" onClose={onClose}>
       {secret === undefined ? (
         <Form
           submit="Rotate"
           send={(api) =>
             api.rotateEventWebhook(tenant.id, name, { ...APPLIED, ifMatch: etag, overlapSeconds: Number(overlap) })
           }
-          done="The webhook has a new secret."
+          done="Secret rotated."
           onDone={(rotated) => {
             setSecret(rotated.data.secret);
             onRotated(rotated.etag);
@@ -112,8 +112,8 @@ function RotateDialog({ name, etag, onRotated, onClose }: RotateProps): ReactNod
           onCancel={onClose}
         >
           <SelectField
-            label="The former secret"
-            hint="While it is kept, requests are signed with both, so you have time to deploy the new one."
+            label="Previous secret"
+            hint="Until it expires, requests are signed with both secrets, so you have time to deploy the new one."
             choices={OVERLAPS}
             value={overlap}
             onChange={setOverlap}

@@ -20,7 +20,7 @@ import { WebhookPanel } from "./WebhookPanel";
 
 const COLUMNS: readonly Column<EventWebhook>[] = [
   { title: "Name", width: "w-1/3 @2xl:w-1/5", cell: ({ name }) => <Mono text={name} /> },
-  { title: "Address", cell: ({ url }) => <Mono text={url} /> },
+  { title: "URL", cell: ({ url }) => <Mono text={url} /> },
   { title: "Events", width: "w-44", from: "sm", cell: ({ events = [] }) => summaryOf(events) },
   { title: "Changed", width: "w-32", from: "md", cell: ({ updated_at }) => <Time at={updated_at} /> },
 ];
@@ -43,7 +43,7 @@ export function WebhooksPage(): ReactNode {
   return (
     <Page
       title="Webhooks"
-      description="Send this tenant's events to your web service, in signed HTTPS requests."
+      description="Send this tenant's events to your endpoint as signed HTTPS requests."
       actions={
         <ButtonLink {...newLink} variant="primary">
           New webhook
@@ -57,18 +57,14 @@ export function WebhooksPage(): ReactNode {
         rowKey={({ id }) => id}
         rowLink={({ name }) => searchLink({ webhook: name })}
         empty={
-          <Empty
-            icon={Webhook}
-            title="There are no webhooks yet"
-            action={<ButtonLink {...newLink}>Create a webhook</ButtonLink>}
-          >
-            Let your backend know when a device connects, goes offline or is refused, without an MQTT client.
+          <Empty icon={Webhook} title="No webhooks yet" action={<ButtonLink {...newLink}>Create webhook</ButtonLink>}>
+            Notify your backend when a device connects, disconnects or is refused.
           </Empty>
         }
       />
       {hasWebhooks && !hasEventLog(tenant) && (
         <Notice title="The event log is off" action={<TurnOnEventLog isSmall />}>
-          Without it, events are lost if a webhook fails for long, and cannot be sent again.
+          Without it, events can be lost during a long endpoint outage and cannot be resent.
         </Notice>
       )}
       {isNew !== undefined && <NewWebhookPanel onClose={close} />}

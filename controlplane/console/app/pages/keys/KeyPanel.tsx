@@ -51,15 +51,15 @@ function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): Rea
           <Time at={created_at} />
         </Fact>
         <Fact name="Created by">
-          {created_by === callerId ? "You" : created_by ? <Copyable text={created_by} /> : <None>Not known</None>}
+          {created_by === callerId ? "You" : created_by ? <Copyable text={created_by} /> : <None>Unknown</None>}
         </Fact>
-        <Fact name="Id">
+        <Fact name="ID">
           <Copyable text={id} />
         </Fact>
       </Facts>
       <Toolbar>
         <ButtonLink icon={ScrollText} needs="audit:read" link={{ ...owner.auditLog, search: { actor: id } }}>
-          See what it did
+          View activity
         </ButtonLink>
         <ConfirmButton
           label="Delete"
@@ -67,17 +67,19 @@ function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): Rea
           name={name}
           needs={owner.writeScope}
           send={(api) => owner.remove(api, id)}
-          done="The API key is deleted."
+          done="API key deleted."
           onDone={onClose}
         >
-          <p>Programs that use it are refused at once. The credentials and keys that it has created stay.</p>
+          <p>
+            Applications that use this key lose access immediately. Credentials and keys created with it keep working.
+          </p>
           {owner === PLATFORM_KEYS && (
             <p>Its unused invitations and links are revoked, and sessions opened with its sign-in links end.</p>
           )}
           {id === callerId && <p>You are using this key, so you will be signed out.</p>}
         </ConfirmButton>
       </Toolbar>
-      <Section title="What it may do" description="This cannot be changed. For other rights, create another key.">
+      <Section title="Permissions" description="Permissions cannot be edited. Create a new key to change them.">
         <ScopeList scopes={scopes ?? scopesOfRole(owner, role)} />
       </Section>
     </>

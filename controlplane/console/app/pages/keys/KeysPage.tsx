@@ -19,7 +19,7 @@ import { type KeyOwner, organizationKeys, PLATFORM_KEYS, tenantKeys } from "./ow
 const COLUMNS: readonly Column<ApiKey>[] = [
   { title: "Name", cell: ({ name }) => visible(name) },
   { title: "Key", width: "w-44", from: "lg", cell: (apiKey) => <KeyStart apiKey={apiKey} /> },
-  { title: "Rights", width: "w-32", from: "sm", cell: rightsOf },
+  { title: "Permissions", width: "w-32", from: "sm", cell: rightsOf },
   { title: "Last used", width: "w-28", cell: ({ last_used_at }) => <Time at={last_used_at} /> },
   { title: "Expires", width: "w-28 @lg:w-32", cell: (apiKey) => <KeyExpiry apiKey={apiKey} /> },
 ];
@@ -59,10 +59,10 @@ function KeysPage({ owner }: { owner: KeyOwner }): ReactNode {
         empty={
           <Empty
             icon={KeyRound}
-            title="There are no API keys yet"
-            action={<NewLink needs={owner.writeScope}>Create a key</NewLink>}
+            title="No API keys yet"
+            action={<NewLink needs={owner.writeScope}>Create key</NewLink>}
           >
-            Your backend, the command line and Terraform each need one. They can then do what this console does.
+            Create an API key to use the REST API, the command line or Terraform.
           </Empty>
         }
       />

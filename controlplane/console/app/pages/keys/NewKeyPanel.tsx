@@ -29,7 +29,7 @@ export function NewKeyPanel({ owner, onClose }: Props): ReactNode {
       ) : (
         <>
           <SecretOnce secret={secret} what="the key" />
-          <Section title="Try it" description="Put the key into the variable TESSERA_API_KEY, and ask what it may do.">
+          <Section title="Try it" description="Set TESSERA_API_KEY to your key, then run this command.">
             <CodeBlock
               what="the command"
               text={`curl ${shellWord(`${location.origin}/v1/whoami`)} \\\n  --header "authorization: Bearer $TESSERA_API_KEY"`}
@@ -66,26 +66,21 @@ function KeyForm({ owner, onClose, onCreated }: Props & { onCreated: (secret: st
       onDone={({ data }) => onCreated(data.secret)}
       onCancel={onClose}
     >
-      <TextField
-        label="Name"
-        hint="The audit log shows it beside all that the key does."
-        placeholder="Backend"
-        {...bind("name")}
-      />
+      <TextField label="Name" hint="Identifies the key in the audit log." placeholder="Backend" {...bind("name")} />
       <RadioField label="Role" choices={roles} {...bind("role")} />
       <Checkbox
-        label="Choose its scopes one by one"
+        label="Customize scopes"
         hint={
           owner.extraScopes.length > 0
-            ? "The key then has only those. This is also the only way to let it create or delete tenants, or handle billing."
-            : "The key then has only those, instead of all of its role."
+            ? "Grant only the scopes you select. Required for creating or deleting tenants and for billing."
+            : "Grant only the scopes you select."
         }
         {...bind("hasChosenScopes")}
       />
       {draft.hasChosenScopes && <ScopesField offered={offeredScopes(owner, draft.role)} {...bind("scopes")} />}
       <SelectField label="Expires" choices={LIFETIMES} {...bind("lifetime")} />
       {draft.lifetime === "date" && (
-        <TextField label="Time of expiry" type="datetime-local" hint="In your time zone." {...bind("expires_at")} />
+        <TextField label="Expiration date" type="datetime-local" hint="In your time zone." {...bind("expires_at")} />
       )}
     </Form>
   );
@@ -98,7 +93,7 @@ function ScopesField({
   pointer,
 }: Binding<readonly Scope[]> & { offered: Scope[] }): ReactNode {
   return (
-    <FieldGroup label="Scopes" pointer={pointer} hint="You can give only the scopes that you have yourself.">
+    <FieldGroup label="Scopes" pointer={pointer} hint="You can grant only scopes that you have.">
       <div className="rounded-lg border px-3 py-2">
         {offered.map((scope) => (
           <ScopeChoice

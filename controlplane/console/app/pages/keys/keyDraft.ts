@@ -23,8 +23,8 @@ export const LIFETIMES: readonly Choice<string>[] = [
   { value: "7", label: "In 7 days" },
   { value: "30", label: "In 30 days" },
   { value: "90", label: "In 90 days" },
-  { value: "365", label: "In a year" },
-  { value: "date", label: "At a time that I choose" },
+  { value: "365", label: "In 1 year" },
+  { value: "date", label: "Custom" },
 ];
 
 export function offeredScopes(owner: KeyOwner, role: Role): Scope[] {

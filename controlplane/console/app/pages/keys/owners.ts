@@ -49,7 +49,7 @@ type OrganizationScope = NonNullable<OrganizationKeyCreate["scopes"]>[number];
 
 const TENANT_VIEWER: KeyRole<TenantRole, TenantScope> = {
   role: "tenant-viewer",
-  hint: "Reads clients, credentials, events and usage, but no messages. Changes nothing.",
+  hint: "Read-only access to clients, credentials, events and usage. Cannot read messages.",
   scopes: [
     "tenants:read",
     "credentials:read",
@@ -63,7 +63,7 @@ const TENANT_VIEWER: KeyRole<TenantRole, TenantScope> = {
 
 const TENANT_ADMIN: KeyRole<TenantRole, TenantScope> = {
   role: "tenant-admin",
-  hint: "Also changes settings, credentials and keys, and reads and sends messages.",
+  hint: "Can also manage settings, credentials and keys, and read and publish messages.",
   scopes: [
     ...TENANT_VIEWER.scopes,
     "tenants:write",
@@ -79,8 +79,7 @@ const TENANT_ADMIN: KeyRole<TenantRole, TenantScope> = {
 export function tenantKeys({ id, slug }: Tenant): KeyOwner<TenantRole, TenantScope> {
   return {
     id,
-    description:
-      "With an API key, your programs manage this tenant through the REST API. Devices use credentials instead.",
+    description: "Manage this tenant through the REST API. Devices use credentials instead.",
     writeScope: "api_keys:write",
     viewer: TENANT_VIEWER,
     admin: TENANT_ADMIN,
@@ -96,7 +95,7 @@ export function tenantKeys({ id, slug }: Tenant): KeyOwner<TenantRole, TenantSco
 export function organizationKeys({ id, slug }: Organization): KeyOwner<TenantRole, OrganizationScope> {
   return {
     id,
-    description: "With one of these keys, your programs manage all tenants of this organization through the REST API.",
+    description: "Manage all tenants in this organization through the REST API.",
     writeScope: "organization_api_keys:write",
     viewer: { ...TENANT_VIEWER, scopes: [...TENANT_VIEWER.scopes, "organizations:read"] },
     admin: { ...TENANT_ADMIN, scopes: [...TENANT_ADMIN.scopes, "organizations:read"] },
@@ -112,16 +111,16 @@ export function organizationKeys({ id, slug }: Organization): KeyOwner<TenantRol
 export const PLATFORM_KEYS: KeyOwner<PlatformRole> = {
   id: "platform",
   description:
-    "These keys reach every customer and the cluster. Give each program its own, with only the scopes that it needs.",
+    "Platform keys can access every customer and the cluster. Give each application its own, with only the scopes it needs.",
   writeScope: "platform_api_keys:write",
   viewer: {
     role: "platform-viewer",
-    hint: "Reads all customers and the cluster, but no messages. Changes nothing.",
+    hint: "Read-only access to all customers and the cluster. Cannot read messages.",
     scopes: ALL_SCOPES.filter((scope) => scope.endsWith(":read") && scope !== "messages:read"),
   },
   admin: {
     role: "platform-admin",
-    hint: "May do everything, for every customer and with the cluster.",
+    hint: "Full access to all customers and the cluster.",
     scopes: ALL_SCOPES,
   },
   extraScopes: [],

@@ -52,7 +52,7 @@ function RemoveButton({ domain }: { domain: CustomDomain }): ReactNode {
       name={domain.host}
       needs={MANAGE}
       send={(api) => api.deleteCustomDomain(id, domain.name, APPLIED)}
-      done="The custom domain is removed."
+      done="Custom domain removed."
     >
       Devices that rely on this host name cannot connect again.
     </ConfirmButton>
@@ -67,7 +67,7 @@ function DomainForm({ onClose }: { onClose: () => void }): ReactNode {
     <Form
       submit="Add domain"
       send={(api) => api.putCustomDomain(id, proposeName("host", host), { host }, APPLIED)}
-      done="The custom domain is added."
+      done="Custom domain added."
       onDone={onClose}
       onCancel={onClose}
     >

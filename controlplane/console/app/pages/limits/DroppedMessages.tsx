@@ -10,12 +10,12 @@ type Row = [reason: string, count: number];
 
 const CAUSES: Record<string, string> = {
   expired: "The message expired before it was sent",
-  not_authorized: "A policy or credential changed while the message waited",
+  not_authorized: "A policy or credential changed while the message was queued",
   outbox_full: "A subscriber read too slowly",
   queue_full: "A queue or the tenant's storage was full",
-  rate_limited: "The message was above a rate limit",
-  refused: "The message was denied, too large, or had a topic that is not accepted",
-  retained_full: "There was no room to retain the message",
+  rate_limited: "The message exceeded a rate limit",
+  refused: "The message was denied, too large, or had an invalid topic",
+  retained_full: "The retained message limit was reached",
   session_ended: "A session ended with messages in its queue",
   too_large: "The message was too large for a subscriber",
 };

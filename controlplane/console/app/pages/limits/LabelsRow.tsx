@@ -6,17 +6,17 @@ import { Form } from "../../ui/Form";
 import { EditButton, SettingRow } from "./SettingRows";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
 
-const PURPOSE = "Labels such as stage=live help you find a tenant among many.";
+const PURPOSE = "Use labels such as stage=live to organize and find tenants.";
 
 export function LabelsRow({ tenant, etag }: TenantProps): ReactNode {
   const edit = (
-    <EditButton id="labels" label="Edit the labels" needs="tenants:write">
+    <EditButton id="labels" label="Edit labels" needs="tenants:write">
       {(close) => <LabelsForm tenant={tenant} etag={etag} onClose={close} />}
     </EditButton>
   );
   return (
     <SettingRow title="Labels" control={edit}>
-      {Object.keys(tenant.labels).length === 0 ? `There are none. ${PURPOSE}` : <LabelBadges labels={tenant.labels} />}
+      {Object.keys(tenant.labels).length === 0 ? `No labels. ${PURPOSE}` : <LabelBadges labels={tenant.labels} />}
     </SettingRow>
   );
 }
@@ -26,9 +26,9 @@ function LabelsForm({ tenant, etag, onClose }: TenantProps & { onClose: () => vo
   const [rows, setRows] = useState(rowsOf(tenant.labels));
   return (
     <Form
-      submit="Save the labels"
+      submit="Save labels"
       send={(api) => api.patchTenant(tenant.id, { labels: labelsPatch(tenant.labels, rows) }, { ifMatch })}
-      done="The labels are saved."
+      done="Labels saved."
       onDone={(written) => {
         rememberTenant(written);
         onClose();

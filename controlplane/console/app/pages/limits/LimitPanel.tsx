@@ -4,7 +4,7 @@ import type { Quota } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useHasScope, useTenant } from "../../api/context";
 import { formatCount } from "../../format/numbers";
-import { sentence, titleOf, visible } from "../../format/text";
+import { sentence, visible } from "../../format/text";
 import { formatDateTime } from "../../format/time";
 import { formatAmount, formatLimit } from "../../parts/limits/amounts";
 import { UsageMeter } from "../../parts/limits/UsageMeter";
@@ -36,7 +36,7 @@ export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
           </p>
           <LimitFacts quota={quota} />
           <Section title="What devices see at the limit">
-            {quota.observe && <Notice>Devices see none of this for now, because the limit is not enforced.</Notice>}
+            {quota.observe && <Notice>This limit is not enforced, so devices are not affected.</Notice>}
             <Facts>
               <Fact name="MQTT 5">{sentence(quota.at_limit.v5)}</Fact>
               <Fact name="MQTT 3">{sentence(quota.at_limit.v3)}</Fact>
@@ -45,11 +45,11 @@ export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
           {mayOverride ? (
             <Override quota={quota} etag={etag} onDone={onClose} />
           ) : (
-            <Notice>To get another limit, ask the operator of this installation.</Notice>
+            <Notice>Need a higher limit? Change your plan or contact support.</Notice>
           )}
         </>
       ) : (
-        <Empty icon={SearchX} title="No limit has this name">
+        <Empty icon={SearchX} title="Limit not found">
           Close this panel to see all limits.
         </Empty>
       )}
@@ -69,14 +69,13 @@ function LimitFacts({ quota }: { quota: Quota }): ReactNode {
       {source === "override" ? (
         <>
           <Fact name="Source">
-            An override. The limit of the plan {plan} is{" "}
-            {plan_limit == null ? "unlimited" : formatAmount(plan_limit, unit)}.
+            Override. The {plan} plan's limit is {plan_limit == null ? "unlimited" : formatAmount(plan_limit, unit)}.
           </Fact>
           <Fact name="Reason">{reason && visible(reason)}</Fact>
-          <Fact name="Ends">{ends_at ? formatDateTime(ends_at) : <None>Never</None>}</Fact>
+          <Fact name="Expires">{ends_at ? formatDateTime(ends_at) : <None>Never</None>}</Fact>
         </>
       ) : (
-        <Fact name="Source">The plan {plan}</Fact>
+        <Fact name="Source">{plan} plan</Fact>
       )}
       <Fact name="Used">
         {usage == null ? <None>Not measured</None> : formatAmount(usage, unit)}
@@ -95,10 +94,10 @@ function Override({ quota, etag, onDone }: { quota: Quota; etag: string; onDone:
       isSmall
       needs="quotas:write"
       send={(api) => api.patchQuotas(id, { quotas: { [quota.name]: null } }, { ...APPLIED, ifMatch: etag })}
-      done={`${titleOf(quota.name)} has the limit of the plan again.`}
+      done={`Override removed.`}
       onDone={onDone}
     >
-      Remove the override
+      Remove override
     </WriteButton>
   );
   return (

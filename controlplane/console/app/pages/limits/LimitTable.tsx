@@ -14,7 +14,7 @@ import type { LimitGroup } from "./groups";
 const NAME: Column<Quota> = { title: "Name", wraps: true, cell: (quota) => <Name quota={quota} /> };
 
 const USAGE_COLUMNS: readonly Column<Quota>[] = [
-  { title: "Share", width: "w-36", from: "md", cell: (quota) => <UsageMeter quota={quota} /> },
+  { title: "Usage", width: "w-36", from: "md", cell: (quota) => <UsageMeter quota={quota} /> },
   { title: "Used", width: "w-24", isNumber: true, cell: ({ usage, unit }) => amount(usage, unit) },
   { title: "Peak", width: "w-24", isNumber: true, from: "lg", cell: ({ peak, unit }) => amount(peak, unit) },
 ];

@@ -36,7 +36,7 @@ export function LimitsPage(): ReactNode {
   return (
     <Page
       title="Limits"
-      description={`What this tenant may use. Limits come from its plan, ${plan}, unless the operator overrides them.`}
+      description={`Current usage and limits on the ${plan} plan.`}
       actions={<ChangePlanButton />}
       isLive
     >
@@ -70,8 +70,8 @@ function LimitGroups({ quotas, isSearched }: { quotas: readonly Quota[]; isSearc
   if (quotas.length === 0) {
     return (
       <Card>
-        <Empty icon={SearchX} title={isSearched ? "No limit matches" : "No limit is overridden"}>
-          {isSearched ? "Change or clear the search." : "All limits of this tenant are those of its plan."}
+        <Empty icon={SearchX} title={isSearched ? "No results" : "No overrides"}>
+          {isSearched ? "Change or clear the search." : "This tenant uses its plan's limits."}
         </Empty>
       </Card>
     );

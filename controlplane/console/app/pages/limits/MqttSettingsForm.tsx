@@ -29,13 +29,13 @@ export function MqttSettingsForm({
     setDraft({ ifMatch: draft?.ifMatch ?? etag, settings: { ...draft?.settings, [name]: value } });
   return (
     <Form
-      submit="Save the settings"
+      submit="Save settings"
       needs="tenants:write"
       hasStickyButtons={draft !== undefined}
       send={(api) =>
         api.patchTenant(tenant.id, { settings: draft?.settings ?? {} }, { ...APPLIED, ifMatch: draft?.ifMatch ?? etag })
       }
-      done="The settings are saved."
+      done="Settings saved."
       onDone={(written) => {
         rememberTenant(written);
         setDraft(undefined);
@@ -77,7 +77,7 @@ function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps):
   const title = (
     <span className="flex h-5 items-center gap-2">
       <label htmlFor={id}>{titleOf(name)}</label>
-      {chosen !== saved && <Badge tone="info">Not saved</Badge>}
+      {chosen !== saved && <Badge tone="info">Unsaved</Badge>}
     </span>
   );
   const select = (

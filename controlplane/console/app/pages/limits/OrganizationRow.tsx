@@ -15,13 +15,13 @@ const SCOPE = "tenants:manage";
 
 export function OrganizationRow({ tenant, etag }: TenantProps): ReactNode {
   const move = useHasScope(SCOPE) && (
-    <EditButton id="organization" label="Move the tenant" needs={SCOPE}>
+    <EditButton id="organization" label="Move tenant" needs={SCOPE}>
       {(close) => <MoveForm tenant={tenant} etag={etag} onClose={close} />}
     </EditButton>
   );
   return (
     <SettingRow title="Organization" control={move}>
-      {tenant.organization ? <Owner id={tenant.organization} /> : "No organization owns this tenant."}
+      {tenant.organization ? <Owner id={tenant.organization} /> : "This tenant does not belong to an organization."}
     </SettingRow>
   );
 }
@@ -48,11 +48,11 @@ function MoveForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void
   const [hasNoOwner, setHasNoOwner] = useState(false);
   return (
     <Form
-      submit="Move the tenant"
+      submit="Move tenant"
       send={(api) =>
         api.putTenantOrganization(tenant.id, { organization: hasNoOwner ? null : slug.trim() }, { ifMatch })
       }
-      done="The tenant is moved."
+      done="Tenant moved."
       onDone={(written) => {
         rememberTenant(written);
         onClose();
@@ -60,18 +60,18 @@ function MoveForm({ tenant, etag, onClose }: TenantProps & { onClose: () => void
       onCancel={onClose}
     >
       <p className="text-muted">
-        The former owner's members lose access, and the tenant's spend limit is removed. Its credentials and API keys
-        stay, so delete those that the former owner knows.
+        Members of the current organization lose access, and the tenant's spend limit is removed. Credentials and API
+        keys keep working, so delete any that those members know.
       </p>
       <OrganizationField
         label="New owner"
-        hint="The short name or the id of an organization."
+        hint="The organization's short name or ID."
         pointer="/organization"
         disabled={hasNoOwner}
         value={slug}
         onChange={setSlug}
       />
-      <Checkbox label="Give it to no organization" value={hasNoOwner} onChange={setHasNoOwner} />
+      <Checkbox label="No organization" value={hasNoOwner} onChange={setHasNoOwner} />
     </Form>
   );
 }

@@ -14,15 +14,15 @@ export function OverrideForm({ quota, etag, onDone }: { quota: Quota; etag: stri
   const [ifMatch] = useState(etag);
   const [draft, bind] = useDraft(draftOf(quota));
   const maximum = useRegistry().data?.limits.get(quota.name)?.maximum;
-  const bound = maximum === undefined ? "" : ` The largest is ${formatAmount(maximum, quota.unit)}.`;
+  const bound = maximum === undefined ? "" : ` The maximum is ${formatAmount(maximum, quota.unit)}.`;
   // Only a limit that nodes measure can be observed, and exactly those have a peak.
   const isObservable = quota.peak != null && !draft.isUnlimited;
   return (
     <Form
-      submit="Save the override"
+      submit="Save override"
       needs="quotas:write"
       send={(api) => api.patchQuotas(id, patchOf(quota, draft, Date.now()), { ...APPLIED, ifMatch })}
-      done="The override is saved."
+      done="Override saved."
       onDone={onDone}
     >
       <div className="flex flex-col gap-2">
@@ -36,17 +36,17 @@ export function OverrideForm({ quota, etag, onDone }: { quota: Quota; etag: stri
         <Checkbox label="Unlimited" {...bind("isUnlimited")} />
         {isObservable && (
           <Checkbox
-            label="Only observe"
-            hint="What exceeds it is counted. No limit is enforced, not even that of the plan."
+            label="Monitor only"
+            hint="Count usage over this limit without enforcing it or the plan's limit."
             {...bind("observe")}
             pointer={`/quotas/${quota.name}/observe`}
           />
         )}
       </div>
-      <TextField label="Reason" hint="The customer can read it." isOptional maxLength={256} {...bind("reason")} />
+      <TextField label="Reason" hint="Visible to the customer." isOptional maxLength={256} {...bind("reason")} />
       <TextField
-        label="End"
-        hint="From then on, the limit of the plan applies again."
+        label="Expires"
+        hint="The plan's limit applies again after this time."
         type="datetime-local"
         isOptional
         {...bind("endsAt")}

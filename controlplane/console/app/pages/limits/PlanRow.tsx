@@ -22,7 +22,7 @@ export function PlanRow({ tenant }: Pick<TenantProps, "tenant">): ReactNode {
     <div className="flex flex-wrap gap-2">
       <ChangePlanButton onChanged={rememberTenant} />
       {isOperator && (
-        <EditButton id="plan-version" label="Change the version" needs={SCOPE}>
+        <EditButton id="plan-version" label="Change version" needs={SCOPE}>
           {(close) => <Versions tenant={tenant} present={version} onClose={close} />}
         </EditButton>
       )}
@@ -35,7 +35,7 @@ export function PlanRow({ tenant }: Pick<TenantProps, "tenant">): ReactNode {
         {tenant.plan}
         {version !== undefined && `, version ${version}`}
       </span>
-      .{!mayAssign && " Only an owner or the operator can change it."}
+      .{!mayAssign && " Changing it requires the Owner role."}
     </SettingRow>
   );
 }
@@ -50,14 +50,14 @@ function Versions({ tenant, present, onClose }: VersionsProps): ReactNode {
   const [chosen, setChosen] = useState<string>();
   const version = chosen ?? String(read.data?.[0]?.version);
   const shown = read.data?.find((one) => String(one.version) === version);
-  const labelOf = (one: Plan): string => `Version ${one.version}${one.version === present ? " (present)" : ""}`;
+  const labelOf = (one: Plan): string => `Version ${one.version}${one.version === present ? " (current)" : ""}`;
   return (
     <Loaded read={read}>
       {(versions) => (
         <Form
-          submit="Change the version"
+          submit="Change version"
           send={(api) => api.putPlanVersion(tenant.id, { version: Number(version) }, APPLIED)}
-          done={`The tenant has version ${version}.`}
+          done={`Changed to version ${version}.`}
           onDone={onClose}
           onCancel={onClose}
         >

@@ -21,7 +21,7 @@ export function TenantSettingsPage(): ReactNode {
         {({ data: tenant, etag }) => (
           <>
             <SettingRows>
-              <SettingRow title="Name and id">
+              <SettingRow title="Name and ID">
                 <span className="flex flex-wrap gap-x-2 gap-y-1">
                   <Copyable text={tenant.slug} />
                   <Copyable text={tenant.id} />
@@ -34,7 +34,7 @@ export function TenantSettingsPage(): ReactNode {
             </SettingRows>
             <Section
               title="MQTT"
-              description="Changes apply at once. What CONNACK announces applies from a device's next connection."
+              description="Changes apply immediately. Protocol features apply the next time a client connects."
             >
               <Loaded read={registry} skeleton={<Skeleton className="h-220" />}>
                 {({ settings }) => <MqttSettingsForm settings={settings} tenant={tenant} etag={etag} />}

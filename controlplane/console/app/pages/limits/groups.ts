@@ -8,7 +8,7 @@ export interface LimitGroup {
   quotas: readonly Quota[];
 }
 
-const ATTENTION = "Near or exceeded";
+const ATTENTION = "Needs attention";
 const FIRST_TITLES = [ATTENTION, "Totals", "Rates"];
 
 /** It looks at no limit's name, so a new limit finds its place too. */

@@ -14,11 +14,7 @@ export function SuspensionRow({ tenant: { id, suspended_for }, etag }: TenantPro
   if (!useHasScope("tenants:manage")) return null;
   const control =
     suspended_for === "operator" ? (
-      <WriteButton
-        send={(api) => api.resumeTenant(id, options)}
-        done="Your suspension is lifted."
-        onDone={rememberTenant}
-      >
+      <WriteButton send={(api) => api.resumeTenant(id, options)} done="Suspension lifted." onDone={rememberTenant}>
         Resume
       </WriteButton>
     ) : (
@@ -26,15 +22,15 @@ export function SuspensionRow({ tenant: { id, suspended_for }, etag }: TenantPro
         label="Suspend"
         title="Suspend this tenant?"
         send={(api) => api.suspendTenant(id, options)}
-        done="The tenant is suspended."
+        done="Tenant suspended."
         onDone={rememberTenant}
       >
-        All its devices are disconnected now, and are refused until you resume it.
+        All devices will be disconnected and cannot reconnect until you resume the tenant.
       </ConfirmButton>
     );
   return (
     <SettingRow title="Suspension" control={control}>
-      The devices of a suspended tenant are disconnected and refused. Its data is kept.
+      Disconnect and block all devices. Data is kept.
     </SettingRow>
   );
 }
@@ -44,17 +40,15 @@ export function ProtectionRow({ tenant: { id, deletion_protection: isProtected }
     <WriteButton
       needs="tenants:delete"
       send={(api) => api.patchTenant(id, { deletion_protection: !isProtected }, { ifMatch: etag })}
-      done={isProtected ? "The tenant can be deleted again." : "The tenant is protected."}
+      done={isProtected ? "Deletion protection disabled." : "Deletion protection enabled."}
       onDone={rememberTenant}
     >
-      {isProtected ? "Lift the protection" : "Protect"}
+      {isProtected ? "Disable protection" : "Enable protection"}
     </WriteButton>
   );
   return (
     <SettingRow title="Deletion protection" control={toggle}>
-      {isProtected
-        ? "It is on. No person and no script can delete this tenant until it is lifted."
-        : "It is off. Protect the tenant, and no person and no script can delete it by mistake."}
+      {isProtected ? "Enabled. This tenant cannot be deleted." : "Disabled. Enable it to prevent accidental deletion."}
     </SettingRow>
   );
 }
@@ -68,28 +62,29 @@ export function DeletionRow({ tenant }: Pick<TenantProps, "tenant">): ReactNode 
       : { to: "/" };
   const control = isProtected ? (
     <Button variant="danger" disabled>
-      Delete the tenant
+      Delete tenant
     </Button>
   ) : (
     <ConfirmButton
-      label="Delete the tenant"
+      label="Delete tenant"
       title="Delete this tenant?"
       name={slug}
       needs="tenants:delete"
       send={(api) => api.deleteTenant(id, APPLIED)}
-      done={`The tenant ${slug} is deleted.`}
+      done={`Tenant ${slug} deleted.`}
       onDone={() => navigate({ ...next, replace: true })}
     >
       <p>
-        Its devices are disconnected at once. Its credentials, policies, API keys, sessions, queues and retained
-        messages are lost for good.
+        All devices will be disconnected. Credentials, policies, API keys, sessions, queues and retained messages will
+        be permanently deleted.
       </p>
-      <p>Its usage and its audit log are kept, and this month's usage is still charged.</p>
+      <p>Usage history and the audit log are kept. This month's usage is still charged.</p>
     </ConfirmButton>
   );
   return (
     <SettingRow title="Deletion" control={control}>
-      Deleting removes the tenant with all its credentials and messages. {isProtected && "Lift the protection first."}
+      Permanently delete this tenant and all its credentials and messages.{" "}
+      {isProtected && "Disable deletion protection first."}
     </SettingRow>
   );
 }

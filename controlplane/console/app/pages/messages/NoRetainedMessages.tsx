@@ -7,13 +7,13 @@ import { Empty } from "../../ui/Empty";
 export function NoRetainedMessages(): ReactNode {
   const action = (
     <ButtonLink icon={Plus} needs="messages:write" link={searchLink({ new: "" })}>
-      Set the first message
+      Create retained message
     </ButtonLink>
   );
   return (
     <Empty icon={Pin} title="No retained messages" action={action}>
-      A message that a device publishes with the retain flag stays here. That suits a state, such as the last reading or
-      a configuration.
+      Messages published with the retain flag appear here. Use them for state, such as the latest reading or a
+      configuration.
     </Empty>
   );
 }

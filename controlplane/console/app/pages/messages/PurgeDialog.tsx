@@ -27,13 +27,15 @@ export function PurgeDialog({ initialFilter }: { initialFilter: string }): React
         <PurgeForm count={count} onClose={close} />
       ) : (
         <Form
-          submit="Count the messages"
+          submit="Count messages"
           changesNothing
           send={(api) => countMatching(api, id, filter)}
           onDone={setCount}
           onCancel={close}
         >
-          <p className="text-muted">A purge removes all that a filter matches. You see how many that is first.</p>
+          <p className="text-muted">
+            Delete all retained messages that match a topic filter. You can review the count first.
+          </p>
           <TextField
             label="Topic filter"
             pointer="/filter"
@@ -70,8 +72,8 @@ function PurgeForm({ count, onClose }: { count: Count; onClose: () => void }): R
     return { total, isStopped: false };
   };
   const report = ({ total, isStopped }: Awaited<ReturnType<typeof purge>>): void => {
-    const text = `has removed ${formatCount(total, "retained message")}.`;
-    showToast(isStopped ? "warn" : "good", isStopped ? `The purge is stopped. It ${text}` : `The purge ${text}`);
+    const text = `Deleted ${formatCount(total, "retained message")}.`;
+    showToast(isStopped ? "warn" : "good", isStopped ? `Purge stopped. ${text}` : `Purge complete. ${text}`);
     if (isShown()) onClose();
   };
   return (
@@ -85,7 +87,7 @@ function PurgeForm({ count, onClose }: { count: Count; onClose: () => void }): R
           </>
         }
       >
-        All that match are lost for good, and subscribers are not told.
+        Matching messages will be permanently deleted. Subscribers are not notified.
       </Notice>
       <TextField
         label={
@@ -112,8 +114,8 @@ function Progress({ removed, total }: { removed: number; total: number | undefin
         </div>
       )}
       <p className="text-muted text-xs">
-        {formatNumber(removed)} {total !== undefined && `of ${formatNumber(total)} `}are removed. Cancel stops the
-        purge, but brings none back.
+        {formatNumber(removed)} {total !== undefined && `of ${formatNumber(total)} `}deleted. Cancelling does not
+        restore deleted messages.
       </p>
     </div>
   );

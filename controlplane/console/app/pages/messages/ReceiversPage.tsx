@@ -4,7 +4,7 @@ import type { Receiver, Receivers } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { useFilter } from "../../api/search";
-import { formatCount, formatNumber } from "../../format/numbers";
+import { formatNumber } from "../../format/numbers";
 import { topicFault } from "../../parts/mqtt/topics";
 import { Status } from "../../ui/Badge";
 import { ButtonLink } from "../../ui/Button";
@@ -24,8 +24,8 @@ export function ReceiversPage(): ReactNode {
   const fault = topicFault(topic);
   return (
     <Page
-      title="Receivers"
-      description="See whose subscriptions match a topic, without publishing anything."
+      title="Subscribers"
+      description="Find the clients subscribed to a topic, without publishing a message."
       isLive={!fault}
     >
       <Toolbar>
@@ -33,8 +33,8 @@ export function ReceiversPage(): ReactNode {
       </Toolbar>
       {topic === "" && (
         <Card>
-          <Empty icon={RadioTower} title="Who would get a message?">
-            Enter its topic above. You see each client that subscribes to it, also those that are offline.
+          <Empty icon={RadioTower} title="Find a topic's subscribers">
+            Enter a topic to see its subscribers, including offline clients.
           </Empty>
         </Card>
       )}
@@ -52,7 +52,7 @@ function TopicReceivers({ topic }: { topic: string }): ReactNode {
   );
   const explain = (
     <ButtonLink link={{ to: "/tenants/$tenant/explain", params: { tenant: slug }, search: { topic } }}>
-      Check a client that should get it
+      Troubleshoot delivery
     </ButtonLink>
   );
   return (
@@ -61,7 +61,7 @@ function TopicReceivers({ topic }: { topic: string }): ReactNode {
         <div aria-busy={read.isPlaceholderData} className="flex flex-col gap-4">
           <Totals receivers={receivers} />
           <Table
-            label="Receivers"
+            label="Subscribers"
             columns={columnsOf(slug, topic)}
             rows={receivers.data}
             rowKey={({ client_id }) => client_id}
@@ -71,15 +71,15 @@ function TopicReceivers({ topic }: { topic: string }): ReactNode {
               search: { id: client_id },
             })}
             empty={
-              <Empty icon={UserRoundX} title="Nobody subscribes to this topic" action={explain}>
-                A message would reach no client now. Case matters in topics, and so does a slash at either end.
+              <Empty icon={UserRoundX} title="No subscribers" action={explain}>
+                No subscription matches this topic. Topics are case-sensitive, and leading or trailing slashes matter.
               </Empty>
             }
           />
           {receivers.data.length > 0 && (
             <p className="text-muted text-xs">
-              {receivers.clients > receivers.data.length && `These are the first ${receivers.data.length} clients. `}A
-              policy, a ban or a full queue can still keep a message from a client. "Why not delivered?" checks those.
+              {receivers.clients > receivers.data.length && `Showing the first ${receivers.data.length} clients. `}A
+              policy, ban or full queue can still block delivery. Use "Why not delivered?" to check.
             </p>
           )}
         </div>
@@ -93,18 +93,16 @@ function Totals({ receivers }: { receivers: Receivers }): ReactNode {
   return (
     <>
       {nodes_missing > 0 && (
-        <Notice tone="warn">
-          {formatCount(nodes_missing, "node")} did not respond, so clients may be missing here.
-        </Notice>
+        <Notice tone="warn">Part of the broker did not respond, so some clients may be missing.</Notice>
       )}
       {!complete && (
-        <Notice tone="warn">Too many subscriptions match to count them all. There are more receivers.</Notice>
+        <Notice tone="warn">Too many subscriptions match to count them all. The actual number is higher.</Notice>
       )}
       <Stats>
-        <Stat name="Clients" value={formatNumber(clients)} note="Each counts once" />
+        <Stat name="Clients" value={formatNumber(clients)} note="Unique clients" />
         <Stat name="Online" value={formatNumber(online)} note="Connected now" />
-        <Stat name="Offline" value={formatNumber(offline)} note="QoS 1 and 2 wait for them" />
-        <Stat name="Shared subscriptions" value={formatNumber(groups)} note="One receiver in each" />
+        <Stat name="Offline" value={formatNumber(offline)} note="QoS 1 and 2 are queued" />
+        <Stat name="Shared subscriptions" value={formatNumber(groups)} note="One recipient per group" />
       </Stats>
     </>
   );
@@ -114,7 +112,7 @@ function columnsOf(tenant: string, topic: string): Column<Receiver>[] {
   return [
     { title: "Client", cell: ({ client_id }) => <Mono text={client_id} /> },
     {
-      title: "State",
+      title: "Status",
       width: "w-28",
       from: "sm",
       cell: ({ online }) => <Status tone={online ? "good" : "neutral"}>{online ? "Online" : "Offline"}</Status>,

@@ -43,14 +43,14 @@ export function RetainedDetails({ stored, onRemoved }: { stored: StoredMessage; 
         </Fact>
         <Fact name="QoS">{stored.qos}</Fact>
         <PropertyFacts properties={properties} />
-        {stored.properties_omitted && <Fact name="Properties">They are too large to be shown here.</Fact>}
+        {stored.properties_omitted && <Fact name="Properties">Too large to display.</Fact>}
       </Facts>
       <Toolbar>
         <ButtonLink icon={Pencil} needs="messages:write" link={searchLink({ edit: topic })}>
           Edit
         </ButtonLink>
-        <ButtonLink link={{ to: "/tenants/$tenant/receivers", ...target }}>Receivers</ButtonLink>
-        <ButtonLink link={{ to: "/tenants/$tenant/workbench", ...target }}>Open in the workbench</ButtonLink>
+        <ButtonLink link={{ to: "/tenants/$tenant/receivers", ...target }}>Subscribers</ButtonLink>
+        <ButtonLink link={{ to: "/tenants/$tenant/workbench", ...target }}>Open in web client</ButtonLink>
         <span className="ml-auto">
           <ConfirmButton
             label="Remove"
@@ -58,10 +58,10 @@ export function RetainedDetails({ stored, onRemoved }: { stored: StoredMessage; 
             name={visible(topic)}
             needs="messages:write"
             send={(api) => api.deleteRetainedMessage(id, topic)}
-            done="The retained message is removed."
+            done="Retained message removed."
             onDone={onRemoved}
           >
-            <p>Its payload is lost for good. Present subscribers of the topic get an empty message.</p>
+            <p>This cannot be undone. Current subscribers receive an empty message.</p>
           </ConfirmButton>
         </span>
       </Toolbar>

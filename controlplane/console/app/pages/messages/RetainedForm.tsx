@@ -24,7 +24,7 @@ const CLOSED = { new: undefined, edit: undefined };
 export function NewRetainedPanel({ topic }: { topic: string }): ReactNode {
   const change = useChangeSearch();
   return (
-    <Panel title="Set a retained message" onClose={() => change(CLOSED)}>
+    <Panel title="New retained message" onClose={() => change(CLOSED)}>
       <RetainedForm initial={{ topic }} isNew />
     </Panel>
   );
@@ -34,12 +34,12 @@ export function EditRetainedPanel({ topic }: { topic: string }): ReactNode {
   const change = useChangeSearch();
   const read = useRetainedMessage(useTenant().id, topic);
   return (
-    <Panel kind="Edit the retained message" title={topic} onClose={() => change(CLOSED)}>
+    <Panel kind="Edit retained message" title={topic} onClose={() => change(CLOSED)}>
       <Loaded read={read}>
         {(stored) => (
           <>
             {stored && !isEditable(stored) && (
-              <Notice tone="warn">This message is too large to edit here. What you save replaces all of it.</Notice>
+              <Notice tone="warn">This message is too large to edit here. Saving replaces it entirely.</Notice>
             )}
             <RetainedForm
               stored={stored}
@@ -87,12 +87,12 @@ function RetainedForm({ initial, stored, isNew = false }: Props): ReactNode {
       check={check}
       needs="messages:write"
       send={send}
-      done="The message is retained."
+      done="Message retained."
       onDone={() => change(isNew ? { ...CLOSED, topic: draft.topic } : CLOSED)}
       onCancel={() => change(CLOSED)}
     >
       <p className="text-muted">
-        Present subscribers get the message at once. It replaces the one that the topic has retained.
+        Current subscribers receive the message immediately. It replaces the topic's retained message.
       </p>
       {isNew && <TextField label="Topic" isMono {...bind("topic")} />}
       <BytesField label="Payload" rows={8} {...bind("payload")} />

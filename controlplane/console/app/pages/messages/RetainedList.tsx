@@ -31,7 +31,7 @@ export function RetainedList(): ReactNode {
       <Toolbar>
         <SearchBox label="Topic filter, such as devices/+/state" value={filter} onChange={setFilter} />
         <p className="text-muted text-xs">
-          + stands for one level, and # for all that follow. Neither matches a first level that begins with $.
+          + matches one level, # matches all remaining levels. Neither matches a first level that starts with $.
         </p>
       </Toolbar>
       {fault ? (

@@ -13,7 +13,7 @@ import { RetainedList } from "./RetainedList";
 import { TopicBrowser } from "./TopicBrowser";
 
 const TITLE = "Retained messages";
-const DESCRIPTION = "A topic can keep one message, which every new subscriber gets at once.";
+const DESCRIPTION = "The last retained message on each topic is delivered to every new subscriber.";
 
 export function RetainedPage(): ReactNode {
   const mayRead = useHasScope("messages:read");
@@ -21,8 +21,8 @@ export function RetainedPage(): ReactNode {
   if (!mayRead) {
     return (
       <Page title={TITLE} description={DESCRIPTION}>
-        <Empty icon={Lock} title="Your role does not allow this">
-          Payloads need the scope messages:read. An owner or an administrator can give you another role.
+        <Empty icon={Lock} title="Permission required">
+          Viewing messages requires the Developer role, or an API key with the messages:read scope.
         </Empty>
       </Page>
     );
@@ -34,14 +34,14 @@ export function RetainedPage(): ReactNode {
         Purge
       </ButtonLink>
       <ButtonLink variant="primary" icon={Plus} needs="messages:write" link={searchLink({ new: "" })}>
-        Set a message
+        New message
       </ButtonLink>
     </>
   );
   return (
     <Page title={TITLE} description={DESCRIPTION} actions={actions}>
       <Tabs
-        label="Views of the retained messages"
+        label="Retained message views"
         tabs={[
           { id: "tree", title: "Topic tree", content: <TopicBrowser /> },
           { id: "list", title: "List", content: <RetainedList /> },

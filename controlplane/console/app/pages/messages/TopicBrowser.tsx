@@ -40,14 +40,14 @@ export function TopicBrowser(): ReactNode {
             <div className="flex flex-col gap-3">
               <div className="flex *:max-w-none">
                 <SearchBox
-                  label="Go to a topic"
+                  label="Go to topic"
                   value={topic ?? ""}
                   onChange={(typed) => change({ topic: typed || undefined }, { replace: true })}
                 />
               </div>
               <TopicTree selected={name} onSelect={setTopic} />
             </div>
-            <section aria-label="Chosen topic" className="flex min-w-0 flex-col gap-3">
+            <section aria-label="Selected topic" className="flex min-w-0 flex-col gap-3">
               {name === undefined ? <Matching filter={topic ?? "#"} /> : <Topic topic={name} />}
             </section>
           </div>
@@ -114,8 +114,8 @@ function Matching({ filter, topic = "" }: { filter: string; topic?: string }): R
         rowKey={(message) => message.topic}
         rowLink={(message) => searchLink({ topic: message.topic })}
         empty={
-          <Empty icon={PinOff} title={hasMore ? "Only a part was searched" : "Nothing is retained here"}>
-            {hasMore ? "The list searches on." : "Choose a topic in the tree, or set a message."}
+          <Empty icon={PinOff} title={hasMore ? "Partial results" : "No retained messages here"}>
+            {hasMore ? "Open the list to continue searching." : "Select a topic in the tree, or create a message."}
           </Empty>
         }
       />
@@ -127,12 +127,12 @@ function Matching({ filter, topic = "" }: { filter: string; topic?: string }): R
         )}
         {topic !== "" && (
           <ButtonLink icon={Plus} needs="messages:write" link={searchLink({ new: hasAny ? `${topic}/` : topic })}>
-            Set a message here
+            Add message here
           </ButtonLink>
         )}
         {hasAny && filter !== "#" && (
           <ButtonLink icon={Trash2} needs="messages:write" link={searchLink({ purge: filter })}>
-            Purge all that match
+            Purge matching
           </ButtonLink>
         )}
       </Toolbar>

@@ -17,7 +17,7 @@ export function AccountPage(): ReactNode {
   if (caller.kind === "key") return <KeyAccount apiKey={caller.key} />;
   const { user } = caller;
   return (
-    <Page title="Account" description="Who you are, how you sign in, and where you are signed in.">
+    <Page title="Account" description="Manage your profile, sign-in methods and sessions.">
       <div className="flex max-w-3xl flex-col gap-8">
         <Profile user={user} />
         <TwoFactor user={user} />
@@ -39,7 +39,7 @@ function AccountDeletion({ user }: { user: Me }): ReactNode {
   return (
     <Section
       title="Delete"
-      description="If you are the last owner of an organization, first appoint another or delete it."
+      description="If you are an organization's only owner, transfer ownership or delete it first."
     >
       <Toolbar>
         <ConfirmButton
@@ -47,11 +47,11 @@ function AccountDeletion({ user }: { user: Me }): ReactNode {
           title="Delete your account?"
           name={user.email}
           send={(api) => api.deleteMe()}
-          done="Your account is deleted."
+          done="Account deleted."
           onDone={leave}
         >
-          <p>You leave all of your organizations, and can no longer sign in.</p>
-          <p>Their tenants stay, and so do the API keys that you have created and your entries in audit logs.</p>
+          <p>You will be removed from all organizations and can no longer sign in.</p>
+          <p>Tenants, API keys you created and audit log entries are kept.</p>
         </ConfirmButton>
       </Toolbar>
     </Section>

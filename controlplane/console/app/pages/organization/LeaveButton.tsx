@@ -21,8 +21,8 @@ export function LeaveButton({ organization, user, isSmall }: Props): ReactNode {
       done="You have left the organization."
       onDone={() => navigate({ to: "/account" })}
     >
-      <p>You lose access to all of its tenants, and need a new invitation to come back.</p>
-      <p>The last owner cannot leave, and must first make another member an owner.</p>
+      <p>You will lose access to all its tenants and need a new invitation to rejoin.</p>
+      <p>If you are the only owner, make another member an owner first.</p>
     </ConfirmButton>
   );
 }

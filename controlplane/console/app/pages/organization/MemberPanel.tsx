@@ -65,7 +65,7 @@ function MemberDetails(props: Props): ReactNode {
             search: { actor: member.user },
           }}
         >
-          See what they did
+          View activity
         </ButtonLink>
         {isCaller ? (
           <LeaveButton organization={organization} user={member.user} />
@@ -75,13 +75,13 @@ function MemberDetails(props: Props): ReactNode {
             title="Remove this member?"
             needs={needs}
             send={(api) => api.deleteMember(organization.id, member.user)}
-            done="The member is removed."
+            done="Member removed."
             onDone={onClose}
           >
             <p className="wrap-anywhere">
-              {member.email} loses access at once, and their open invitations are withdrawn.
+              {member.email} loses access immediately, and their pending invitations are revoked.
             </p>
-            <p>The API keys and credentials that they have created go on working. Delete those that they know.</p>
+            <p>API keys and credentials they created keep working. Delete any they have access to.</p>
           </ConfirmButton>
         )}
       </Toolbar>
@@ -98,12 +98,12 @@ function RoleForm({ member, etag, onClose }: Props): ReactNode {
     <Form
       submit="Change role"
       send={(api) => api.updateMember(id, member.user, draft, { ifMatch })}
-      done="The role is changed."
+      done="Role changed."
       onDone={onClose}
     >
       <RadioField
         label="New role"
-        hint="It counts at once. A lower role withdraws the member's open invitations."
+        hint="Takes effect immediately. Lowering a role revokes the member's pending invitations."
         choices={useGivableRoles()}
         {...bind("role")}
       />

@@ -34,10 +34,10 @@ export function MembersPage(): ReactNode {
   return (
     <Page
       title="Members"
-      description="The people who work in this organization. A member's role holds in all of its tenants."
+      description="Manage who has access to this organization. Roles apply to all its tenants."
       actions={
         <NewLink variant="primary" needs="members:write">
-          Invite a member
+          Invite member
         </NewLink>
       }
     >
@@ -48,11 +48,7 @@ export function MembersPage(): ReactNode {
         rowKey={(member) => member.user}
         rowLink={(member) => searchLink({ member: member.user })}
         empty={
-          <Empty
-            icon={Users}
-            title="There are no members yet"
-            action={<NewLink needs="members:write">Invite somebody</NewLink>}
-          >
+          <Empty icon={Users} title="No members yet" action={<NewLink needs="members:write">Send invitation</NewLink>}>
             Invite an owner first, who can then invite the others.
           </Empty>
         }
@@ -65,7 +61,7 @@ export function MembersPage(): ReactNode {
         />
       </Section>
       <TwoFactorRequirement />
-      <Section title="Roles" description="Each role may do all that the one above it may.">
+      <Section title="Roles" description="Each role includes the permissions of the one above it.">
         <Card>
           <Facts>
             {MEMBER_ROLES.map(({ value, label, hint }) => (
@@ -78,7 +74,7 @@ export function MembersPage(): ReactNode {
       </Section>
       {isNew !== undefined && (
         <InvitePanel
-          title="Invite a member"
+          title="Invite member"
           needs="members:write"
           roles={roles}
           proposedRole="developer"

@@ -27,7 +27,7 @@ export function OrganizationSettingsPage(): ReactNode {
     isKept: false,
   });
   return (
-    <Page title="Settings" description="What this organization is called, where its bills go, and what it may have.">
+    <Page title="Settings" description="Manage this organization's details, security and limits.">
       <div className="flex max-w-2xl flex-col gap-8">
         <Card>
           <Loaded read={read} skeleton={<Skeleton className="h-64" />}>
@@ -36,13 +36,13 @@ export function OrganizationSettingsPage(): ReactNode {
         </Card>
         <OrganizationAllowance organization={organization} />
         <SingleSignOnSection />
-        <Section title="In the API">
+        <Section title="API identifiers">
           <Card>
             <Facts>
               <Fact name="Short name">
                 <Copyable text={slug} />
               </Fact>
-              <Fact name="Id">
+              <Fact name="ID">
                 <Copyable text={id} />
               </Fact>
               <Fact name="Created">{formatDate(created_at)}</Fact>
@@ -70,11 +70,11 @@ function NameAndAddress({ stored }: { stored: Versioned<Organization> }): ReactN
       submit="Save"
       needs={OWNER_SCOPE}
       send={(api) => api.patchOrganization(id, patch, { ifMatch })}
-      done="The organization is saved."
+      done="Organization saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >
       <TextField label="Name" disabled={disabled} {...bind("name")} />
-      <TextArea label="Address for bills" isOptional disabled={disabled} {...bind("billing_address")} />
+      <TextArea label="Billing address" isOptional disabled={disabled} {...bind("billing_address")} />
       <TextField
         label="Tax ID"
         hint="Shown on invoices, such as a VAT number."
@@ -92,7 +92,7 @@ function OrganizationAllowance({ organization: { id, slug } }: { organization: O
     <ButtonLink link={{ to: "/platform/organizations", search: { organization: slug } }}>Change limits</ButtonLink>
   );
   return (
-    <Section title="Limits" description="The operator sets them, and can raise them." actions={change}>
+    <Section title="Limits" description="Contact support to raise these limits." actions={change}>
       <Card>
         <Loaded read={read} skeleton={<Skeleton className="h-20" />}>
           {({ data }) => (
@@ -118,7 +118,7 @@ function Deletion({ organization: { id, slug } }: { organization: Organization }
       name={slug}
       needs={OWNER_SCOPE}
       send={(api) => api.deleteOrganization(id)}
-      done="The organization is deleted."
+      done="Organization deleted."
       onDone={() => navigate({ to: isOfPlatform ? "/platform/organizations" : "/account" })}
     >
       <p>

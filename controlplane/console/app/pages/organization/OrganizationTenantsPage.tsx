@@ -29,7 +29,7 @@ export function OrganizationTenantsPage(): ReactNode {
   return (
     <Page
       title="Tenants"
-      description="Each tenant is an MQTT broker of its own, with its devices, topics and limits."
+      description="Each tenant is an isolated MQTT broker with its own devices, topics and limits."
       actions={
         <NewLink variant="primary" needs="tenants:create">
           New tenant
@@ -44,12 +44,10 @@ export function OrganizationTenantsPage(): ReactNode {
         <TenantTable
           list={list}
           isFiltered={q !== ""}
-          emptyAction={<NewLink needs="tenants:create">Create a tenant</NewLink>}
+          emptyAction={<NewLink needs="tenants:create">Create tenant</NewLink>}
         />
         {most != null && count !== undefined && count >= most && (
-          <Notice title="This organization may have no further tenant">
-            The operator can raise its limit. Deleting a tenant also makes room.
-          </Notice>
+          <Notice title="Tenant limit reached">Delete a tenant, or contact support to raise the limit.</Notice>
         )}
       </div>
       {isNew !== undefined && !limitsRead.isPending && (

@@ -37,7 +37,7 @@ function Providers({ settings: { required, providers } }: { settings: SingleSign
   // Staff have no account at a customer's provider.
   const canTest = caller.kind === "user" && platformScopes(caller).length === 0;
   if (providers.length === 0) {
-    return <p className="text-muted">No identity provider is connected. Contact the operator to connect one.</p>;
+    return <p className="text-muted">No identity provider is connected. Contact support to connect one.</p>;
   }
   return (
     <Facts>

@@ -39,7 +39,7 @@ function RequirementForm({
       variant="secondary"
       needs={OWNER_SCOPE}
       send={(api) => api.putSecondFactorRequirement(organization, draft, { ifMatch: stored.etag })}
-      done="The requirement is updated."
+      done="Requirement updated."
     >
       <Checkbox
         label="Require two-factor authentication"

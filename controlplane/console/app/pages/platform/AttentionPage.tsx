@@ -47,11 +47,11 @@ export function AttentionPage(): ReactNode {
   ]);
   const isReading = [nodes, cluster, nearLimits, unknownTenants].some(({ isFetched }) => !isFetched);
   return (
-    <Page title="Overview" description="How this installation is doing, and who uses it most." isLive>
-      <Section title="What needs attention">
+    <Page title="Overview" description="Platform health and top tenants." isLive>
+      <Section title="Needs attention">
         {!isReading && findings.every(({ tone }) => tone === "info") && (
-          <Notice tone="good" title="The nodes are healthy">
-            Every node runs and has the newest configuration.
+          <Notice tone="good" title="All nodes are healthy">
+            Every node is running with the latest configuration.
           </Notice>
         )}
         {isReading && <Skeleton className="h-15.5" />}

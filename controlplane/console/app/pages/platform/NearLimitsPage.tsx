@@ -33,7 +33,7 @@ export function NearLimitsPage(): ReactNode {
       cell: ({ usage, name }) => formatAmount(usage, unitOf(name)),
     },
     {
-      title: "Share",
+      title: "Usage",
       width: "w-20 @2xl:w-56",
       isNumber: true,
       cell: ({ percent }) => (
@@ -47,11 +47,7 @@ export function NearLimitsPage(): ReactNode {
     },
   ];
   return (
-    <Page
-      title="Near limits"
-      description="Tenants that use 80% of a limit or more. Open a row to override that limit."
-      isLive
-    >
+    <Page title="Near limits" description="Tenants at 80% or more of a limit. Select a row to override it." isLive>
       <ListTable
         label="Near limits"
         list={list}
@@ -59,8 +55,8 @@ export function NearLimitsPage(): ReactNode {
         rowKey={({ tenant, name }) => `${tenant} ${name}`}
         rowLink={({ tenant, name }) => ({ to: "/tenants/$tenant/limits", params: { tenant }, search: { limit: name } })}
         empty={
-          <Empty icon={Gauge} title="No tenant is near a limit">
-            A tenant appears here before its devices are slowed or refused.
+          <Empty icon={Gauge} title="No tenants near a limit">
+            Tenants appear here before their devices are throttled or refused.
           </Empty>
         }
       />

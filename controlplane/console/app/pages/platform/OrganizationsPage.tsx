@@ -59,8 +59,8 @@ export function OrganizationsPage(): ReactNode {
           empty={
             <Empty
               icon={Building2}
-              title="There are no organizations yet"
-              action={<NewLink needs="organizations:write">Create an organization</NewLink>}
+              title="No organizations yet"
+              action={<NewLink needs="organizations:write">Create organization</NewLink>}
             >
               Create one and invite its owner, or open sign-up so that customers create their own.
             </Empty>

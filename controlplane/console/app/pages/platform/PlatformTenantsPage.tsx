@@ -54,7 +54,7 @@ export function PlatformTenantsPage(): ReactNode {
           list={list}
           isFiltered={Object.values(query).some((value) => value !== undefined)}
           showsOwner
-          emptyAction={<NewLink needs="tenants:create">Create a tenant</NewLink>}
+          emptyAction={<NewLink needs="tenants:create">Create tenant</NewLink>}
         />
       </div>
       {isNew !== undefined && <NewTenantPanel onClose={() => setIsNew(undefined)} />}

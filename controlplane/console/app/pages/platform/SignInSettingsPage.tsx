@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<IdentityProvider>[] = [
   {
     title: "For",
     width: "w-40",
-    cell: ({ organization }) => (organization ? <OrganizationSlug id={organization} /> : "Everybody"),
+    cell: ({ organization }) => (organization ? <OrganizationSlug id={organization} /> : "Everyone"),
   },
 ];
 
@@ -38,20 +38,20 @@ export function SignInSettingsPage(): ReactNode {
   const providers = useList(["listIdentityProviders"], (api, page) => api.listIdentityProviders(page));
   const signUp = useRead(["getSignUpSettings"], (api, signal) => api.getSignUpSettings({ signal }), { isKept: false });
   return (
-    <Page title="Sign-in and sign-up" description="How people get into the console, and who may create an account.">
+    <Page title="Sign-in and sign-up" description="Configure how users sign in and who can create an account.">
       {options && !options.public_url && (
-        <Notice tone="warn" title="Nobody can sign in">
+        <Notice tone="warn" title="Sign-in is unavailable">
           <Prose text="Only API keys work until the control plane is started with `--public-url`." />
         </Notice>
       )}
       {options?.mail === false && (
-        <Notice title="This installation sends no email">
-          <Prose text="Invitations are shown as links, and people cannot reset a password by themselves. Start the control plane with `--smtp-url` to change that." />
+        <Notice title="Email is not configured">
+          <Prose text="Invitations are shown as links, and users cannot reset their own passwords. Start the control plane with `--smtp-url` to send email." />
         </Notice>
       )}
       <Section
         title="Identity providers"
-        description="People can sign in at any provider that speaks OpenID Connect."
+        description="Let users sign in with any OpenID Connect provider."
         actions={<NewLink needs="users:write">New provider</NewLink>}
       >
         <ListTable
@@ -61,14 +61,14 @@ export function SignInSettingsPage(): ReactNode {
           rowKey={(provider) => provider.name}
           rowLink={(provider) => searchLink({ provider: provider.name })}
           empty={
-            <Empty icon={Fingerprint} title="People sign in only with passwords">
-              Add a provider for everybody, or a customer's own one for its single sign-on.
+            <Empty icon={Fingerprint} title="No identity providers">
+              Add a provider for all users, or for one customer's single sign-on.
             </Empty>
           }
         />
       </Section>
       <TwoFactorSettings />
-      <Section title="Sign-up" description="Whoever signs up gets an organization of their own.">
+      <Section title="Sign-up" description="Each sign-up creates a new organization.">
         <Card className="max-w-2xl">
           <Loaded read={signUp} skeleton={<Skeleton className="h-96" />}>
             {(stored) => <SignUpForm stored={stored} />}

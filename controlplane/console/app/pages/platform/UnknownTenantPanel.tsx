@@ -44,15 +44,15 @@ export function UnknownTenantPanel({
       >
         <Loaded read={usePlans()}>{(plans) => <AdoptionForm {...{ id, plans }} />}</Loaded>
       </Section>
-      <Section title="Delete" description="If nobody needs the tenant, this frees its room on the nodes.">
+      <Section title="Delete" description="Free up storage if the tenant is no longer needed.">
         <Toolbar>
           <ConfirmButton
-            label="Delete its data"
-            title="Delete the data of this tenant?"
+            label="Delete data"
+            title="Delete this tenant's data?"
             name={id}
             needs="tenants:manage"
             send={(api) => api.deleteUnknownTenant(id)}
-            done="The nodes delete the tenant's data."
+            done="Deletion started."
             onDone={onClose}
           >
             <p>Its sessions, queued messages and retained messages are deleted on every node. This cannot be undone.</p>
@@ -71,7 +71,7 @@ function AdoptionForm({ id, plans }: { id: string; plans: readonly Plan[] }): Re
       submit="Adopt tenant"
       needs="tenants:manage"
       send={(api) => withFreeSlug(api.adoptUnknownTenant(id, draft, APPLIED))}
-      done="The tenant is adopted."
+      done="Tenant adopted."
       onDone={({ data }) =>
         navigate({ to: "/tenants/$tenant/credentials", params: { tenant: data.slug }, replace: true })
       }

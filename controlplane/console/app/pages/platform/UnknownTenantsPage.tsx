@@ -18,7 +18,7 @@ function mostOf({ nodes }: UnknownTenant, figure: "sessions" | "queued_messages"
 }
 
 const COLUMNS: readonly Column<UnknownTenant>[] = [
-  { title: "Id", cell: ({ id }) => <Mono text={id} /> },
+  { title: "ID", cell: ({ id }) => <Mono text={id} /> },
   { title: "Sessions", width: "w-24", isNumber: true, cell: (tenant) => mostOf(tenant, "sessions") },
   {
     title: "Queued messages",
@@ -43,7 +43,7 @@ export function UnknownTenantsPage(): ReactNode {
   return (
     <Page
       title="Unknown tenants"
-      description="Nodes have data of these tenants, but the database does not know them. Their devices are refused."
+      description="Tenants that have data on nodes but are missing from the database. Their devices cannot connect."
     >
       <ListTable
         label="Unknown tenants"
@@ -52,8 +52,8 @@ export function UnknownTenantsPage(): ReactNode {
         rowKey={({ id }) => id}
         rowLink={({ id }) => searchLink({ tenant: id })}
         empty={
-          <Empty icon={DatabaseZap} title="The database knows every tenant">
-            Tenants appear here after it was restored from a copy that is older than they are. You can then adopt or
+          <Empty icon={DatabaseZap} title="No unknown tenants">
+            Tenants appear here if the database is restored from a backup that predates them. You can then adopt or
             delete them.
           </Empty>
         }

@@ -37,23 +37,23 @@ export function UsersPage(): ReactNode {
   return (
     <Page
       title="Users"
-      description="Everybody who has an account: the members of all organizations, and those who run the platform."
+      description="All accounts, including organization members and platform staff."
       actions={
         <NewLink variant="primary" needs="users:write">
-          Invite to the platform
+          Invite staff
         </NewLink>
       }
     >
       <Tabs
-        label="Views of the users"
+        label="User views"
         tabs={[
           { id: "users", title: "Accounts", content: <UserList /> },
-          { id: "invitations", title: "Invitations to the platform", content: <PlatformInvitations /> },
+          { id: "invitations", title: "Staff invitations", content: <PlatformInvitations /> },
         ]}
       />
       {isNew !== undefined && (
         <InvitePanel
-          title="Invite to the platform"
+          title="Invite staff"
           needs="users:write"
           roles={PLATFORM_ROLES}
           proposedRole="platform-viewer"
@@ -82,12 +82,8 @@ function UserList(): ReactNode {
         rowKey={({ id }) => id}
         rowLink={({ id }) => searchLink({ user: id })}
         empty={
-          <Empty
-            icon={Users}
-            title="There are no users yet"
-            action={<NewLink needs="users:write">Invite somebody</NewLink>}
-          >
-            Invite yourself as an administrator, and you no longer need an API key to open the console.
+          <Empty icon={Users} title="No users yet" action={<NewLink needs="users:write">Send invitation</NewLink>}>
+            Invite yourself as an administrator to sign in without an API key.
           </Empty>
         }
       />

@@ -16,10 +16,10 @@ import { Address, Entrance, FailureNotice } from "./Entrance";
 
 const OUTCOMES = {
   approved: {
-    title: "The command line is authorized",
+    title: "Command line authorized",
     description: "You can close this page and return to your terminal.",
   },
-  denied: { title: "The request is denied", description: "Nobody was given access to your account." },
+  denied: { title: "Request denied", description: "No access was granted." },
 };
 
 type OnDecided = (outcome: keyof typeof OUTCOMES) => void;
@@ -91,12 +91,12 @@ function Decision({ request, onDecided }: { request: BrowserSignIn; onDecided: O
         <Fact name="IP address">
           <Mono text={address} wraps />
         </Fact>
-        <Fact name="Program">
+        <Fact name="Application">
           <Mono text={user_agent} wraps />
         </Fact>
       </Facts>
       <UnmetRequirements />
-      <Notice>It gets the same access as you. If somebody else sent you this link or code, deny the request.</Notice>
+      <Notice>It gets the same access as you. If someone else sent you this link or code, deny the request.</Notice>
       <div className="grid grid-cols-2 gap-2">
         <WriteButton changesNothing send={(api) => api.denyBrowserSignIn(code)} onDone={() => onDecided("denied")}>
           Deny

@@ -73,35 +73,35 @@ function wordsOf(link: LinkDescription): { title: string; description: ReactNode
             {address} is invited with the role {link.role}.
           </>
         ),
-        submit: "Accept the invitation",
+        submit: "Accept invitation",
       };
     case "password_reset":
       return {
         title: "Choose a new password",
-        description: <>It is for {address}. You are signed out everywhere else.</>,
+        description: <>Set a new password for {address}. Your other sessions will be signed out.</>,
         submit: "Save and sign in",
       };
     case "email_change":
       return {
-        title: "Confirm your new address",
+        title: "Confirm your new email",
         description: <>From now on, you sign in with {address}.</>,
-        submit: "Confirm address",
+        submit: "Confirm email",
       };
     case "sign_up":
       if (link.account_exists) {
         return {
           title: "Create your organization",
           description: <>{address} already has an account. Choose a new password for it to continue.</>,
-          submit: "Create the organization",
+          submit: "Create organization",
         };
       }
       return {
-        title: "Finish your account",
-        description: <>Choose the password with which {address} signs in.</>,
-        submit: "Create the account",
+        title: "Set up your account",
+        description: <>Choose a password for {address}.</>,
+        submit: "Create account",
       };
     default:
-      return { title: "Use your link", description: <>It is for {address}.</>, submit: "Continue" };
+      return { title: "Use your link", description: <>This link is for {address}.</>, submit: "Continue" };
   }
 }
 

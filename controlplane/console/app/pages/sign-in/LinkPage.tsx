@@ -30,7 +30,7 @@ export function LinkPage(): ReactNode {
   return (
     <Entrance
       title="Open your link again"
-      description="This page removes the secret part of a link from the address, so a reload loses it. If you have copied the link, check that you have all of it."
+      description="For security, this page cannot be reloaded. Open the original link again, and make sure it is complete."
       footer={<BackToSignIn>Go to sign-in</BackToSignIn>}
     />
   );
@@ -66,11 +66,11 @@ function OpenedLink({ token, onRetry }: { token: string; onRetry: () => void }):
   if (link.kind !== "sign_up" || link.needs === "new_password") return <LinkForm {...{ token, link }} />;
   const description = (
     <>
-      <Address email={link.email} /> has an account by now, so this link is not needed.
+      <Address email={link.email} /> already has an account. Sign in to continue.
     </>
   );
   return (
-    <Entrance title="You have an account" description={description}>
+    <Entrance title="You already have an account" description={description}>
       <SignInButton />
     </Entrance>
   );
@@ -82,7 +82,7 @@ function ExpiredLink(): ReactNode {
   return (
     <Entrance
       title="This link no longer works"
-      description="It was used, was withdrawn or is too old. This is how you get a new one:"
+      description="It has expired, was revoked or was already used. To get a new one:"
     >
       <dl className="flex flex-col gap-3 *:*:last:text-muted">
         <div>
@@ -93,18 +93,18 @@ function ExpiredLink(): ReactNode {
         </div>
         <div>
           <dt className="font-medium">For an invitation</dt>
-          <dd>Ask the person who has invited you.</dd>
+          <dd>Ask the person who invited you.</dd>
         </div>
         <div>
           <dt className="font-medium">For a password or a new account</dt>
-          <dd>Ask for the email again on the sign-in page.</dd>
+          <dd>Request a new email from the sign-in page.</dd>
         </div>
         <div>
           <dt className="font-medium">For a new email address</dt>
           <dd>Request the change again on your account page.</dd>
         </div>
       </dl>
-      <SignInButton>{isSignedIn ? "Go to the console" : "Go to sign-in"}</SignInButton>
+      <SignInButton>{isSignedIn ? "Go to console" : "Go to sign-in"}</SignInButton>
     </Entrance>
   );
 }

@@ -10,12 +10,12 @@ export function OriginNotice({ hash = "" }: { hash?: string }): ReactNode {
   const { pathname, searchStr } = useLocation();
   if (!publicUrl || publicUrl === location.origin) return null;
   return (
-    <Notice tone="warn" title="The console has another address">
-      People can sign in only at{" "}
+    <Notice tone="warn" title="Wrong console URL">
+      Sign in at{" "}
       <a href={`${publicUrl}/console${pathname}${searchStr}${hash}`} className="link">
         <Mono text={publicUrl} wraps />
       </a>
-      . Here, only an API key works.
+      . Only API keys work at this URL.
     </Notice>
   );
 }

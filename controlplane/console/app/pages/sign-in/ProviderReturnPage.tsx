@@ -27,7 +27,7 @@ export function ProviderReturnPage(): ReactNode {
     const kept = takeNext() ?? "/account";
     setNext(kept);
     if (!code || !state) {
-      const cause = refusal === "access_denied" ? "did not let you in, or you have cancelled" : "has not signed you in";
+      const cause = refusal === "access_denied" ? "denied access, or you cancelled" : "did not sign you in";
       throw new NoCode(`The identity provider ${cause}.`);
     }
     await api.finishOidcSignIn({ provider, code, state });
@@ -50,12 +50,10 @@ export function ProviderReturnPage(): ReactNode {
     );
   }
   return (
-    <Entrance title="The sign-in did not finish">
+    <Entrance title="Sign-in failed">
       {error instanceof NoCode ? <Notice tone="bad">{error.message}</Notice> : <FailureNotice error={error} />}
       {error instanceof ApiError && error.code === "email_taken" && (
-        <p className="text-muted">
-          Sign in with your password. On the page of your account, you can then add this provider.
-        </p>
+        <p className="text-muted">Sign in with your password, then link this provider on your account page.</p>
       )}
       <ButtonLink variant="primary" link={{ to: "/login", search: { next }, replace: true }}>
         Go back

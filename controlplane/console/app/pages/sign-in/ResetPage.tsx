@@ -16,16 +16,12 @@ export function ResetPage(): ReactNode {
   if (isSent) {
     return (
       <MailSent onBack={() => setIsSent(false)}>
-        If <Address email={draft.email} /> has an account, a link is on its way. It works for an hour.
+        If <Address email={draft.email} /> has an account, we sent it a reset link. The link expires in 1 hour.
       </MailSent>
     );
   }
   return (
-    <Entrance
-      title="Reset your password"
-      description="You need a link with which you choose a new one."
-      footer={<BackToSignIn />}
-    >
+    <Entrance title="Reset your password" description="Get a link to choose a new password." footer={<BackToSignIn />}>
       <OriginNotice />
       <Loaded read={read}>
         {({ mail }) =>
@@ -40,7 +36,7 @@ export function ResetPage(): ReactNode {
               <AddressField {...bind("email")} />
             </Form>
           ) : (
-            <Notice>This installation sends no email. Ask one of its administrators for a link.</Notice>
+            <Notice>Email is not configured. Contact support for a reset link.</Notice>
           )
         }
       </Loaded>

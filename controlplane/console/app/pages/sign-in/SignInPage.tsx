@@ -71,7 +71,7 @@ function PasswordSignIn({ options, next }: { options: SignInOptions; next: strin
         <p>
           {product && `New to ${product}?`}{" "}
           <Link to="/sign-up" className="link">
-            Create an account
+            Create account
           </Link>
         </p>
       )}
@@ -102,7 +102,7 @@ function PasswordSignIn({ options, next }: { options: SignInOptions; next: strin
         <div className="relative">
           <PasswordField {...bind("password")} />
           <Link to="/reset" className="absolute top-0.5 right-0 text-muted text-xs hover:text-ink hover:underline">
-            Forgot it?
+            Forgot password?
           </Link>
         </div>
       </Form>
@@ -116,7 +116,7 @@ function ProviderSignIn({ initial, next }: { initial: string; next: string | und
   return (
     <Entrance
       title="Single sign-on"
-      description="You sign in at the identity provider of your organization."
+      description="Sign in with your organization's identity provider."
       footer={<WayLink way={{}}>Sign in with a password</WayLink>}
     >
       <OriginNotice />
@@ -128,8 +128,8 @@ function ProviderSignIn({ initial, next }: { initial: string; next: string | und
         changesNothing
       >
         <TextField
-          label="Name of the provider"
-          hint="Your administrator knows it."
+          label="Provider name"
+          hint="Ask your administrator if you do not know it."
           pointer="/provider"
           isMono
           autoFocus
@@ -147,7 +147,7 @@ function KeySignIn({ isOnlyWay }: { isOnlyWay: boolean }): ReactNode {
   return (
     <Entrance
       title="Sign in with an API key"
-      description="The key stays in the memory of this page. After a reload, you enter it again."
+      description="The key is not saved. You will need to enter it again after a reload."
       footer={!isOnlyWay && <WayLink way={{}}>Sign in with a password</WayLink>}
     >
       <Form
@@ -169,7 +169,7 @@ function KeySignIn({ isOnlyWay }: { isOnlyWay: boolean }): ReactNode {
       </Form>
       {isOnlyWay && (
         <Notice>
-          Signing in with a password needs a control plane that was started with <Mono text="--public-url" />.
+          To enable password sign-in, start the control plane with <Mono text="--public-url" />.
         </Notice>
       )}
     </Entrance>

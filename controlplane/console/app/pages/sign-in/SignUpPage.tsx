@@ -19,17 +19,17 @@ export function SignUpPage(): ReactNode {
   const organization = draft.organization.trim() || undefined;
   const footer = (
     <p>
-      Do you have an account? <BackToSignIn>Sign in</BackToSignIn>
+      Already have an account? <BackToSignIn>Sign in</BackToSignIn>
     </p>
   );
   if (read.data?.sign_up === false) {
-    const description = "You need an invitation. An administrator of your organization can send you one.";
+    const description = "Ask your organization's administrator for an invitation.";
     return <Entrance title="Sign-up is closed" {...{ description, footer }} />;
   }
   if (isSent) {
     return (
       <MailSent onBack={() => setIsSent(false)}>
-        An email is on its way to <Address email={draft.email} />. Its link creates your account, and works for a day.
+        We sent a link to <Address email={draft.email} />. Open it within 24 hours to create your account.
       </MailSent>
     );
   }
@@ -57,7 +57,7 @@ export function SignUpPage(): ReactNode {
     </>
   );
   return (
-    <Entrance title="Create your account" description="Your first device is connected in five minutes." footer={footer}>
+    <Entrance title="Create your account" description="Connect your first device in five minutes." footer={footer}>
       <OriginNotice />
       <Loaded read={read} skeleton={<Skeleton className="h-46" />}>
         {ways}

@@ -35,10 +35,10 @@ function Welcome({ membership }: { membership: Membership }): ReactNode {
   return (
     <Entrance
       title="Create your first tenant"
-      description="A tenant is an MQTT broker of your own, with its devices, topics and limits."
+      description="A tenant is an isolated MQTT broker with its own devices, topics and limits."
       footer={
         <Link {...toOrganization} className="link wrap-anywhere">
-          Skip this, and go to {visible(name)}
+          Skip and go to {visible(name)}
         </Link>
       }
     >
@@ -47,7 +47,7 @@ function Welcome({ membership }: { membership: Membership }): ReactNode {
           offers?.[0] ? (
             <TenantForm {...{ membership, offers }} proposedPlan={offers[0].slug} />
           ) : (
-            <Notice tone="warn">Your organization may not create a tenant yet. Ask the operator to allow it.</Notice>
+            <Notice tone="warn">Your organization cannot create tenants yet. Contact support.</Notice>
           )
         }
       </Loaded>
@@ -80,12 +80,12 @@ function TenantForm(props: { membership: Membership; offers: readonly Plan[]; pr
     <Form
       send={create}
       onDone={({ slug }) => navigate({ to: "/tenants/$tenant/start", params: { tenant: slug }, replace: true })}
-      submit="Create the tenant"
+      submit="Create tenant"
       isForBrowser
     >
       <TextField
         label="Name"
-        hint="Use a to z, digits and hyphens. The user names of your devices begin with it, and it cannot be changed."
+        hint="Use lowercase letters, digits and hyphens. The name prefixes your devices' usernames and cannot be changed."
         isMono
         autoFocus
         {...bind("slug")}

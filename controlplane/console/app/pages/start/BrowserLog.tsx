@@ -13,14 +13,14 @@ export function BrowserLog({ run, onStop }: { run: Run; onStop: () => void }): R
     <div className="rounded-lg border bg-canvas">
       <div className="flex h-9 items-center gap-2 border-b pr-1 pl-3 text-muted text-xs">
         <Globe className="size-3.5" />
-        <span className="grow font-medium">The device in this browser</span>
+        <span className="grow font-medium">Simulated device</span>
         {run.isActive && (
           <Button variant="quiet" isSmall icon={Square} onClick={onStop}>
             Stop
           </Button>
         )}
       </div>
-      <div role="log" aria-label="Output of the device in this browser" className="min-h-26 p-3">
+      <div role="log" aria-label="Simulated device output" className="min-h-26 p-3">
         {run.lines.map(({ id, text }) => (
           <p key={id}>
             <Mono text={text} wraps />
@@ -47,11 +47,10 @@ export function TryButton({ credential, secret, onPlay }: TryProps): ReactNode {
           needs={secret ? undefined : "tokens:write"}
           onClick={() => onPlay({ ...credential, secret })}
         >
-          Try it here
+          Simulate device
         </Button>
         <p className="text-muted text-xs">
-          Simulates the device in this browser.{" "}
-          {!secret && "It uses a temporary token, so the device's secret stays valid."}
+          Runs in this browser. {!secret && "It uses a temporary token, so the device's secret stays valid."}
         </p>
       </div>
     </IfBrowserCanConnect>
@@ -61,7 +60,5 @@ export function TryButton({ credential, secret, onPlay }: TryProps): ReactNode {
 export function IfBrowserCanConnect({ children }: { children: ReactNode }): ReactNode {
   const endpoints = useEndpoints().data;
   if (!endpoints || webSocketEndpoints(endpoints).length > 0) return children;
-  return (
-    <p className="text-muted">Simulating a device needs a WebSocket address, and none is configured for this page.</p>
-  );
+  return <p className="text-muted">Simulation is unavailable because no WebSocket URL is configured.</p>;
 }

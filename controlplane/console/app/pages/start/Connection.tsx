@@ -27,7 +27,7 @@ export function Connection({ name, client, hasConnected, nodesMissing, isPlayed 
   const device = <Mono text={name} wraps />;
   const link = client && !isPlayed && (
     <Link to="/tenants/$tenant/client" params={{ tenant }} search={{ id: client.client_id }} className="link">
-      Show the client
+      View client
     </Link>
   );
   if (client?.online) {
@@ -41,12 +41,12 @@ export function Connection({ name, client, hasConnected, nodesMissing, isPlayed 
     <>
       {hasConnected ? (
         <StatusLine state="idle">
-          {device} has logged in, but is offline now. {link}
+          {device} connected earlier, but is offline now. {link}
         </StatusLine>
       ) : (
-        <StatusLine state="waiting">Waiting for {device}. Run its code.</StatusLine>
+        <StatusLine state="waiting">Waiting for {device} to connect. Run the code above.</StatusLine>
       )}
-      <NodesMissing count={nodesMissing} consequence="the device may be connected all the same" />
+      <NodesMissing count={nodesMissing} consequence="the device may already be connected" />
     </>
   );
 }

@@ -60,16 +60,16 @@ export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): R
   return (
     <>
       <p className="text-muted">
-        <Mono text={name} wraps /> has a credential.{" "}
+        The credential <Mono text={name} wraps /> is ready.
         {secret
-          ? "Its secret is in the code. Copy it before you leave this page, because it is not shown again."
-          : "Its secret was shown only once. If you have lost it, create a new one; the last one stays valid too."}
+          ? "The code includes its secret, which the device sends as its password. Copy it now: it will not be shown again."
+          : "Its secret was shown only once. If you lost it, create a new one. The previous secret stays valid."}
       </p>
       <div className="flex flex-wrap gap-2 empty:hidden">
         {!secret && <NewSecretButton {...{ credential, onSecret }} />}
         {isFolded && (
           <Button isSmall aria-expanded={isUnfolded} onClick={() => setIsUnfolded(!isUnfolded)}>
-            {isUnfolded ? "Hide the code" : "Show the code"}
+            {isUnfolded ? "Hide code" : "Show code"}
           </Button>
         )}
       </div>
@@ -85,7 +85,7 @@ export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): R
       )}
       {!allowsCode(tenant.settings) && (
         <Notice tone="warn" action={<SettingsLink />}>
-          The code uses MQTT 5, QoS 1 and a retained message. This tenant's settings do not allow all of that.
+          This sample uses MQTT 5, QoS 1 and a retained message. At least one of these is disabled for this tenant.
         </Notice>
       )}
     </>
@@ -101,7 +101,7 @@ function allowsCode(settings: TenantSettings | undefined): boolean {
 function SettingsLink(): ReactNode {
   return (
     <ButtonLink isSmall link={{ to: "/tenants/$tenant/settings", params: { tenant: useTenant().slug } }}>
-      Show the settings
+      View settings
     </ButtonLink>
   );
 }
@@ -148,7 +148,7 @@ function Code({ language, device }: { language: Language; device: Device }): Rea
   return (
     <>
       {isForBoard && isLoopback(device.endpoint) && (
-        <Notice tone="warn" title="A board cannot reach this address">
+        <Notice tone="warn" title="Other devices cannot reach this host">
           <Mono text={device.endpoint.host} /> works only on the computer that runs the broker. Forward a port of your
           network to it, and put that address into the code.
         </Notice>
@@ -159,7 +159,7 @@ function Code({ language, device }: { language: Language; device: Device }): Rea
       </div>
       <p className="text-muted text-xs">
         <Prose text={instruction} /> {isSecure && <Prose text={trust} />}
-        {!isSecure && !isLoopback(device.endpoint) && "Without TLS, the network can read the secret."}
+        {!isSecure && !isLoopback(device.endpoint) && "Without TLS, the secret is sent unencrypted."}
       </p>
     </>
   );
@@ -167,8 +167,8 @@ function Code({ language, device }: { language: Language; device: Device }): Rea
 
 function LoginFacts({ endpoints, login }: { endpoints: readonly Endpoint[]; login: Login }): ReactNode {
   const values = {
-    "Client identifier": login.clientId,
-    "User name": login.username,
+    "Client ID": login.clientId,
+    Username: login.username,
     Password: login.password,
     "Publish to": login.helloTopic,
     "Subscribe to": login.commandTopic,
@@ -176,7 +176,7 @@ function LoginFacts({ endpoints, login }: { endpoints: readonly Endpoint[]; logi
   return (
     <Card className="bg-canvas!">
       <Facts>
-        <Fact name="Address">
+        <Fact name="Broker URL">
           {endpoints.map(({ url }) => (
             <div key={url} className="py-0.5 first:pt-0 last:pb-0">
               <Copyable text={url} wraps />

@@ -23,9 +23,9 @@ interface Props {
 
 /** The device's first message, and the one back. */
 export function Exchange({ name, client, message, hasConnected }: Props): ReactNode {
-  if (!useHasScope("messages:read")) return <Notice>Showing the message needs the scope messages:read.</Notice>;
-  if (!hasConnected) return <p className="text-muted">Its first message appears here, and you send one back.</p>;
-  if (!message) return <StatusLine state="waiting">Waiting for its first message.</StatusLine>;
+  if (!useHasScope("messages:read")) return <Notice>Viewing messages requires the messages:read scope.</Notice>;
+  if (!hasConnected) return <p className="text-muted">See your device's first message and send a reply.</p>;
+  if (!message) return <StatusLine state="waiting">Waiting for the first message.</StatusLine>;
   const former = formerTopics(name);
   return (
     <div className="mt-1 grid gap-3 md:grid-cols-2">
@@ -56,14 +56,14 @@ function Reply({ topic, client }: { topic: string; client?: Client }): ReactNode
       <Form
         send={(api) => api.publishMessage(tenant, { topic, payload })}
         onDone={({ data }) => setOutcome(data.outcome)}
-        submit="Send one back"
+        submit="Send reply"
         needs="messages:write"
       >
         <TextField
           label="Your message"
           hint={
             <>
-              It is published to <Mono text={topic} wraps />.
+              Publishes to <Mono text={topic} wraps />.
             </>
           }
           pointer="/payload"
@@ -88,12 +88,12 @@ function Outcome({ outcome, topic, client }: { outcome: string; topic: string; c
     );
     return (
       <Notice tone="warn" action={why}>
-        Nobody subscribes to this topic. Start the device, and send it again.
+        This topic has no subscribers. Start the device and try again.
       </Notice>
     );
   }
   if (client?.online === false && client.queued_messages > 0) {
-    return <Notice>The device is offline. The message waits in its queue until it connects again.</Notice>;
+    return <Notice>The device is offline. The message is queued until it reconnects.</Notice>;
   }
-  return <Notice tone="good">The message is sent. See what the device prints.</Notice>;
+  return <Notice tone="good">Message sent. Check your device's output.</Notice>;
 }

@@ -44,31 +44,32 @@ export function NewDeviceSteps({ onSecret, onPlay }: Props): ReactNode {
   return (
     <Steps>
       <Step number={1} title={STEP_TITLES.create} state="current">
-        <p className="text-muted">Each device logs in with a credential of its own: a user name and a secret.</p>
+        <p className="text-muted">
+          Each device connects with its own credential: a username and a secret. Once connected, it appears under
+          Clients.
+        </p>
         <div className="grid gap-3 md:grid-cols-[3fr_2fr]">
           <Card>
-            <Form send={create} onDone={keep} submit="Create the device" needs="credentials:write">
-              <TextField label="Name of the device" pointer="/username" isMono value={name} onChange={setTyped} />
+            <Form send={create} onDone={keep} submit="Create credential" needs="credentials:write">
+              <TextField label="Username" pointer="/username" isMono value={name} onChange={setTyped} />
             </Form>
           </Card>
           <Card className="flex flex-col items-start gap-1.5 bg-canvas!">
-            <p className="font-medium">No device at hand?</p>
+            <p className="font-medium">No device yet?</p>
             <IfBrowserCanConnect>
-              <p className="mb-2 grow text-muted">This browser can play one, over a real MQTT connection.</p>
+              <p className="mb-2 grow text-muted">Simulate one in your browser, over a real MQTT connection.</p>
               <WriteButton icon={Play} send={create} onDone={play}>
-                Try it here
+                Simulate device
               </WriteButton>
             </IfBrowserCanConnect>
           </Card>
         </div>
       </Step>
       <Step number={2} title={STEP_TITLES.connect} state="later">
-        <p className="text-muted">
-          You get code to copy, for mosquitto, Python, Node.js, Go, Arduino, ESP-IDF and curl.
-        </p>
+        <p className="text-muted">Get sample code for Mosquitto, Python, Node.js, Go, Arduino, ESP-IDF and curl.</p>
       </Step>
       <Step number={3} title={STEP_TITLES.message} state="later">
-        <p className="text-muted">Its first message appears here, and you send one back.</p>
+        <p className="text-muted">See your device's first message and send a reply.</p>
       </Step>
     </Steps>
   );
@@ -81,6 +82,6 @@ async function createDevice(api: Tessera, tenant: string, username: string): Pro
     return (await api.createCredential(tenant, { username, labels: { [LABEL.name]: LABEL.value } }, APPLIED)).data;
   } catch (error) {
     if (!(error instanceof ApiError && error.code === "username_taken")) throw error;
-    throw new InvalidField("/username", "A credential has this name already. Choose another one.");
+    throw new InvalidField("/username", "A credential with this username already exists.");
   }
 }

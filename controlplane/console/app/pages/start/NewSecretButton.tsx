@@ -5,7 +5,7 @@ import { useTenant } from "../../api/context";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { WriteButton } from "../../ui/WriteButton";
 
-const LABEL = "Create a new secret";
+const LABEL = "Create new secret";
 
 interface Props {
   credential: Credential;
@@ -19,7 +19,7 @@ export function NewSecretButton({ credential: { username, secrets }, onSecret }:
     needs: "credentials:write",
     send: async (api: Tessera): Promise<CredentialWithSecret> =>
       (await api.rotateCredentialByQuery(tenant, username, APPLIED)).data,
-    done: "The code has a new secret.",
+    done: "New secret added to the code.",
     onDone: onSecret,
   };
   if (secrets.length < 2)

@@ -8,32 +8,32 @@ export function NextSteps({ name }: { name: string }): ReactNode {
   const tenant = useTenant().slug;
   const steps = [
     {
-      title: "Limit what it may do",
-      text: "Without a policy, a device may use every topic.",
+      title: "Restrict permissions",
+      text: "Without a policy, a device can use every topic.",
       icon: ShieldCheck,
       link: { to: "/tenants/$tenant/credentials", search: { credential: name } },
     },
     {
-      title: "Open the workbench",
-      text: "It is a whole MQTT client in your browser.",
+      title: "Open web client",
+      text: "Publish and subscribe from your browser.",
       icon: FlaskConical,
       link: { to: "/tenants/$tenant/workbench" },
     },
     {
-      title: "Tell your backend",
-      text: "A webhook is called when devices connect and disconnect.",
+      title: "Set up webhooks",
+      text: "Notify your backend when devices connect and disconnect.",
       icon: Webhook,
       link: { to: "/tenants/$tenant/webhooks" },
     },
     {
-      title: "Watch your tenant",
+      title: "Monitor your tenant",
       text: "The overview shows connections, messages and limits.",
       icon: LayoutDashboard,
       link: { to: "/tenants/$tenant" },
     },
   ] as const;
   return (
-    <Section title="Where to go next">
+    <Section title="Next steps">
       <ul className="grid gap-3 sm:grid-cols-2">
         {steps.map(({ title, text, icon: Icon, link }) => (
           <li key={title}>

@@ -20,9 +20,8 @@ export function StartPage(): ReactNode {
   if (useHasScope("credentials:write")) return <FirstSteps />;
   return (
     <Page title={TITLE}>
-      <Empty icon={Lock} title="Your role does not allow this">
-        These steps create a credential for a device, which needs the scope credentials:write. An owner or an
-        administrator can give you another role.
+      <Empty icon={Lock} title="Permission required">
+        Creating credentials requires the Developer role, or an API key with the credentials:write scope.
       </Empty>
     </Page>
   );
@@ -47,13 +46,13 @@ function FirstSteps(): ReactNode {
   };
   const another = read.data && (
     <ButtonLink icon={Plus} link={searchLink({ new: "", device: undefined })}>
-      Add another device
+      Connect another device
     </ButtonLink>
   );
   return (
     <Page
       title={TITLE}
-      description="Connect a device, see its first message, and send one back. The steps tick themselves off."
+      description="Connect a device, see its first message, and send a reply."
       isLive={Boolean(read.data)}
       actions={another}
     >

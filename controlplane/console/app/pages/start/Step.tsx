@@ -2,7 +2,11 @@ import { Check } from "lucide-react";
 import { type ReactNode, useId } from "react";
 import { useIsPaused } from "../../api/pause";
 
-export const STEP_TITLES = { create: "Create a device", connect: "Connect it", message: "Exchange messages" };
+export const STEP_TITLES = {
+  create: "Create a credential",
+  connect: "Connect your device",
+  message: "Exchange messages",
+};
 
 const MARKS = {
   done: "bg-good-soft text-good",

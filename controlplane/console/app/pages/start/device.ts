@@ -11,8 +11,8 @@ export function formerTopics(name: string): { hello: string; commands: string } 
 
 /** Says why a user name cannot also be a client identifier and a level of a topic. */
 export function nameFault(name: string): string | undefined {
-  if (/[/+#]/.test(name)) return "The name becomes a level of a topic, so it cannot have /, + or #.";
-  if (new TextEncoder().encode(name).length > NAME_BYTES_MAX) return `A name has at most ${NAME_BYTES_MAX} bytes.`;
+  if (/[/+#]/.test(name)) return "The username is used in topics, so it cannot contain /, + or #.";
+  if (new TextEncoder().encode(name).length > NAME_BYTES_MAX) return `Use at most ${NAME_BYTES_MAX} bytes.`;
   return undefined;
 }
 

@@ -17,11 +17,11 @@ export function OrganizationUsagePage(): ReactNode {
   return (
     <Page
       title="Usage"
-      description="What its tenants have used, deleted ones too. A peak is the sum of their peaks. Times are in UTC."
+      description="Usage across all tenants, including deleted ones. Peaks are the sum of each tenant's peak. Times are in UTC."
       isLive
     >
       <Tabs
-        label="Views of usage"
+        label="Usage views"
         tabs={[
           { id: "time", title: "Over time", content: <UsageOverTime source={source} /> },
           { id: "tenants", title: "By tenant", content: <UsageByTenant source={source} /> },

@@ -15,12 +15,12 @@ const SOURCE: UsageSource = {
 export function PlatformUsagePage(): ReactNode {
   return (
     <Page
-      title="Tenants by load"
-      description="Which tenants have used the most, deleted ones too. Days and times are in UTC."
+      title="Usage by tenant"
+      description="Tenants ranked by usage, including deleted ones. Times are in UTC."
       isLive
     >
       <Tabs
-        label="Views of usage"
+        label="Usage views"
         tabs={[
           { id: "tenants", title: "By tenant", content: <UsageByTenant source={SOURCE} /> },
           { id: "time", title: "All tenants over time", content: <UsageOverTime source={SOURCE} /> },

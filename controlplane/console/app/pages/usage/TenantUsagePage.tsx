@@ -13,11 +13,7 @@ export function TenantUsagePage(): ReactNode {
     download: (api, options) => api.getTenantUsageCsv(id, options),
   };
   return (
-    <Page
-      title="Usage"
-      description="What this tenant has used. Days and times are in UTC, like those of invoices."
-      isLive
-    >
+    <Page title="Usage" description="This tenant's usage over time. Times are in UTC, as on invoices." isLive>
       <UsageOverTime source={source} />
     </Page>
   );

@@ -35,7 +35,7 @@ export function UsageByTenant({ source }: { source: UsageSource }): ReactNode {
   return (
     <div className="flex flex-col gap-4">
       <UsageToolbar source={source} sort={sort.name}>
-        <Select aria-label="Order" choices={SORT_CHOICES} value={sort.name} onChange={setSortName} />
+        <Select aria-label="Sort order" choices={SORT_CHOICES} value={sort.name} onChange={setSortName} />
       </UsageToolbar>
       <ListTable
         label="Usage by tenant"

@@ -39,8 +39,8 @@ export function UsageOverTime({ source }: { source: UsageSource }): ReactNode {
 
 export function NoUsage(): ReactNode {
   return (
-    <Empty icon={ChartColumn} title="Nothing was used in this period">
-      Choose a longer period. New usage shows about a minute after a device has connected.
+    <Empty icon={ChartColumn} title="No usage in this period">
+      Try a longer period. New usage appears about a minute after a device connects.
     </Empty>
   );
 }

@@ -30,8 +30,8 @@ export function UsageToolbar({ source, sort, children }: Props): ReactNode {
       <Select aria-label="Period" choices={PERIOD_CHOICES} value={period.name} onChange={setName} />
       {period.name === "days" && (
         <>
-          <DayInput label="First day" param="from" day={period.firstDay} />
-          <DayInput label="Last day" param="to" day={period.lastDay} />
+          <DayInput label="Start date" param="from" day={period.firstDay} />
+          <DayInput label="End date" param="to" day={period.lastDay} />
         </>
       )}
       {children}

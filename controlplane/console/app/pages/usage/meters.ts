@@ -22,7 +22,7 @@ export const METERS: readonly Meter[] = [
   { name: "bytes_out", title: "Bytes out", measure: BYTES },
   { name: "connections_peak", title: "Peak connections", measure: COUNT, isPeak: true },
   { name: "connection_seconds", title: "Connection minutes", measure: COUNT, divisor: 60 },
-  { name: "stored_bytes_peak", title: "Peak stored", measure: BYTES, isPeak: true },
+  { name: "stored_bytes_peak", title: "Peak storage", measure: BYTES, isPeak: true },
   { name: "messages_dropped", title: "Dropped messages", measure: COUNT },
 ];
 

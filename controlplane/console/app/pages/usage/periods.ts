@@ -14,7 +14,7 @@ export const PERIOD_CHOICES: readonly Choice<string>[] = [
   { value: "30d", label: "Last 30 days" },
   { value: "month", label: "This month" },
   { value: "last-month", label: "Last month" },
-  { value: "days", label: "Chosen days" },
+  { value: "days", label: "Custom range" },
 ];
 
 /** What the user has chosen. The first and the last day, such as `2027-01-31`, only count for `days`. */

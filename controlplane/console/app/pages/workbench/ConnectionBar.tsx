@@ -41,7 +41,7 @@ function Controls({ workbench, endpoints }: { workbench: Workbench; endpoints: r
         <Toolbar>
           {isClosed && mayUseTokens && (
             <Button icon={KeyRound} onClick={() => setLogin("")}>
-              Log in as a device
+              Use device credentials
             </Button>
           )}
           <Button
@@ -63,8 +63,8 @@ function Controls({ workbench, endpoints }: { workbench: Workbench; endpoints: r
   );
 }
 
-const OPENING = { start: "Connecting", renewal: "Renewing the token", loss: "Reconnecting" };
-const REOPENED = { renewal: "The token was renewed", loss: "It has reconnected" };
+const OPENING = { start: "Connecting", renewal: "Renewing token", loss: "Reconnecting" };
+const REOPENED = { renewal: "Token renewed", loss: "Reconnected" };
 
 function Summary({ state, mayUseTokens }: { state: ConnectionState; mayUseTokens: boolean }): ReactNode {
   if (state.kind === "closed") {
@@ -73,8 +73,8 @@ function Summary({ state, mayUseTokens }: { state: ConnectionState; mayUseTokens
         <Status tone="neutral">Not connected</Status>
         <p className="text-muted text-xs">
           {mayUseTokens
-            ? "You need no credential: the workbench gets a token of 15 minutes, and renews it by itself."
-            : "Your role cannot create tokens, so you connect with the login of a device."}
+            ? "No credential needed. The web client uses a temporary token that renews automatically."
+            : "Your role cannot create tokens. Connect with a device's credentials."}
         </p>
       </>
     );
@@ -93,7 +93,7 @@ function Summary({ state, mayUseTokens }: { state: ConnectionState; mayUseTokens
         </div>
       </div>
       <p className="text-muted text-xs wrap-anywhere">
-        It logs in{" "}
+        Authenticated{" "}
         {username === undefined ? (
           "with a token"
         ) : (
@@ -124,11 +124,11 @@ export function Trouble({ state }: { state: ConnectionState }): ReactNode {
   if (state.kind === "opening") return <Notice tone="warn">{text} Retrying automatically.</Notice>;
   const refusals = state.error instanceof MqttRefusal && !state.wasOpen && (
     <ButtonLink isSmall link={{ to: "/tenants/$tenant/refusals", params: { tenant: slug } }}>
-      See refused connections
+      View refused connections
     </ButtonLink>
   );
   return (
-    <Notice tone="bad" title={state.wasOpen ? "The connection has ended" : "Could not connect"} action={refusals}>
+    <Notice tone="bad" title={state.wasOpen ? "Connection closed" : "Could not connect"} action={refusals}>
       {text}
     </Notice>
   );

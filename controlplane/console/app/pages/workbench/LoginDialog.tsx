@@ -25,21 +25,14 @@ export function LoginDialog({ isOpen, onClose, onLogin }: Props): ReactNode {
   if (!isOpen) return null;
   const send = async (): Promise<void> => onLogin(deviceIdentity(username, password, clientId));
   return (
-    <Dialog title="Log in as a device" onClose={onClose}>
+    <Dialog title="Use device credentials" onClose={onClose}>
       <Form submit="Connect" isForBrowser changesNothing send={send} onDone={onClose}>
-        <p className="text-muted">
-          The workbench may then do exactly what the device's policy allows. The password stays in this page's memory.
-        </p>
-        <TextField label="MQTT user name" isMono {...bind("username")} />
+        <p className="text-muted">The web client gets the same permissions as the device. The password is not saved.</p>
+        <TextField label="MQTT username" isMono {...bind("username")} />
         <TextField label="Password" type="password" hint="A secret, a password or a token." {...bind("password")} />
-        <TextField
-          label="Client identifier"
-          isMono
-          hint="Change it only if the policy depends on it."
-          {...bind("clientId")}
-        />
+        <TextField label="Client ID" isMono hint="Change it only if the policy depends on it." {...bind("clientId")} />
         {clientId !== ownClientId && (
-          <Notice tone="warn" title="A device's client identifier takes its session over">
+          <Notice tone="warn" title="Using a device's client ID takes over its session">
             The device is disconnected, and its stored subscriptions and queued messages are discarded.
           </Notice>
         )}

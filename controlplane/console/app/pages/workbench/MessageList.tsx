@@ -62,7 +62,7 @@ export function MessageList({ entries, query, isCovered, empty, onOpen }: Props)
       <div
         ref={box}
         role="listbox"
-        aria-label="Messages, the newest first"
+        aria-label="Messages, newest first"
         aria-activedescendant={items.some(({ index }) => index === active) ? `${id}-${active}` : undefined}
         tabIndex={0}
         hidden={rows.length === 0}

@@ -51,7 +51,7 @@ export function MessagePanel({ entry, onCompose, onClose }: Props): ReactNode {
       <Toolbar>
         {payload.length <= EDITED_BYTES_MAX && (
           <Button icon={PencilLine} onClick={() => onCompose(message)}>
-            Edit and publish again
+            Edit and republish
           </Button>
         )}
         {!isSent && responseTopic !== undefined && (

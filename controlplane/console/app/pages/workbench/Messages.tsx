@@ -59,8 +59,8 @@ function LiveMessages({ workbench, ...list }: LiveProps): ReactNode {
   const { entries, received, sent, perSecond, clears } = useStore(workbench.traffic.snapshot);
   const empty =
     entries.length > 0 ? (
-      <Empty icon={SearchX} title="Nothing matches">
-        None of the kept messages has this in its topic or at the start of its payload.
+      <Empty icon={SearchX} title="No results">
+        No message has this text in its topic or at the start of its payload.
       </Empty>
     ) : (
       <Empty icon={Inbox} title="No messages yet">

@@ -25,9 +25,9 @@ const KINDS = [
 ] as const;
 
 const OUTCOMES: Record<Outcome, { tone: "info" | "good" | "warn"; text: string }> = {
-  sent: { tone: "info", text: "With QoS 0, the server does not say whether it has accepted it." },
-  accepted: { tone: "good", text: "The server has accepted it." },
-  "no subscribers": { tone: "warn", text: "The server has accepted it, but nobody subscribes to its topic." },
+  sent: { tone: "info", text: "QoS 0 messages are not acknowledged." },
+  accepted: { tone: "good", text: "The broker accepted it." },
+  "no subscribers": { tone: "warn", text: "The broker accepted it, but the topic has no subscribers." },
 };
 
 export function PublishSection({ workbench, initial }: { workbench: Workbench; initial: Partial<Message> }): ReactNode {
@@ -43,10 +43,10 @@ export function PublishSection({ workbench, initial }: { workbench: Workbench; i
   return (
     <Section
       title="Publish"
-      actions={<Segments label="What to publish" choices={KINDS} value={kind} onChange={setKind} />}
+      actions={<Segments label="Publish mode" choices={KINDS} value={kind} onChange={setKind} />}
     >
       <Form
-        submit={isRequest ? "Send the request" : "Publish"}
+        submit={isRequest ? "Send request" : "Publish"}
         variant={isOpen ? "primary" : "secondary"}
         isForBrowser
         changesNothing
@@ -57,7 +57,7 @@ export function PublishSection({ workbench, initial }: { workbench: Workbench; i
           <TextField
             label="Response topic"
             pointer="/response_topic"
-            hint="The workbench subscribes to it. The device's policy must let it publish there."
+            hint="The web client subscribes to this topic. The device's policy must allow publishing to it."
             isMono
             value={responseTopic}
             onChange={setResponseTopic}
@@ -85,7 +85,7 @@ function LastResult({ workbench }: { workbench: Workbench }): ReactNode {
     const { tone, text } = OUTCOMES[result.outcome];
     return (
       <Notice tone={tone}>
-        The message was sent at {formatTimeOfDay(result.at)}. {text}
+        Sent at {formatTimeOfDay(result.at)}. {text}
       </Notice>
     );
   }
@@ -95,11 +95,11 @@ function LastResult({ workbench }: { workbench: Workbench }): ReactNode {
         Stop waiting
       </Button>
     );
-    return <Notice action={stop}>The request is waiting for its response.</Notice>;
+    return <Notice action={stop}>Waiting for a response.</Notice>;
   }
   return (
     <section aria-label="Response" className="flex flex-col gap-3">
-      <Notice tone="good">The response came after {formatNumber(Math.ceil(result.afterMs))}&nbsp;ms.</Notice>
+      <Notice tone="good">Response received in {formatNumber(Math.ceil(result.afterMs))}&nbsp;ms.</Notice>
       <Payload bytes={result.response.payload} contentType={result.response.properties.contentType} />
     </section>
   );

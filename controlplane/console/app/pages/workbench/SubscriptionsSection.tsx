@@ -53,7 +53,7 @@ function SubscribeForm({ workbench }: { workbench: Workbench }): ReactNode {
         <QosSelect value={qos} onChange={setQos} />
         <Button type="submit" icon={Plus} aria-label="Subscribe" />
       </div>
-      <FieldNotes id={notes} error={fault} hint="+ stands for one level, and # for all that follow." />
+      <FieldNotes id={notes} error={fault} hint="+ matches one level, # matches all remaining levels." />
     </form>
   );
 }
@@ -89,8 +89,8 @@ function SubscriptionList({ workbench }: { workbench: Workbench }): ReactNode {
 function Answer(props: { subscription: Subscription; isOpen: boolean; count: number }): ReactNode {
   const { subscription, isOpen, count } = props;
   const { qos, answer } = subscription;
-  if (!isOpen) return <p className="text-muted text-xs">QoS {qos} · Waits for the connection</p>;
-  if (!answer) return <p className="text-muted text-xs">QoS {qos} · Waits for the server</p>;
+  if (!isOpen) return <p className="text-muted text-xs">QoS {qos} · Waiting for connection</p>;
+  if (!answer) return <p className="text-muted text-xs">QoS {qos} · Subscribing</p>;
   if ("refusal" in answer) {
     return (
       <p role="alert" className="text-bad text-xs">

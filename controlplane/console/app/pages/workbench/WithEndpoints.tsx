@@ -19,8 +19,8 @@ export function WithEndpoints({ children }: { children: (endpoints: readonly End
         endpoints.length > 0 ? (
           children(endpoints)
         ) : (
-          <Notice tone="warn" title="This page cannot reach the nodes">
-            A browser needs MQTT over WebSocket, with TLS if the console has it. The operator names such an address with{" "}
+          <Notice tone="warn" title="No WebSocket URL is available">
+            Browsers need MQTT over WebSocket, with TLS if the console uses HTTPS. Ask the operator to configure it with{" "}
             <Mono text="--device-url" />.
           </Notice>
         )

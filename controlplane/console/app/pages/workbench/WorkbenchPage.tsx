@@ -28,7 +28,7 @@ export function WorkbenchPage(): ReactNode {
   });
   return (
     <Page
-      title="Workbench"
+      title="Web client"
       description="An MQTT 5 client in your browser. It stays connected until you leave this page."
       isLive
     >

@@ -66,7 +66,7 @@ export function publish(client: MqttClient, { topic, payload, qos, retain, prope
       if ((packet.cmd === "puback" || packet.cmd === "pubrec") && packet.messageId === id) acknowledgement = packet;
     };
     // Nor is it called when the connection ends, since MQTT.js hopes for another one.
-    const giveUp = (): void => finish(new Error("The connection has ended before the server's acknowledgement."));
+    const giveUp = (): void => finish(new Error("The connection closed before the broker acknowledged."));
     const finish = (error?: Error): void => {
       client.off("packetreceive", watch).off("close", giveUp);
       const code = acknowledgement?.reasonCode ?? 0;

@@ -33,7 +33,9 @@ export class Subscriptions {
     const all = this.list.get();
     const index = all.findIndex(({ filter }) => filter === wish.filter);
     const isFull = index < 0 && all.length >= SUBSCRIPTIONS_MAX;
-    const fault = isFull ? `The workbench has at most ${SUBSCRIPTIONS_MAX} subscriptions.` : filterFault(wish.filter);
+    const fault = isFull
+      ? `The web client supports up to ${SUBSCRIPTIONS_MAX} subscriptions.`
+      : filterFault(wish.filter);
     if (fault) throw new InvalidField("/filter", fault);
     const added = unanswered(wish);
     this.list.set(index < 0 ? [...all, added] : all.with(index, added));

@@ -62,7 +62,7 @@ export class Workbench {
     this.result.set(undefined);
     const { responseTopic = "", correlationData = new TextEncoder().encode(randomHex()) } = message.properties;
     if (responseTopic === "" || responseTopic === message.topic) {
-      throw new InvalidField("/response_topic", "Enter a response topic other than the request's own topic.");
+      throw new InvalidField("/response_topic", "The response topic must differ from the request topic.");
     }
     await this.#subscribeToResponses(responseTopic);
     // The response can come before the acknowledgement.
@@ -98,7 +98,7 @@ export class Workbench {
 
   #client(): MqttClient {
     const { client } = this.connection;
-    if (!client) throw new Error("The workbench is not connected. Connect it first.");
+    if (!client) throw new Error("The web client is not connected.");
     return client;
   }
 

@@ -43,8 +43,8 @@ export function EventLog({ clientId }: { clientId?: string }): ReactNode {
   return (
     <div className="flex flex-col gap-3">
       <Toolbar>
-        {clientId === undefined && <SearchBox label="Client identifier is" value={searched} onChange={setSearched} />}
-        <Select aria-label="Type of event" choices={TYPES} value={type} onChange={setType} />
+        {clientId === undefined && <SearchBox label="Filter by client ID" value={searched} onChange={setSearched} />}
+        <Select aria-label="Event type" choices={TYPES} value={type} onChange={setType} />
         <div className="sm:ml-auto">
           <Segments label="View" choices={VIEWS} value={view} onChange={setView} />
         </div>
@@ -77,12 +77,12 @@ function StreamLine({ stream, onRetry }: { stream: StreamState; onRetry: () => v
       </Button>
     );
     return (
-      <Notice tone="warn" title="New events do not appear any more" action={retry}>
+      <Notice tone="warn" title="Live updates stopped" action={retry}>
         {stream.kind === "failed" && describeFailure(stream.error).detail}
       </Notice>
     );
   }
-  const words = { open: "Following new events", opening: "Connecting", off: "Paused" };
+  const words = { open: "Listening for events", opening: "Connecting", off: "Paused" };
   return (
     <p role="status" className="flex flex-wrap justify-between gap-x-4 text-xs">
       <Status tone={stream.kind === "open" ? "good" : "neutral"}>{words[stream.kind]}</Status>
@@ -107,14 +107,14 @@ function EventHistory({ filter }: { filter: EventFilter }): ReactNode {
 function NoEvents({ filter }: { filter: EventFilter }): ReactNode {
   if (filter.type === undefined && filter.clientId === undefined) {
     return (
-      <Empty icon={Activity} title="There are no events yet">
-        Connect a device, and it appears here at once.
+      <Empty icon={Activity} title="No events yet">
+        Events appear here when a device connects.
       </Empty>
     );
   }
   return (
-    <Empty icon={Activity} title="There are no such events yet">
-      The log begins when it is turned on, and has the last 30 days at most.
+    <Empty icon={Activity} title="No matching events">
+      Events are recorded once the log is turned on, and kept for up to 30 days.
     </Empty>
   );
 }

@@ -17,8 +17,7 @@ export function EventLogOff(): ReactNode {
   return (
     <Card>
       <Empty icon={History} title="The event log is off" action={<TurnOnEventLog variant="primary" />}>
-        The log records when each client connects and disconnects, and why. It begins with the next connection, and
-        keeps up to 30 days.
+        Record when and why clients connect and disconnect. The log covers new connections and keeps up to 30 days.
       </Empty>
     </Card>
   );
@@ -31,9 +30,9 @@ export function TurnOnEventLog(look: ButtonLook): ReactNode {
       {...look}
       needs="tenants:write"
       send={(api) => api.patchTenant(tenant.id, { settings: { event_log: "on" } }, APPLIED)}
-      done="The event log is on."
+      done="Event log turned on."
     >
-      Turn on the event log
+      Turn on event log
     </WriteButton>
   );
 }

@@ -37,7 +37,7 @@ export const EVENT_TABLE: TableProps<Event> = {
       from: "md",
       cell: (event) => <Status tone={sentenceOf(event).tone}>{titleOfType(event.type)}</Status>,
     },
-    { title: "What happened", wraps: true, cell: (event) => <Sentence event={event} /> },
+    { title: "Description", wraps: true, cell: (event) => <Sentence event={event} /> },
   ],
 };
 
@@ -59,8 +59,8 @@ export function EventPanel({ events }: { events: readonly Event[] }): ReactNode 
   if (!event) {
     return (
       <Panel title="Event" onClose={close}>
-        <Empty icon={SearchX} title="This event is not on this page any more">
-          Newer events have taken its place. Look for it in the history.
+        <Empty icon={SearchX} title="This event is no longer on this page">
+          Look for it in the history.
         </Empty>
       </Panel>
     );
@@ -76,11 +76,11 @@ export function EventPanel({ events }: { events: readonly Event[] }): ReactNode 
         </div>
         {event.subject !== undefined && (
           <ButtonLink link={{ to: "/tenants/$tenant/client", params: { tenant: slug }, search: { id: event.subject } }}>
-            Open the client
+            View client
           </ButtonLink>
         )}
       </div>
-      <Section title="As JSON" description="Webhooks and the API give events in this form.">
+      <Section title="As JSON" description="Webhooks and the API use this format.">
         <CodeBlock text={JSON.stringify(event, null, 2)} what="the event" />
       </Section>
     </Panel>

@@ -11,26 +11,26 @@ export const NEVER_EXPIRES = 0xffff_ffff;
 const DISCONNECT_CAUSES: ReadonlyMap<string, string> = new Map([
   ["disconnected", "the device closed the connection"],
   ["connection_lost", "the connection was lost"],
-  ["taken_over", "another connection took its identifier"],
-  ["keep_alive_timeout", "its keep alive ran out"],
+  ["taken_over", "another connection used its client ID"],
+  ["keep_alive_timeout", "its keep-alive timed out"],
   ["write_timeout", "it stopped reading"],
-  ["protocol_error", "it broke a rule of MQTT"],
+  ["protocol_error", "it violated the MQTT protocol"],
   ["limit_reached", "a limit was reached"],
   ["credential_revoked", "its credential was revoked"],
   ["token_expired", "its token expired"],
   ["policy_denied", "its policy no longer allowed it"],
   ["banned", "it was banned"],
-  ["ended_by_operator", "an administrator ended the connection"],
+  ["ended_by_operator", "an administrator disconnected it"],
   ["tenant_closed", "the tenant was suspended"],
-  ["server_shutdown", "its node shut down"],
-  ["server_failed", "its node failed"],
+  ["server_shutdown", "the broker node shut down"],
+  ["server_failed", "the broker node failed"],
 ]);
 
 const SESSION_ENDS: ReadonlyMap<string, string> = new Map([
   ["expired", "the session expired"],
-  ["clean_start", "the device asked for a new one"],
-  ["disconnected", "the device let it end with the connection"],
-  ["deleted", "an administrator ended it"],
+  ["clean_start", "the device requested a clean start"],
+  ["disconnected", "it was set to expire on disconnect"],
+  ["deleted", "an administrator deleted it"],
 ]);
 
 /** A later server may send codes that are not known here. */
@@ -62,12 +62,12 @@ const SENTENCES: Record<LoggedType, (data: EventData) => EventSentence> = {
     tone: "neutral",
     text:
       expiry_seconds === NEVER_EXPIRES
-        ? "began a session that never expires."
-        : `began a session that is kept for ${formatDuration(expiry_seconds)} while it is offline.`,
+        ? "started a session that never expires."
+        : `started a session that is kept for ${formatDuration(expiry_seconds)} while offline.`,
   }),
   "tessera.session.ended.v1": ({ reason = "" }) => ({
     tone: "neutral",
-    text: `has no stored session any more: ${wordsFor(reason, SESSION_ENDS)}.`,
+    text: `no longer has a persistent session: ${wordsFor(reason, SESSION_ENDS)}.`,
   }),
   "tessera.limit.usage.v1": ({ limit = "", percent = 0, usage = 0, value = 0 }) => ({
     tone: percent >= 100 ? "bad" : "warn",
@@ -83,7 +83,7 @@ export function sentenceOf({ type, data, subject }: Pick<Event, "type" | "data" 
   if (isLoggedType(type)) return SENTENCES[type](data);
   if (type === "tessera.events.dropped.v1") {
     const events = data.count === undefined ? "Some events" : formatCount(data.count, "event");
-    return { tone: "warn", text: `${events} left the log before this page could read them.` };
+    return { tone: "warn", text: `${events} expired before this page could load them.` };
   }
   return { tone: "neutral", text: `${subject === undefined ? "There was" : "had"} an event of the type ${type}.` };
 }

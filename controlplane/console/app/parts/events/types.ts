@@ -15,31 +15,39 @@ interface TypeInfo<T extends EventType> {
 
 /** The compiler refuses this table if it lacks a type of the API, or is wrong about the log. */
 export const EVENT_TYPES: { readonly [T in EventType]: TypeInfo<T> } = {
-  "tessera.client.connected.v1": { title: "Client connected", hint: "A device has logged in.", isLogged: true },
+  "tessera.client.connected.v1": { title: "Client connected", hint: "A client connected.", isLogged: true },
   "tessera.client.disconnected.v1": {
     title: "Client disconnected",
-    hint: "A connection has ended, with its cause.",
+    hint: "A connection closed. Includes the cause.",
     isLogged: true,
   },
-  "tessera.session.begun.v1": { title: "Session begun", hint: "A stored session has begun.", isLogged: true },
-  "tessera.session.ended.v1": { title: "Session ended", hint: "A stored session has ended.", isLogged: true },
+  "tessera.session.begun.v1": { title: "Session started", hint: "A persistent session started.", isLogged: true },
+  "tessera.session.ended.v1": { title: "Session ended", hint: "A persistent session ended.", isLogged: true },
   "tessera.connection.refused.v1": {
     title: "Connection refused",
-    hint: "A device could not log in, and why.",
+    hint: "A connection attempt failed. Includes the cause.",
     isLogged: false,
   },
-  "tessera.subscription.refused.v1": { title: "Subscription refused", hint: "At most one a second.", isLogged: false },
-  "tessera.publish.refused.v1": { title: "Publish refused", hint: "At most one a second.", isLogged: false },
-  "tessera.limit.reached.v1": { title: "Limit reached", hint: "A limit has refused something.", isLogged: false },
+  "tessera.subscription.refused.v1": {
+    title: "Subscription refused",
+    hint: "At most one per second.",
+    isLogged: false,
+  },
+  "tessera.publish.refused.v1": { title: "Publish refused", hint: "At most one per second.", isLogged: false },
+  "tessera.limit.reached.v1": { title: "Limit reached", hint: "An action was refused by a limit.", isLogged: false },
   "tessera.limit.usage.v1": { title: "Limit usage", hint: "At 80, 95 and 100% of a limit.", isLogged: true },
-  "tessera.spend.reached.v1": { title: "Spend reached", hint: "At 50, 80 and 100% of a spend limit.", isLogged: true },
-  "tessera.messages.received.v1": { title: "Messages received", hint: "A count for ten seconds.", isLogged: false },
-  "tessera.messages.delivered.v1": { title: "Messages delivered", hint: "A count for ten seconds.", isLogged: false },
-  "tessera.messages.retained.v1": { title: "Messages retained", hint: "A count for ten seconds.", isLogged: false },
-  "tessera.messages.dropped.v1": { title: "Messages dropped", hint: "A count for ten seconds.", isLogged: false },
+  "tessera.spend.reached.v1": {
+    title: "Spend threshold reached",
+    hint: "At 50, 80 and 100% of a spend limit.",
+    isLogged: true,
+  },
+  "tessera.messages.received.v1": { title: "Messages received", hint: "Counted over 10 seconds.", isLogged: false },
+  "tessera.messages.delivered.v1": { title: "Messages delivered", hint: "Counted over 10 seconds.", isLogged: false },
+  "tessera.messages.retained.v1": { title: "Messages retained", hint: "Counted over 10 seconds.", isLogged: false },
+  "tessera.messages.dropped.v1": { title: "Messages dropped", hint: "Counted over 10 seconds.", isLogged: false },
   "tessera.events.dropped.v1": {
     title: "Events dropped",
-    hint: "Events were lost. This one always comes.",
+    hint: "Events were lost. Always sent.",
     isLogged: false,
   },
 };

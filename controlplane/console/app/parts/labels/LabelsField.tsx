@@ -26,7 +26,7 @@ export function LabelsField({ value: rows, onChange, hint }: Props<LabelRow[]> &
         />
       ))}
       <Button isSmall icon={Plus} className="w-fit" disabled={rows.length >= LABELS_MAX} onClick={add}>
-        Add a label
+        Add label
       </Button>
     </FieldGroup>
   );

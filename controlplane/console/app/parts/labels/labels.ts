@@ -20,7 +20,7 @@ export function labelPointer(name: string): string {
 export function labelsOf(rows: readonly LabelRow[]): Labels {
   const labels = new Map<string, string>();
   for (const { name, value } of rows) {
-    if (labels.has(name)) throw new InvalidField(labelPointer(name), "Two labels have this name.");
+    if (labels.has(name)) throw new InvalidField(labelPointer(name), "Label names must be unique.");
     if (name !== "" || value !== "") labels.set(name, value);
   }
   return Object.fromEntries(labels);

@@ -42,7 +42,7 @@ export function useRegistry(): Read<Registry> {
 /** The SDK has no method for the document, which needs no key. */
 async function fetchDocument(signal: AbortSignal): Promise<OpenApiDocument> {
   const response = await fetch("/openapi.json", { signal });
-  if (!response.ok) throw new Error(`the request for the API's description got the status ${response.status}`);
+  if (!response.ok) throw new Error(`could not load the API description (status ${response.status})`);
   return response.json();
 }
 

@@ -34,7 +34,7 @@ export function BytesField({ label, rows, value, onChange, pointer }: Props): Re
         isMono
         required={false}
         placeholder={value.format === "hex" ? "01 ff" : undefined}
-        hint={isBrokenJson && "This is not valid JSON. It is sent as it is."}
+        hint={isBrokenJson && "Not valid JSON. It will be sent as is."}
         value={value.text}
         onChange={(text) => onChange({ ...value, text })}
       />

@@ -51,7 +51,7 @@ export function PropertyFields({ draft, bind, omitsResponseTopic = false }: Prop
           )}
           <BytesField label="Correlation data" rows={1} {...bind("correlation_data")} />
           <UserPropertiesField {...bind("user_properties")} />
-          <Checkbox label="Mark the payload as UTF-8" {...bind("payload_is_utf8")} />
+          <Checkbox label="Mark payload as UTF-8" {...bind("payload_is_utf8")} />
         </>
       )}
     </div>
@@ -91,7 +91,7 @@ function UserPropertiesField({ value, onChange, pointer }: Binding<readonly User
         disabled={value.length >= USER_PROPERTIES_MAX}
         onClick={() => onChange([...value, { name: "", value: "" }])}
       >
-        Add a user property
+        Add user property
       </Button>
     </FieldGroup>
   );

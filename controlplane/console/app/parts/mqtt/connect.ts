@@ -30,7 +30,7 @@ export async function connectMqtt(
   { prepare, ...options }: ConnectOptions = {},
 ): Promise<MqttClient> {
   const usable = webSocketEndpoints(endpoints);
-  if (usable.length === 0) throw new Error("This installation has no WebSocket address that this page can use.");
+  if (usable.length === 0) throw new Error("No usable WebSocket URL is configured.");
   const { default: mqtt } = await import("mqtt");
   for (const endpoint of usable) {
     const client = mqtt.connect({

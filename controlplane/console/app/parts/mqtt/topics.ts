@@ -12,7 +12,7 @@ export function hasWildcard(text: string): boolean {
 /** Why no message can have this topic, or `undefined` if one can. */
 export function topicFault(topic: string): string | undefined {
   if (topic === "") return "Enter a topic.";
-  return hasWildcard(topic) ? "A topic cannot have the wildcards + and #. They are only for filters." : undefined;
+  return hasWildcard(topic) ? "Wildcards (+ and #) are allowed only in topic filters." : undefined;
 }
 
 /** Why this is no topic filter, or `undefined` if it is one. */
@@ -21,7 +21,7 @@ export function filterFault(filter: string): string | undefined {
   const isValid = filter
     .split("/")
     .every((level, index, all) => !hasWildcard(level) || level === "+" || (level === "#" && index === all.length - 1));
-  return isValid ? undefined : "A + must be a whole level, and a # the whole last level.";
+  return isValid ? undefined : "+ and # must each fill a whole level, and # must come last.";
 }
 
 /** The levels that a subscription compares with those of a topic. */

@@ -53,7 +53,7 @@ export function Payload({ bytes, size = bytes.length, contentType, action }: Pro
       </CodeBlock>
       {view.bytes < size && (
         <p className="text-muted text-xs">
-          This is the first {formatBytes(view.bytes)} of {formatBytes(size)}.
+          Showing the first {formatBytes(view.bytes)} of {formatBytes(size)}.
         </p>
       )}
     </div>

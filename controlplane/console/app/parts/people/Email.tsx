@@ -6,9 +6,7 @@ export function Email({ of }: { of: { email: string; email_verified: boolean } }
     <>
       {of.email}
       <p className="text-muted text-xs">
-        {of.email_verified
-          ? "It is verified by email."
-          : "It is not verified by email, so somebody else may have entered it."}
+        {of.email_verified ? "Email verified." : "Email not verified. It may belong to someone else."}
       </p>
     </>
   );

@@ -21,7 +21,7 @@ export function Invitations({ list, needs, withdraw }: Props): ReactNode {
   const columns: readonly Column<Invitation>[] = [
     { title: "Email", cell: ({ email }) => email },
     { title: "Role", width: "w-48", from: "sm", cell: ({ role }) => titleOfRole(role) },
-    { title: "Link", width: "w-40", from: "lg", cell: ({ mailed }) => (mailed ? "Mailed" : "Shown to the inviter") },
+    { title: "Link", width: "w-40", from: "lg", cell: ({ mailed }) => (mailed ? "Emailed" : "Shared manually") },
     { title: "Expires", width: "w-32", from: "md", cell: ({ expires_at }) => <Time at={expires_at} /> },
     {
       title: "Actions",
@@ -29,15 +29,15 @@ export function Invitations({ list, needs, withdraw }: Props): ReactNode {
       isActions: true,
       cell: ({ id, email }) => (
         <ConfirmButton
-          label="Withdraw"
-          title="Withdraw this invitation?"
+          label="Revoke"
+          title="Revoke this invitation?"
           variant="quiet"
           isSmall
           needs={needs}
           send={(api) => withdraw(api, id)}
-          done="The invitation is withdrawn."
+          done="Invitation revoked."
         >
-          <p className="wrap-anywhere">The link for {email} stops working. You can invite the address again.</p>
+          <p className="wrap-anywhere">The link for {email} will stop working. You can send a new invitation later.</p>
         </ConfirmButton>
       ),
     },
@@ -49,8 +49,8 @@ export function Invitations({ list, needs, withdraw }: Props): ReactNode {
       columns={columns}
       rowKey={({ id }) => id}
       empty={
-        <Empty icon={Mail} title="No invitation is open">
-          An invitation is listed here until it is accepted. It lasts seven days.
+        <Empty icon={Mail} title="No pending invitations">
+          Invitations appear here until accepted, and expire after 7 days.
         </Empty>
       }
     />

@@ -28,7 +28,7 @@ export function InvitePanel<R extends string>(props: Props<R>): ReactNode {
     if (data.link) {
       setInvitation(data);
     } else {
-      showToast("good", `The invitation is sent to ${data.email}.`);
+      showToast("good", `Invitation sent to ${data.email}.`);
       onClose();
     }
   };
@@ -37,7 +37,7 @@ export function InvitePanel<R extends string>(props: Props<R>): ReactNode {
       {invitation?.link ? (
         <>
           <p className="wrap-anywhere">
-            No email was sent. Give this link to {invitation.email}. It works once, for whoever has it, until{" "}
+            No email was sent. Share this link with {invitation.email}. Anyone with the link can use it once, until{" "}
             {formatDate(invitation.expires_at)}.
           </p>
           <SecretOnce secret={invitation.link.url} what="the link" />
@@ -50,11 +50,11 @@ export function InvitePanel<R extends string>(props: Props<R>): ReactNode {
           <TextField
             label="Email"
             type="email"
-            hint="The person gets a link that lasts seven days. It replaces an earlier invitation of this address."
+            hint="The invitation expires in 7 days and replaces any earlier one for this email."
             {...bind("email")}
           />
           <RadioField label="Role" choices={roles} {...bind("role")} />
-          {mayShowLink && <Checkbox label="Show me the link instead of mailing it" {...bind("show_link")} />}
+          {mayShowLink && <Checkbox label="Show link instead of sending email" {...bind("show_link")} />}
         </Form>
       )}
     </Panel>

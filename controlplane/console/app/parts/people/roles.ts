@@ -2,21 +2,21 @@ import type { MemberRole, PlatformRole } from "tessera-sdk";
 import type { Choice } from "../../ui/fields";
 
 export const MEMBER_ROLES: readonly Choice<MemberRole>[] = [
-  { value: "viewer", label: "Viewer", hint: "Sees tenants, clients and usage, but no messages. Changes nothing." },
+  { value: "viewer", label: "Viewer", hint: "Read-only access to tenants, clients and usage. Cannot read messages." },
   {
     value: "developer",
     label: "Developer",
-    hint: "Also changes everything within tenants, reads and sends messages, and reads the audit log.",
+    hint: "Can also configure tenants, read and publish messages, and view the audit log.",
   },
   {
     value: "admin",
     label: "Administrator",
-    hint: "Also creates and deletes tenants, manages members and the organization's API keys, and sees invoices.",
+    hint: "Can also create and delete tenants, manage members and organization API keys, and view invoices.",
   },
   {
     value: "owner",
     label: "Owner",
-    hint: "Also changes plans, sets spend limits, appoints owners, and changes or deletes the organization.",
+    hint: "Can also change plans, set spend limits, add owners, and edit or delete the organization.",
   },
 ];
 
@@ -24,12 +24,12 @@ export const PLATFORM_ROLES: readonly Choice<PlatformRole>[] = [
   {
     value: "platform-viewer",
     label: "Platform viewer",
-    hint: "Sees all customers and the cluster, but no messages. Changes nothing.",
+    hint: "Read-only access to all customers and the cluster. Cannot read messages.",
   },
   {
     value: "platform-admin",
     label: "Platform administrator",
-    hint: "May do everything, in every organization and with the cluster.",
+    hint: "Full access to all organizations and the cluster.",
   },
 ];
 

@@ -14,7 +14,7 @@ const POLICIES_MAX = 256;
 
 const SOURCES = [
   { value: "shared", label: "Shared policy" },
-  { value: "own", label: "Own statements" },
+  { value: "own", label: "Custom permissions" },
   { value: "none", label: "No policy" },
 ] as const;
 
@@ -26,12 +26,12 @@ interface Props<V> {
 /** Chooses what the devices of a login may do. */
 export function PolicyField({ value, onChange }: Props<PolicyChoice>): ReactNode {
   const hint =
-    value.source === "none" && "Without a policy, a device may publish and subscribe to all of the tenant's topics.";
+    value.source === "none" && "Without a policy, a device can publish and subscribe to every topic in this tenant.";
   return (
     <div className="flex flex-col gap-3">
-      <FieldGroup label="What devices may do" hint={hint}>
+      <FieldGroup label="Permissions" hint={hint}>
         <Segments
-          label="Source of the policy"
+          label="Policy type"
           choices={SOURCES}
           value={value.source}
           onChange={(source) => onChange({ ...value, source })}
@@ -65,7 +65,7 @@ function SharedPolicyField({ value, onChange }: Props<string>): ReactNode {
             <SelectField
               label="Policy"
               pointer="/policy_name"
-              hint={policies.length === 0 && "This tenant has no shared policy yet. Create one on the page Policies."}
+              hint={policies.length === 0 && "No shared policies yet. Create one on the Policies page."}
               required
               choices={[
                 { value: "", label: "Choose a policy" },

@@ -10,7 +10,7 @@ import { StatementList } from "./StatementList";
 /** The policy of a login in a few words, for a row. */
 export function PolicyName({ of: { policy, policy_name } }: { of: HasPolicy }): ReactNode {
   if (policy_name) return <Mono text={policy_name} />;
-  return policy ? "Own statements" : <None>No policy</None>;
+  return policy ? "Custom" : <None>No policy</None>;
 }
 
 /** The policy of a login with its statements, for a panel. */
@@ -18,16 +18,16 @@ export function PolicySection({ of: { policy, policy_name } }: { of: HasPolicy }
   const { slug: tenant } = useTenant();
   const shared = policy_name && (
     <>
-      These are the statements of the shared policy{" "}
+      From the shared policy{" "}
       <Link to="/tenants/$tenant/policies" params={{ tenant }} search={{ policy: policy_name }} className="link">
         <Mono text={policy_name} wraps />
       </Link>
       .
     </>
   );
-  const none = "There is no policy, so a device may publish and subscribe to all of the tenant's topics.";
+  const none = "No policy. Devices can publish and subscribe to every topic in this tenant.";
   return (
-    <Section title="What devices may do" description={policy ? shared : none}>
+    <Section title="Permissions" description={policy ? shared : none}>
       {policy && <StatementList statements={policy.statements} />}
     </Section>
   );

@@ -57,7 +57,7 @@ export function StatementCard({ number, pointer, value, onChange, onRemove }: Pr
       </fieldset>
       {!isAboutConnect(value) && (
         <label className="flex flex-col gap-1">
-          <span className="text-muted text-xs">Topic filters, one on each line</span>
+          <span className="text-muted text-xs">Topic filters, one per line</span>
           <textarea
             required
             autoCapitalize="off"

@@ -6,7 +6,7 @@ import { ACTION_TITLES } from "./statements";
 
 export function StatementList({ statements }: { statements: readonly PolicyStatement[] }): ReactNode {
   if (statements.length === 0) {
-    return <p className="text-muted">There are no statements, so a device may connect and do nothing else.</p>;
+    return <p className="text-muted">No statements. Devices can connect, but cannot publish or subscribe.</p>;
   }
   // Equal statements would have equal keys, and say nothing more than one.
   const distinct = new Map(statements.map((statement) => [JSON.stringify(statement), statement]));

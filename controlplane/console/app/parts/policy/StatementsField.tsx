@@ -51,7 +51,7 @@ export function StatementsField({ value, onChange, pointer }: Binding<Statements
       <div className="flex items-center gap-3">
         <span className="grow font-medium">Statements</span>
         {json !== undefined && <Size bytes={new TextEncoder().encode(json).length} />}
-        <Segments label="View of the statements" choices={VIEWS} value={value.view} onChange={switchView} />
+        <Segments label="Editor mode" choices={VIEWS} value={value.view} onChange={switchView} />
       </div>
       {value.view === "form" ? (
         <Cards
@@ -116,10 +116,10 @@ function Cards({ value, onChange, pointer }: Binding<readonly StatementDraft[]>)
         />
       ))}
       {value.length === 0 && (
-        <p className="text-muted">Without statements, a device may connect and do nothing else.</p>
+        <p className="text-muted">Without statements, devices can connect, but cannot publish or subscribe.</p>
       )}
       <Button isSmall icon={Plus} className="w-fit" disabled={value.length >= STATEMENTS_MAX} onClick={add}>
-        Add a statement
+        Add statement
       </Button>
     </>
   );

@@ -18,7 +18,7 @@ export const ACTIONS: readonly PolicyAction[] = [
 export const ACTION_TITLES: Readonly<Record<PolicyAction, string>> = {
   publish: "Publish",
   publish_retained: "Publish retained",
-  will: "Set a will",
+  will: "Set will",
   subscribe: "Subscribe",
   subscribe_shared: "Subscribe shared",
   connect: "Connect",
@@ -67,7 +67,10 @@ export function inOtherView(draft: StatementsDraft, pointer: string): Statements
   if (draft.view === "form") return { view: "json", text: JSON.stringify(statements, null, 2) };
   const unfit = statements.findIndex((statement) => !fitsForm(statement));
   if (unfit < 0) return draftOf(statements);
-  throw new InvalidField(pointer, `The form cannot show statement ${unfit + 1} as it is. Correct it, or stay in JSON.`);
+  throw new InvalidField(
+    pointer,
+    `Statement ${unfit + 1} cannot be shown in the form. Fix it, or keep editing as JSON.`,
+  );
 }
 
 /** Gives `undefined` while the JSON is broken. */

@@ -20,27 +20,27 @@ export function needsNewSecret({ cause, username }: ConnectAttempt): boolean {
 export function mendOf(attempt: ConnectAttempt): Mend | undefined {
   const { cause, username, client_id } = attempt;
   const credential = { to: "/tenants/$tenant/credentials", needs: "credentials:write" } as const;
-  if (needsNewSecret(attempt)) return { ...credential, label: "Replace the secret", search: { credential: username } };
+  if (needsNewSecret(attempt)) return { ...credential, label: "Replace secret", search: { credential: username } };
   switch (cause) {
     case "unknown_user":
-      return username ? { ...credential, label: "Create the credential", search: { new: "", username } } : undefined;
+      return username ? { ...credential, label: "Create credential", search: { new: "", username } } : undefined;
     case "token_refused":
     case "no_issuer_keys":
-      return { label: "Check the token issuers", to: "/tenants/$tenant/token-issuers" };
+      return { label: "Check token issuers", to: "/tenants/$tenant/token-issuers" };
     case "certificate_refused":
-      return { label: "Check the authorities", to: "/tenants/$tenant/authorities" };
+      return { label: "Check certificate authorities", to: "/tenants/$tenant/authorities" };
     case "webhook_refused":
     case "webhook_failed":
-      return { label: "Check the login webhooks", to: "/tenants/$tenant/login-webhooks" };
+      return { label: "Check login webhooks", to: "/tenants/$tenant/login-webhooks" };
     case "connect_denied":
     case "not_allowed":
-      return { label: "Check the policies", to: "/tenants/$tenant/policies" };
+      return { label: "Check policies", to: "/tenants/$tenant/policies" };
     case "banned":
-      return { label: "Show the bans", to: "/tenants/$tenant/bans" };
+      return { label: "View bans", to: "/tenants/$tenant/bans" };
     case "limit_reached":
-      return { label: "Show the limits", to: "/tenants/$tenant/limits" };
+      return { label: "View limits", to: "/tenants/$tenant/limits" };
     case "client_identifier_taken":
-      return { label: "Show who has the identifier", to: "/tenants/$tenant/client", search: { id: client_id } };
+      return { label: "View existing client", to: "/tenants/$tenant/client", search: { id: client_id } };
     default:
       return undefined;
   }

@@ -42,7 +42,7 @@ function Begin({ onDone }: { onDone: (setup: SecondFactorSetup) => void }): Reac
       {password !== undefined && (
         <TextField
           label="Current password"
-          hint="Enter it to confirm that it is you."
+          hint="Required to confirm your identity."
           type="password"
           autoComplete="current-password"
           autoFocus

@@ -31,7 +31,7 @@ export function NewTenantPanel({ allowedPlans, ...props }: Props): ReactNode {
         {(all) => {
           const plans = all.filter(({ slug }) => allowedPlans?.includes(slug) ?? true);
           if (plans.length > 0) return <TenantForm {...props} plans={plans} />;
-          return <Notice tone="warn">This organization may not choose any plan. Ask the operator to allow one.</Notice>;
+          return <Notice tone="warn">No plans are available to this organization. Contact support.</Notice>;
         }}
       </Loaded>
     </Panel>
@@ -52,7 +52,7 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
       submit="Create tenant"
       needs="tenants:create"
       send={(api) => withFreeSlug(api.createTenant(body, APPLIED))}
-      done="The tenant is created."
+      done="Tenant created."
       onDone={({ data }) => navigate({ to: "/tenants/$tenant/start", params: { tenant: data.slug }, replace: true })}
       onCancel={onClose}
     >
@@ -62,13 +62,13 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
         <OrganizationField
           label="Organization"
           isOptional
-          hint="The short name of the customer that owns it. Without one, only the platform manages the tenant."
+          hint="The owning organization's short name. Leave empty for a tenant managed only by staff."
           {...bind("organization")}
         />
       )}
       {organization === undefined && (
         <Checkbox
-          label="Spread it over all nodes"
+          label="Spread across all nodes"
           hint="For a tenant that is too large for three nodes. Its stored messages cost more. This cannot be changed later."
           {...bind("spread")}
         />

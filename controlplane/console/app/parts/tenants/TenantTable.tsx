@@ -45,7 +45,7 @@ export function TenantTable({ list, isFiltered, showsOwner = false, emptyAction 
       rowKey={({ id }) => id}
       rowLink={({ slug }) => ({ to: "/tenants/$tenant", params: { tenant: slug } })}
       empty={
-        <Empty icon={Boxes} title="There are no tenants yet" action={emptyAction}>
+        <Empty icon={Boxes} title="No tenants yet" action={emptyAction}>
           Devices connect to a tenant. Create one for each product or stage, such as testing and production.
         </Empty>
       }

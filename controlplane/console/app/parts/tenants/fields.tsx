@@ -9,7 +9,7 @@ export function TenantNameField(binding: Binding<string> & { autoFocus?: boolean
   return (
     <TextField
       label="Name"
-      hint={`The user names of its devices begin with it, so it cannot be changed. ${SLUG_RULE}`}
+      hint={`Prefixes your devices' usernames and cannot be changed. ${SLUG_RULE}`}
       placeholder="acme-production"
       maxLength={63}
       isMono

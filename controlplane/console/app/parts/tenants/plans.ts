@@ -8,7 +8,7 @@ export function sizeOfPlan({ limits }: Plan): string {
     const limit = limits.find(({ name }) => name === quota)?.limit;
     return limit == null ? "any number of" : formatNumber(limit);
   };
-  return `For ${amount("connections")} connections and ${amount("publishes_per_second")} messages a second.`;
+  return `For ${amount("connections")} connections and ${amount("publishes_per_second")} messages per second.`;
 }
 
 const METERED = [

@@ -1,7 +1,7 @@
 import { ApiError } from "tessera-sdk";
 import { InvalidField } from "../../api/failure";
 
-export const SLUG_RULE = "Use lower-case letters, digits and hyphens.";
+export const SLUG_RULE = "Use lowercase letters, digits and hyphens.";
 
 /** Moves the refusal of a slug that is taken to the field `/slug`. */
 export async function withFreeSlug<T>(request: Promise<T>): Promise<T> {

@@ -46,8 +46,8 @@ export function AuthorityEditor(props: EditorProps<CertificateAuthority>): React
       put={(api, tenant, name, options) => api.putCertificateAuthority(tenant, name, request(), options)}
     >
       <FileTextArea
-        label="Certificate of the authority"
-        hint="In PEM form. A private key in the same text is not sent."
+        label="CA certificate"
+        hint="PEM format. Any private key in the text is removed before upload."
         placeholder="-----BEGIN CERTIFICATE-----"
         {...bind("certificate")}
       />
@@ -60,8 +60,8 @@ export function AuthorityEditor(props: EditorProps<CertificateAuthority>): React
         />
       )}
       <SelectField
-        label="User name from"
-        hint="This part of a device's certificate is its user name."
+        label="Username from"
+        hint="The certificate field to use as the device's username."
         choices={USERNAME_SOURCES}
         {...bind("username_from")}
       />
@@ -75,16 +75,17 @@ function ProofSteps(): ReactNode {
   // Despite its name, this request changes nothing: the code is derived from the tenant and the time.
   const read = useRead(["createVerificationCode", id], (api, signal) => api.createVerificationCode(id, { signal }));
   return (
-    <FieldGroup label="Prove that the authority is yours">
+    <FieldGroup label="Verify ownership">
       <Loaded read={read} skeleton={<Skeleton className="h-56" />}>
         {({ data: { code, expires_at } }) => (
           <>
             <p className="text-muted">
-              Let it issue a certificate with this code as the common name. The code ends <Time at={expires_at} />.
+              Use your CA to issue a certificate with this code as its common name. The code expires{" "}
+              <Time at={expires_at} />.
             </p>
             <Copyable text={code} wraps />
             <p className="text-muted">
-              <Prose text="This command does that. It needs OpenSSL 3, `ca.pem` and `ca.key`." />
+              <Prose text="You can use this command. It requires OpenSSL 3, `ca.pem` and `ca.key`." />
             </p>
             <CodeBlock text={proofCommand(code)} what="the command" />
           </>

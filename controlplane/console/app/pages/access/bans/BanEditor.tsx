@@ -10,11 +10,11 @@ import { type BanDraft, draftOf, requestOf } from "./draft";
 
 const ENDS: readonly Choice<BanDraft["end"]>[] = [
   { value: "never", label: "Never" },
-  { value: "hour", label: "In an hour" },
-  { value: "day", label: "In a day" },
-  { value: "week", label: "In a week" },
+  { value: "hour", label: "In 1 hour" },
+  { value: "day", label: "In 1 day" },
+  { value: "week", label: "In 7 days" },
   { value: "month", label: "In 30 days" },
-  { value: "time", label: "At a chosen time" },
+  { value: "time", label: "Custom" },
 ];
 
 const LIST = { isOptional: true, isMono: true, rows: 2 };
@@ -29,24 +29,24 @@ export function BanEditor(props: EditorProps<Ban>): ReactNode {
       proposedName={clientId && proposeName("client", clientId)}
       put={(api, tenant, name, options) => api.putBan(tenant, name, requestOf(draft, initial, Date.now()), options)}
     >
-      <p className="text-muted">A client is banned if it matches any one of these values. Put each on its own line.</p>
+      <p className="text-muted">Clients that match any of these values are banned. Enter one per line.</p>
       <TextArea
-        label="Client identifiers"
-        hint="A device can choose another identifier, so its user name is the safer choice."
+        label="Client IDs"
+        hint="A device can change its client ID, so banning its username is more reliable."
         {...LIST}
         {...bind("client_ids")}
       />
-      <TextArea label="User names" hint="Leave out the tenant and the dot." {...LIST} {...bind("usernames")} />
+      <TextArea label="Usernames" hint="Without the tenant prefix." {...LIST} {...bind("usernames")} />
       <TextArea
-        label="Addresses"
-        hint="IP addresses, or networks such as 192.0.2.0/24."
+        label="IP addresses"
+        hint="IP addresses or CIDR ranges, such as 192.0.2.0/24."
         {...LIST}
         {...bind("addresses")}
       />
-      <TextField label="Reason" hint="Devices never see it." isOptional {...bind("reason")} />
-      <SelectField label="End" choices={ENDS} {...bind("end")} />
+      <TextField label="Reason" hint="Not shown to devices." isOptional {...bind("reason")} />
+      <SelectField label="Expires" choices={ENDS} {...bind("end")} />
       {draft.end === "time" && (
-        <TextField label="Time of the end" hint="In your time zone." type="datetime-local" {...bind("expires_at")} />
+        <TextField label="Expiration date" hint="In your time zone." type="datetime-local" {...bind("expires_at")} />
       )}
     </ObjectForm>
   );

@@ -42,7 +42,7 @@ export function requestOf(draft: BanDraft, initial: BanPut, now: number): Whole<
     draft[member] === shown[member] ? (initial[member] ?? []) : draft[member].split("\n").filter((line) => line !== "");
   const lists = { client_ids: names("client_ids"), usernames: names("usernames"), addresses: linesOf(draft.addresses) };
   if (Object.values(lists).every((list) => list.length === 0)) {
-    throw new InvalidField("/client_ids", "Enter at least one client identifier, user name or address.");
+    throw new InvalidField("/client_ids", "Enter at least one client ID, username or IP address.");
   }
   const keepsEnd = draft.end === shown.end && draft.expires_at === shown.expires_at;
   return { ...lists, reason: draft.reason, expires_at: keepsEnd ? initial.expires_at : endOf(draft, now) };

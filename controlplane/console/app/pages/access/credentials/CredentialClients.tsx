@@ -14,9 +14,9 @@ import { Time } from "../../../ui/Time";
 export const CLIENTS_CURSOR = "clients_cursor";
 
 const COLUMNS: readonly Column<Client>[] = [
-  { title: "Client identifier", cell: ({ client_id }) => <Mono text={client_id} /> },
+  { title: "Client ID", cell: ({ client_id }) => <Mono text={client_id} /> },
   {
-    title: "State",
+    title: "Status",
     cell: ({ online }) => <Status tone={online ? "good" : "neutral"}>{online ? "Online" : "Offline"}</Status>,
     width: "w-24",
   },
@@ -43,7 +43,7 @@ export function CredentialClients({ username }: { username: string }): ReactNode
           params: { tenant: slug },
           search: { id: client_id },
         })}
-        empty={<p className="px-4 py-3 text-muted">No client is connected with it, and none has a stored session.</p>}
+        empty={<p className="px-4 py-3 text-muted">No connected clients or persistent sessions use this credential.</p>}
       />
     </Section>
   );

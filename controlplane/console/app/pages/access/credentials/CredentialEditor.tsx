@@ -44,7 +44,7 @@ export function CredentialEditor({ former, onEnd }: { former: Versioned<Credenti
           ifMatch: etag,
         })
       }
-      done="The credential is saved."
+      done="Credential saved."
       onDone={onEnd}
       onCancel={onEnd}
     >
@@ -53,7 +53,7 @@ export function CredentialEditor({ former, onEnd }: { former: Versioned<Credenti
       <CredentialLabelsField {...bind("labels")} />
       <hr />
       <LoginFields {...{ credential, draft, bind }} />
-      <p className="text-muted">Changes apply to connected devices at once.</p>
+      <p className="text-muted">Changes apply to connected devices immediately.</p>
     </Form>
   );
 }
@@ -72,20 +72,20 @@ function LoginFields({
   return (
     <>
       {credential.secrets.length > 0 && (
-        <Checkbox
-          label="End all generated secrets"
-          hint="Devices can no longer log in with them."
-          {...bind("endsSecrets")}
-        />
+        <Checkbox label="Revoke all secrets" hint="Devices can no longer connect with them." {...bind("endsSecrets")} />
       )}
       {hasPassword && (
-        <Checkbox label="End all passwords" hint="Devices can no longer log in with them." {...bind("endsPasswords")} />
+        <Checkbox
+          label="Revoke all passwords"
+          hint="Devices can no longer connect with them."
+          {...bind("endsPasswords")}
+        />
       )}
       {!draft.endsPasswords && (
         <PasswordField
           label="New password"
           isOptional
-          {...(hasPassword && { hint: "The newest one stays valid too, until the next change." })}
+          {...(hasPassword && { hint: "The current password stays valid until the next change." })}
           {...bind("password")}
         />
       )}
@@ -98,7 +98,7 @@ function LoginFields({
       {(hasFirst || draft.secondCertificate !== "") && (
         <CertificateField
           label="Second certificate"
-          hint="Both are accepted, so that the device can change from one to the other."
+          hint="Both certificates are accepted, so you can rotate without downtime."
           isOptional
           {...bind("secondCertificate")}
           pointer={`/certificates/${hasFirst ? 1 : 0}`}

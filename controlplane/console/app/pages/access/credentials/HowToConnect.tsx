@@ -14,9 +14,9 @@ export function HowToConnect({ credential }: { credential: CredentialWithSecret 
   const { id } = useTenant();
   const read = useRead(["getEndpoints", id], (api, signal) => api.getEndpoints(id, { signal }));
   const hasCertificate = (credential.certificates ?? []).length > 0;
-  const password = credential.secret ? "The secret above" : hasCertificate ? undefined : "The one that you chose";
+  const password = credential.secret ? "The secret above" : hasCertificate ? undefined : "The password you set";
   return (
-    <Section title="How to connect" description="Any MQTT client works. Give it these values.">
+    <Section title="How to connect" description="Use these settings in any MQTT client.">
       <Loaded read={read} skeleton={<Skeleton className="h-64" />}>
         {({ data: { data: all } }) => {
           // A device can show a certificate only in TLS, and `mqtts` is where nodes ask for one.
@@ -25,15 +25,15 @@ export function HowToConnect({ credential }: { credential: CredentialWithSecret 
           return (
             <>
               <Facts>
-                <Fact name="Address">
-                  {endpoints.length === 0 && <None>The operator has named none that fits. Ask them for it.</None>}
+                <Fact name="Broker URL">
+                  {endpoints.length === 0 && <None>No suitable endpoint is configured. Contact support.</None>}
                   {endpoints.map(({ url }) => (
                     <div key={url} className="py-0.5 first:pt-0 last:pb-0">
                       <Copyable text={url} wraps />
                     </div>
                   ))}
                 </Fact>
-                <Fact name="User name">
+                <Fact name="Username">
                   <Copyable text={credential.mqtt_username} wraps />
                 </Fact>
                 <Fact name="Password">{password}</Fact>

@@ -27,7 +27,7 @@ const EXAMPLE = `[
 
 const COLUMNS: readonly Column<RefusedImport>[] = [
   { title: "Entry", cell: ({ number }) => number, width: "w-16" },
-  { title: "User name", cell: ({ username }) => <Mono text={username} />, width: "w-1/4" },
+  { title: "Username", cell: ({ username }) => <Mono text={username} />, width: "w-1/4" },
   { title: "Reason", cell: ({ reason }) => <Prose text={reason} />, wraps: true },
 ];
 
@@ -52,17 +52,17 @@ export function ImportPanel(): ReactNode {
           submit="Import"
           needs="credentials:write"
           send={send}
-          done="The import is done."
+          done="Import complete."
           onDone={setOutcome}
           onCancel={close}
         >
           <p className="text-muted">
-            Devices keep their passwords, because you import the hashes. A user name that exists is left as it is.
+            Import password hashes so that devices keep their passwords. Existing usernames are skipped.
           </p>
           <FileTextArea
             label="Credentials as JSON"
             hint={
-              <Prose text="Hashes may be of Argon2id, bcrypt, PBKDF2 or salted SHA. An entry without `policy_name` and `policy` gets the policy below." />
+              <Prose text="Supports Argon2id, bcrypt, PBKDF2 and salted SHA hashes. Entries without `policy_name` or `policy` get the policy below." />
             }
             rows={10}
             placeholder={EXAMPLE}
@@ -70,7 +70,7 @@ export function ImportPanel(): ReactNode {
           />
           <PolicyField {...bind("policy")} />
           <Notice>
-            <Prose text="For a CSV file or more than 1,000, use `tessera credential import`. For the files of mosquitto and EMQX, use `tessera import`." />
+            <Prose text="For CSV files or more than 1,000 entries, use `tessera credential import`. For Mosquitto and EMQX files, use `tessera import`." />
           </Notice>
         </Form>
       )}
@@ -93,16 +93,16 @@ function ImportReport({
   return (
     <>
       <Notice tone={refused.length > 0 ? "warn" : "good"} title={title}>
-        {refused.length > 0 && "Correct the others, and import the same list again."}
+        {refused.length > 0 && "Fix the failed entries and import the list again."}
       </Notice>
       <div className="flex gap-2">
         <Button autoFocus variant="primary" onClick={onClose}>
           Done
         </Button>
-        {refused.length > 0 && <Button onClick={onBack}>Correct the list</Button>}
+        {refused.length > 0 && <Button onClick={onBack}>Edit list</Button>}
       </div>
       {refused.length > 0 && (
-        <Table label="Refused entries" columns={COLUMNS} rows={refused} rowKey={({ number }) => number} />
+        <Table label="Failed entries" columns={COLUMNS} rows={refused} rowKey={({ number }) => number} />
       )}
     </>
   );

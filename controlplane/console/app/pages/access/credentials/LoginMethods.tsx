@@ -13,7 +13,7 @@ interface Method {
 }
 
 const COLUMNS: readonly Column<Method>[] = [
-  { title: "Kind", cell: ({ kind }) => kind, width: "w-28 @md:w-40", wraps: true },
+  { title: "Type", cell: ({ kind }) => kind, width: "w-28 @md:w-40", wraps: true },
   { title: "Detail", cell: ({ detail }) => <Mono text={detail} /> },
   { title: "Added", cell: ({ created_at }) => <Time at={created_at} />, width: "w-28" },
 ];
@@ -23,25 +23,25 @@ export function LoginMethods({ credential }: { credential: Credential }): ReactN
   const { secrets, passwords = [], certificates = [] } = credential;
   const methods: Method[] = [
     ...secrets.map(({ key_id, created_at }, age) => ({
-      kind: age === 0 ? "Secret" : "Former secret",
-      detail: `Key id ${key_id}`,
+      kind: age === 0 ? "Secret" : "Previous secret",
+      detail: `Key ID ${key_id}`,
       created_at,
     })),
     ...passwords.map(({ method, created_at }, age) => ({
-      kind: age === 0 ? "Password" : "Former password",
+      kind: age === 0 ? "Password" : "Previous password",
       detail: `${method} hash`,
       created_at,
     })),
     ...certificates.map(({ fingerprint, created_at }) => ({ kind: "Certificate", detail: fingerprint, created_at })),
   ];
   return (
-    <Section title="Logs in with">
+    <Section title="Authentication">
       <Table
         label="Valid secrets, passwords and certificates"
         columns={COLUMNS}
         rows={methods}
         rowKey={({ kind, detail }) => `${kind} ${detail}`}
-        empty={<p className="px-4 py-3 text-muted">It has no secret, password or certificate.</p>}
+        empty={<p className="px-4 py-3 text-muted">No secrets, passwords or certificates.</p>}
       />
     </Section>
   );

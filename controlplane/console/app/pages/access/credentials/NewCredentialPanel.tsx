@@ -28,12 +28,12 @@ interface Draft {
 }
 
 const METHODS: readonly Choice<Draft["method"]>[] = [
-  { value: "secret", label: "Generated secret", hint: "The best choice if you can put any password on the device." },
-  { value: "password", label: "Password", hint: "For a device that has one already." },
+  { value: "secret", label: "Generated secret", hint: "Recommended. The device sends it as its password." },
+  { value: "password", label: "Password", hint: "For a device that already has one." },
   {
     value: "certificate",
     label: "Client certificate",
-    hint: "For a device with a private key. It may be self-signed.",
+    hint: "For mutual TLS. Self-signed certificates are supported.",
   },
 ];
 
@@ -46,7 +46,7 @@ export function NewCredentialPanel(): ReactNode {
       {created ? (
         <>
           <p>
-            The credential <Mono text={created.username} wraps /> is created.
+            The credential <Mono text={created.username} wraps /> is ready.
           </p>
           {created.secret && <SecretOnce secret={created.secret} what="the secret" />}
           <HowToConnect credential={created} />
@@ -81,23 +81,23 @@ function NewCredentialForm(props: {
       submit="Create credential"
       needs="credentials:write"
       send={(api) => api.createCredential(tenant.id, requestOf(draft), APPLIED)}
-      done="The credential is created."
+      done="Credential created."
       onDone={({ data }) => props.onCreated(data)}
       onCancel={props.onCancel}
     >
       <TextField
-        label="User name"
+        label="Username"
         hint={
           <>
-            The device logs in as <Mono text={`${tenant.slug}.${draft.username || "NAME"}`} wraps />.
+            The device connects as <Mono text={`${tenant.slug}.${draft.username || "NAME"}`} wraps />.
           </>
         }
         isMono
         {...bind("username")}
       />
-      <RadioField label="Logs in with" choices={METHODS} {...bind("method")} />
+      <RadioField label="Authentication" choices={METHODS} {...bind("method")} />
       {draft.method === "secret" && <ShortSecretField {...bind("isShort")} />}
-      {draft.method === "password" && <PasswordField label="Password of the device" {...bind("password")} />}
+      {draft.method === "password" && <PasswordField label="Device password" {...bind("password")} />}
       {draft.method === "certificate" && (
         <CertificateField label="Certificate" {...bind("certificate")} pointer="/certificates" />
       )}

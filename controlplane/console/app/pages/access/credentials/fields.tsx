@@ -9,25 +9,23 @@ import { Checkbox, TextField } from "../../../ui/fields";
 type Props<V> = Omit<Binding<V>, "pointer">;
 
 export function ShortSecretField(props: Props<boolean>): ReactNode {
-  return (
-    <Checkbox label="Make the secret short" hint="It has 32 characters, for devices with little room." {...props} />
-  );
+  return <Checkbox label="Use short secret" hint="32 characters, for devices that limit password length." {...props} />;
 }
 
 export function PasswordField(props: FieldProps & Props<string>): ReactNode {
-  return <TextField type="password" autoComplete="new-password" hint="It has 8 to 128 characters." {...props} />;
+  return <TextField type="password" autoComplete="new-password" hint="8 to 128 characters." {...props} />;
 }
 
 export function CertificateField(props: FieldProps & Props<string> & { label: string }): ReactNode {
   return (
     <FileTextArea
       rows={3}
-      hint="In PEM form, or its SHA-256 fingerprint. A private key in the same text is not sent."
+      hint="PEM format or a SHA-256 fingerprint. Any private key in the text is removed before upload."
       {...props}
     />
   );
 }
 
 export function CredentialLabelsField(props: Props<LabelRow[]>): ReactNode {
-  return <LabelsField hint="They help you to find credentials, and do not affect devices." {...props} />;
+  return <LabelsField hint="Use labels to organize and find credentials. They do not affect devices." {...props} />;
 }

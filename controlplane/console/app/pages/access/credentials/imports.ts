@@ -24,11 +24,12 @@ export function readImport(text: string, fallback: HasPolicy): ImportedCredentia
   if (!Array.isArray(list) || list.length === 0) throw refuse("The JSON must be a list of credentials.");
   if (list.length > IMPORT_MAX) {
     throw refuse(
-      `This page imports ${formatNumber(IMPORT_MAX)} at a time, and the list has ${formatNumber(list.length)}.`,
+      `You can import up to ${formatNumber(IMPORT_MAX)} credentials at a time. This list has ${formatNumber(list.length)}.`,
     );
   }
   return list.map((entry: unknown, index) => {
-    if (!isCredential(entry)) throw refuse(`Entry ${index + 1} needs the texts "username" and "password_hash".`);
+    if (!isCredential(entry))
+      throw refuse(`Entry ${index + 1} needs the string fields "username" and "password_hash".`);
     return entry.policy || entry.policy_name ? entry : { ...entry, ...fallback };
   });
 }
@@ -43,7 +44,7 @@ export function refusalsOf(sent: readonly ImportedCredential[], results: readonl
 
 function memberTitle(pointer: string): string {
   const [, member = ""] = pointer.split("/");
-  return member === "username" ? "User name" : titleOf(member);
+  return member === "username" ? "Username" : titleOf(member);
 }
 
 /** The API judges the other members. */

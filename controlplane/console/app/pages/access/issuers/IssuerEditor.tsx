@@ -14,8 +14,8 @@ import { ObjectForm } from "../objects/ObjectForm";
 import { draftOf, type IssuerDraft, requestOf } from "./draft";
 
 const KEY_SOURCES = [
-  { value: "url", label: "Read from an address" },
-  { value: "set", label: "Stored here" },
+  { value: "url", label: "Fetch from URL" },
+  { value: "set", label: "Enter manually" },
 ] as const;
 
 const ALGORITHMS: readonly TokenAlgorithm[] = [
@@ -44,7 +44,7 @@ export function IssuerEditor(props: EditorProps<TokenIssuer>): ReactNode {
       {former && <IssuerWarnings issuer={former} />}
       <TextField
         label="Issuer"
-        hint={<Prose text="The claim `iss` of each token must be exactly this." />}
+        hint={<Prose text="Must match the token's `iss` claim exactly." />}
         isMono
         placeholder="https://login.example.com"
         {...bind("issuer")}
@@ -53,21 +53,21 @@ export function IssuerEditor(props: EditorProps<TokenIssuer>): ReactNode {
       <AlgorithmsField {...bind("algorithms")} />
       <AudienceFields draft={draft} bind={bind} />
       <TextField
-        label="User name claim"
-        hint="Its value is the device's user name."
+        label="Username claim"
+        hint="The claim to use as the device's username."
         isMono
         {...bind("username_claim")}
       />
       <TextField
-        label="Client identifier claim"
-        hint="The device's client identifier must be equal to its value."
+        label="Client ID claim"
+        hint="The device's client ID must match this claim."
         isOptional
         isMono
         {...bind("client_id_claim")}
       />
       <TextField
         label="Policy claim"
-        hint="It holds statements. The device may do only what both they and the policy below allow."
+        hint="A claim with policy statements. An action must be allowed by both the claim and the policy below."
         isOptional
         isMono
         {...bind("policy_claim")}
@@ -93,13 +93,13 @@ interface FieldsProps {
 function KeyFields({ draft, bind }: FieldsProps): ReactNode {
   return (
     <>
-      <FieldGroup label="Keys that verify its tokens">
-        <Segments label="Source of the keys" choices={KEY_SOURCES} {...bind("keySource")} />
+      <FieldGroup label="Verification keys">
+        <Segments label="Key source" choices={KEY_SOURCES} {...bind("keySource")} />
       </FieldGroup>
       {draft.keySource === "url" ? (
         <TextField
-          label="Address of the key set"
-          hint="Nodes read it again from time to time, so your provider can rotate its keys."
+          label="JWKS URL"
+          hint="Refreshed periodically, so your provider can rotate its keys."
           type="url"
           isMono
           placeholder="https://login.example.com/.well-known/jwks.json"
@@ -109,7 +109,7 @@ function KeyFields({ draft, bind }: FieldsProps): ReactNode {
         <FileTextArea
           label="Key set (JWKS)"
           hint={
-            <Prose text="The value `k` of a shared key is never shown again. Give each key a `kid`, and an edit keeps its value." />
+            <Prose text="A shared key's `k` value is never shown again. Give each key a `kid` to keep its value when you edit." />
           }
           rows={8}
           {...bind("keys")}
@@ -123,7 +123,7 @@ function AlgorithmsField({ value, onChange, pointer }: Binding<TokenAlgorithm[]>
   return (
     <FieldGroup
       label="Algorithms"
-      hint="HS256, HS384 and HS512 need a shared key that is stored here."
+      hint="HS256, HS384 and HS512 require a manually entered shared key."
       pointer={pointer}
     >
       <div className="grid grid-cols-3 sm:grid-cols-6">
@@ -151,18 +151,18 @@ function AudienceFields({ draft, bind }: FieldsProps): ReactNode {
         choices={[
           {
             value: "named",
-            label: "Those for one application",
-            hint: <Prose text="The claim `aud` must have the audience that you enter." />,
+            label: "Specific audience",
+            hint: <Prose text="The `aud` claim must include the audience you enter." />,
           },
           {
             value: "tenant",
-            label: "Those for this tenant",
-            hint: <Prose text={`The claim \`aud\` must be absent, or have \`tessera:${slug}\`.`} />,
+            label: "This tenant only",
+            hint: <Prose text={`The \`aud\` claim must be absent or include \`tessera:${slug}\`.`} />,
           },
           {
             value: "any",
-            label: "All of this issuer",
-            hint: "Tokens that it makes for other applications can log in too.",
+            label: "Any audience",
+            hint: "Tokens issued for other applications are accepted too.",
           },
         ]}
         {...bind("audienceRule")}

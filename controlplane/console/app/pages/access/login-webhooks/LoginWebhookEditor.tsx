@@ -25,16 +25,16 @@ export function LoginWebhookEditor(props: EditorProps<LoginWebhook>): ReactNode 
   return (
     <ObjectForm {...props} put={(api, tenant, name, options) => api.putLoginWebhook(tenant, name, request(), options)}>
       <TextField
-        label="Address"
-        hint="It gets the user name and password of each device that has no credential."
+        label="URL"
+        hint="Receives the username and password of each device that has no credential."
         type="url"
         isMono
         placeholder="https://example.com/logins"
         {...bind("url")}
       />
       <TextField
-        label="Cache time in seconds"
-        hint="For so long after an allowed login, the same one is allowed without asking."
+        label="Cache duration (seconds)"
+        hint="How long a successful login is remembered before your service is called again."
         inputMode="numeric"
         {...bind("cache_seconds")}
       />

@@ -13,11 +13,14 @@ const EXAMPLE = {
 
 export function WebhookProtocol(): ReactNode {
   return (
-    <Section title="What your service gets" description="Each request is a POST, signed as Standard Webhooks says.">
+    <Section
+      title="Request format"
+      description="Requests are POSTs, signed according to the Standard Webhooks specification."
+    >
       <CodeBlock text={JSON.stringify(EXAMPLE, null, 2)} what="the example" />
       <p className="text-muted">
-        It responds with <Mono text='{"allow": true}' /> or <Mono text='{"allow": false}' />. If it fails, the device is
-        refused.
+        Respond with <Mono text='{"allow": true}' /> or <Mono text='{"allow": false}' />. If the request fails, the
+        device is refused.
       </p>
     </Section>
   );

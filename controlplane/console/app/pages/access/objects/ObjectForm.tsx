@@ -28,7 +28,7 @@ export function ObjectForm<T extends NamedObject>(props: Props<T>): ReactNode {
   const checkIsFree = async (api: Tessera): Promise<void> => {
     checkName(name);
     const existing = await unlessMissing(kind.get(api, tenant.id, name));
-    if (existing) throw new InvalidField("/name", `A ${kind.noun} with this name exists. Choose another name.`);
+    if (existing) throw new InvalidField("/name", `A ${kind.noun} with this name already exists.`);
   };
   const condition = former ? { ifMatch: former.etag } : { ifNoneMatch: "*" };
   return (
@@ -37,7 +37,7 @@ export function ObjectForm<T extends NamedObject>(props: Props<T>): ReactNode {
       needs="credentials:write"
       check={former ? undefined : checkIsFree}
       send={(api) => put(api, tenant.id, name, { ...APPLIED, ...condition })}
-      done={`The ${kind.noun} is ${former ? "saved" : "created"}.`}
+      done={`The ${kind.noun} was ${former ? "saved" : "created"}.`}
       onDone={({ data }) => onSaved(data)}
       onCancel={onCancel}
     >
@@ -51,7 +51,7 @@ export function NameField(props: { value: string; onChange: (name: string) => vo
   return (
     <TextField
       label="Name"
-      hint="Lower-case letters, digits and hyphens."
+      hint="Lowercase letters, digits and hyphens."
       pointer="/name"
       isMono
       maxLength={NAME_LENGTH_MAX}

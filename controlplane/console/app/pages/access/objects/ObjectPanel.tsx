@@ -22,7 +22,7 @@ export function NewObjectPanel<T extends NamedObject>({ kind }: { kind: ObjectKi
     <Panel title={`New ${kind.noun}`} isWide={kind.hasWidePanel} onClose={close}>
       {created?.secret ? (
         <>
-          <p>The {kind.noun} is created. Your service verifies the signature of each request with this secret.</p>
+          <p>The {kind.noun} was created. Use this secret to verify request signatures.</p>
           <SecretOnce secret={created.secret} what="the secret" />
           <Button variant="primary" className="w-fit" onClick={() => open(created)}>
             Done
@@ -61,7 +61,7 @@ export function ObjectPanel<T extends NamedObject>({ kind, name }: { kind: Objec
                 name={object.name}
                 needs="credentials:write"
                 send={(api) => kind.remove(api, tenant.id, object.name)}
-                done={`The ${kind.noun} is deleted.`}
+                done={`The ${kind.noun} was deleted.`}
                 onDone={close}
               >
                 {kind.loss}

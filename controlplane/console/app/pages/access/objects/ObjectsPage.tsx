@@ -48,8 +48,8 @@ export function ObjectsPage<T extends NamedObject>({ kind }: { kind: ObjectKind<
         empty={
           <Empty
             icon={kind.icon}
-            title={`There are no ${title.toLowerCase()}`}
-            action={<ButtonLink {...create}>Create a {noun}</ButtonLink>}
+            title={`No ${title.toLowerCase()}`}
+            action={<ButtonLink {...create}>Create {noun}</ButtonLink>}
           >
             {kind.advice}
           </Empty>

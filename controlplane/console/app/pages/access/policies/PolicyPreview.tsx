@@ -21,7 +21,7 @@ export function PolicyPreview({ name, statements }: { name: string; statements: 
   return (
     <Section
       title="Preview"
-      description="Saving applies to connected devices at once. See first what your changes would do to them."
+      description="Changes apply to connected devices immediately. Preview their effect before you save."
     >
       <Form
         submit="Preview"
@@ -59,7 +59,7 @@ function Effects({ preview }: { preview: Preview }): ReactNode {
         </ul>
       )}
       {affected > examples.length && (
-        <p className="text-muted text-xs">This leaves out {formatCount(affected - examples.length, "connection")}.</p>
+        <p className="text-muted text-xs">{formatCount(affected - examples.length, "more connection")} not shown.</p>
       )}
     </>
   );

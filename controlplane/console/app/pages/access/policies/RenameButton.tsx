@@ -24,16 +24,18 @@ export function RenameButton({ object: policy }: { object: SharedPolicy }): Reac
         Rename
       </Button>
       {name !== undefined && (
-        <Dialog title="Rename this policy" onClose={close}>
+        <Dialog title="Rename policy" onClose={close}>
           <Form
             submit="Rename"
             check={() => checkName(name)}
             send={(api) => api.renamePolicy(tenant.id, policy.name, { name }, APPLIED)}
-            done="The policy is renamed."
+            done="Policy renamed."
             onDone={({ data }) => follow(data)}
             onCancel={close}
           >
-            <p className="text-muted">Credentials and other logins go on using it. Scripts that name it must change.</p>
+            <p className="text-muted">
+              The policy stays attached wherever it is used. Update any scripts that refer to it by name.
+            </p>
             <NameField value={name} onChange={setName} />
           </Form>
         </Dialog>

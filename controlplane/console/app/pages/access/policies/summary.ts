@@ -15,13 +15,13 @@ export function summarize(preview: PolicyPreview): Summary {
   const isComplete = not_examined + nodes_missing === 0;
   const counted: [number, string][] = [
     [disconnected, `${formatNumber(disconnected)} would be disconnected.`],
-    [refused, `${formatNumber(refused)} could not repeat the last publish.`],
-    [filtered, `${formatNumber(filtered)} would get only a part of a subscription's messages.`],
-    [not_examined, `${formatCount(not_examined, "further connection")} could not be judged.`],
-    [nodes_missing, `${formatCount(nodes_missing, "node")} did not answer, so connections may be missing.`],
+    [refused, `${formatNumber(refused)} would have their last publish denied.`],
+    [filtered, `${formatNumber(filtered)} would receive only some of a subscription's messages.`],
+    [not_examined, `${formatCount(not_examined, "more connection")} could not be checked.`],
+    [nodes_missing, `Part of the broker did not respond, so connections may be missing.`],
   ];
   const sentences = counted.filter(([count]) => count > 0).map(([, text]) => text);
-  sentences.push("Wills and offline sessions are not judged.");
+  sentences.push("Will messages and offline sessions are not checked.");
   if (examined === 0 && isComplete) {
     return { tone: "info", title: "No connected device uses this policy", sentences, affected };
   }

@@ -17,15 +17,15 @@ import { type CauseGroup, causeTitle, deviceKey } from "./groups";
 const FOLDED_ROWS = 5;
 
 const COLUMNS: readonly Column<ConnectAttempt>[] = [
-  { title: "User name", cell: ({ username }) => (username ? <Mono text={username} /> : <None />) },
+  { title: "Username", cell: ({ username }) => (username ? <Mono text={username} /> : <None />) },
   {
-    title: "Client identifier",
+    title: "Client ID",
     cell: ({ client_id }) => (client_id ? <Mono text={client_id} /> : <None />),
     from: "sm",
   },
-  { title: "Address", cell: ({ address }) => <Mono text={address} />, from: "md" },
+  { title: "IP address", cell: ({ address }) => <Mono text={address} />, from: "md" },
   { title: "Attempts", cell: ({ count }) => formatNumber(count), isNumber: true, width: "w-20" },
-  { title: "Last", cell: ({ last_at }) => <Time at={last_at} />, width: "w-28" },
+  { title: "Last attempt", cell: ({ last_at }) => <Time at={last_at} />, width: "w-28" },
 ];
 
 export function CauseSection({ group: { cause, count, devices } }: { group: CauseGroup }): ReactNode {
@@ -37,7 +37,7 @@ export function CauseSection({ group: { cause, count, devices } }: { group: Caus
     <Section title={title} actions={<Badge>{formatCount(count, "attempt")}</Badge>}>
       <div className="flex flex-wrap items-start justify-between gap-x-6 gap-y-2">
         <p className="min-w-0 max-w-3xl grow basis-80 text-muted">
-          {devices.length > 1 && <span className="text-ink">The last attempt: </span>}
+          {devices.length > 1 && <span className="text-ink">Last attempt: </span>}
           <Prose text={newest.explanation} />
         </p>
         <RefusalMend attempt={newest} />

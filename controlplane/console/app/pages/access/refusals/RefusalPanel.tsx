@@ -27,8 +27,8 @@ export function RefusalPanel({ groups }: { groups: readonly CauseGroup[] }): Rea
       {attempt ? (
         <Refusal attempt={attempt} />
       ) : (
-        <Empty icon={SearchX} title="This refusal is no longer kept">
-          It is older than 24 hours, or newer ones have taken its place.
+        <Empty icon={SearchX} title="This attempt is no longer available">
+          It is older than 24 hours, or was replaced by newer attempts.
         </Empty>
       )}
     </Panel>
@@ -37,9 +37,9 @@ export function RefusalPanel({ groups }: { groups: readonly CauseGroup[] }): Rea
 
 function Refusal({ attempt }: { attempt: ConnectAttempt }): ReactNode {
   const sent = {
-    "User name": attempt.username,
-    "Client identifier": attempt.client_id,
-    "Last address": attempt.address,
+    Username: attempt.username,
+    "Client ID": attempt.client_id,
+    "Last IP address": attempt.address,
   };
   return (
     <>
@@ -56,8 +56,8 @@ function Refusal({ attempt }: { attempt: ConnectAttempt }): ReactNode {
           </Fact>
         ))}
         <Fact name="Attempts">{formatNumber(attempt.count)}</Fact>
-        <Fact name="First">{formatDateTime(attempt.first_at)}</Fact>
-        <Fact name="Last">{formatDateTime(attempt.last_at)}</Fact>
+        <Fact name="First attempt">{formatDateTime(attempt.first_at)}</Fact>
+        <Fact name="Last attempt">{formatDateTime(attempt.last_at)}</Fact>
       </Facts>
     </>
   );

@@ -28,7 +28,7 @@ export function EmailDialog({ user, onClose }: { user: Me; onClose: () => void }
   return (
     <Dialog title="Change your email address" onClose={onClose}>
       {lacksMail ? (
-        <Notice>This installation sends no email, so it cannot confirm a new address.</Notice>
+        <Notice>Email is not configured, so a new address cannot be confirmed.</Notice>
       ) : (
         <EmailForm user={user} onSent={setSentTo} />
       )}

@@ -25,7 +25,7 @@ export function Identities({ user }: { user: Me }): ReactNode {
     visible(providers.find((provider) => provider.name === name)?.display_name ?? name);
   const columns: readonly Column<Identity>[] = [
     { title: "Provider", cell: ({ provider }) => titleOfProvider(provider) },
-    { title: "Your id there", from: "sm", cell: ({ subject }) => <Mono text={subject} /> },
+    { title: "Account ID", from: "sm", cell: ({ subject }) => <Mono text={subject} /> },
     { title: "Linked", width: "w-32", from: "md", cell: ({ created_at }) => <Time at={created_at} /> },
     {
       title: "Actions",
@@ -38,7 +38,7 @@ export function Identities({ user }: { user: Me }): ReactNode {
           variant="quiet"
           isSmall
           send={(api) => api.deleteIdentity(provider)}
-          done="The identity provider is unlinked."
+          done="Identity provider unlinked."
         >
           <p>You can no longer sign in through it.</p>
           {!user.has_password && <p>You have no password. Without another provider, you will need a password reset.</p>}
@@ -49,14 +49,14 @@ export function Identities({ user }: { user: Me }): ReactNode {
   return (
     <Section
       title="Identity providers"
-      actions={<ButtonLink link={searchLink({ edit: "provider" })}>Link a provider</ButtonLink>}
+      actions={<ButtonLink link={searchLink({ edit: "provider" })}>Link provider</ButtonLink>}
     >
       <ListTable
         label="Identity providers"
         list={list}
         columns={columns}
         rowKey={({ provider, subject }) => `${provider} ${subject}`}
-        empty={<p className="px-4 py-3 text-muted">None is linked. With one, you sign in without a password.</p>}
+        empty={<p className="px-4 py-3 text-muted">No linked providers. Link one to sign in without a password.</p>}
       />
       {edited === "provider" && <LinkDialog providers={providers} onClose={() => setEdited(undefined)} />}
     </Section>
@@ -72,23 +72,23 @@ function LinkDialog({ providers, onClose }: { providers: readonly OfferedProvide
   const chosen = choice ?? providers[0]?.name ?? BY_NAME;
   const choices = [
     ...providers.map((provider) => ({ value: provider.name, label: visible(provider.display_name) })),
-    { value: BY_NAME, label: "The provider of my organization" },
+    { value: BY_NAME, label: "My organization's provider" },
   ];
   return (
-    <Dialog title="Link an identity provider" onClose={onClose}>
+    <Dialog title="Link identity provider" onClose={onClose}>
       <Form
-        submit="Continue to the provider"
+        submit="Continue to provider"
         isForBrowser
         changesNothing
         send={(api) => api.beginOidcSignIn({ provider: chosen === BY_NAME ? name.trim() : chosen })}
         onDone={({ data }) => location.assign(data.authorization_url)}
       >
-        <p className="text-muted">You sign in there once and come back. That account then opens this one too.</p>
+        <p className="text-muted">You will be redirected to the provider to sign in and link your account.</p>
         {providers.length > 0 && <SelectField label="Provider" choices={choices} value={chosen} onChange={setChoice} />}
         {chosen === BY_NAME && (
           <TextField
-            label="Name of the provider"
-            hint="Your administrator knows it."
+            label="Provider name"
+            hint="Ask your administrator if you do not know it."
             pointer="/provider"
             isMono
             value={name}

@@ -12,10 +12,7 @@ import { Time } from "../../../ui/Time";
 /** Stands in the place of an account if the console is used with an API key. */
 export function KeyAccount({ apiKey }: { apiKey: Whoami }): ReactNode {
   return (
-    <Page
-      title="Account"
-      description="You are using an API key. Only this tab knows it, and forgets it when you reload."
-    >
+    <Page title="Account" description="You are signed in with an API key. Reloading or closing this tab signs you out.">
       <div className="flex max-w-3xl flex-col gap-8">
         <Card>
           <Facts>
@@ -27,12 +24,12 @@ export function KeyAccount({ apiKey }: { apiKey: Whoami }): ReactNode {
             <Fact name="Expires">
               <Time at={apiKey.expires_at} />
             </Fact>
-            <Fact name="Id">
+            <Fact name="ID">
               <Copyable text={apiKey.api_key} />
             </Fact>
           </Facts>
         </Card>
-        <Section title="What this key may do">
+        <Section title="Permissions">
           <ScopeList scopes={apiKey.scopes} />
         </Section>
       </div>

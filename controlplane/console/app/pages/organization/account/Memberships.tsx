@@ -40,8 +40,8 @@ export function Memberships({ user }: { user: Me }): ReactNode {
         rows={user.memberships}
         rowKey={({ organization }) => organization}
         empty={
-          <Empty icon={Building2} title="You are in no organization" action={<SignUpButton user={user} />}>
-            An owner or an administrator of one can invite {user.email}.
+          <Empty icon={Building2} title="No organizations" action={<SignUpButton user={user} />}>
+            Ask an owner or administrator to invite {user.email}.
           </Empty>
         }
       />

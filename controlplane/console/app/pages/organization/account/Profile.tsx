@@ -30,7 +30,7 @@ export function Profile({ user }: { user: Me }): ReactNode {
         <ButtonLink link={searchLink({ edit: "name" })}>Change name</ButtonLink>
         <ButtonLink link={searchLink({ edit: "email" })}>Change email</ButtonLink>
         <ButtonLink link={searchLink({ edit: "password" })}>
-          {user.has_password ? "Change password" : "Set a password"}
+          {user.has_password ? "Change password" : "Set password"}
         </ButtonLink>
       </Toolbar>
       {edited === "email" && <EmailDialog user={user} onClose={close} />}
@@ -54,12 +54,12 @@ function NameDialog({ user, onClose }: Props): ReactNode {
         submit="Save"
         isForBrowser
         send={(api) => api.updateMe({ name: draft.name.trim() })}
-        done="Your name is changed."
+        done="Name updated."
         onDone={onClose}
       >
         <TextField
           label="Name"
-          hint="The members of your organizations see it."
+          hint="Visible to members of your organizations."
           autoComplete="name"
           {...bind("name")}
         />
@@ -72,7 +72,7 @@ function PasswordDialog({ user, onClose }: Props): ReactNode {
   const [draft, bind] = useDraft({ current_password: "", password: "" });
   const [repeated, setRepeated] = useState("");
   const check = (): void => {
-    if (repeated !== draft.password) throw new InvalidField("/repeated", "This differs from the new password.");
+    if (repeated !== draft.password) throw new InvalidField("/repeated", "Passwords do not match.");
   };
   const fresh = { type: "password", autoComplete: "new-password" };
   return (
@@ -82,7 +82,7 @@ function PasswordDialog({ user, onClose }: Props): ReactNode {
         isForBrowser
         check={check}
         send={(api) => api.updateMe(draft)}
-        done="Your password is changed, and you are signed out everywhere else."
+        done="Password changed. Your other sessions were signed out."
         onDone={onClose}
       >
         <TextField
@@ -97,7 +97,13 @@ function PasswordDialog({ user, onClose }: Props): ReactNode {
           {...fresh}
           {...bind("password")}
         />
-        <TextField label="New password again" pointer="/repeated" {...fresh} value={repeated} onChange={setRepeated} />
+        <TextField
+          label="Confirm new password"
+          pointer="/repeated"
+          {...fresh}
+          value={repeated}
+          onChange={setRepeated}
+        />
         {/* A password manager stores the password under this name. */}
         <input hidden readOnly autoComplete="username" value={user.email} />
       </Form>
@@ -108,7 +114,7 @@ function PasswordDialog({ user, onClose }: Props): ReactNode {
 /** A user who came through an identity provider has no current password to give, and needs a reset link. */
 function FirstPasswordDialog({ user: { email }, onClose }: Props): ReactNode {
   return (
-    <Dialog title="Set a password" onClose={onClose}>
+    <Dialog title="Set password" onClose={onClose}>
       <Loaded read={useSignInOptions()}>
         {({ mail }) =>
           mail ? (
@@ -116,15 +122,13 @@ function FirstPasswordDialog({ user: { email }, onClose }: Props): ReactNode {
               submit="Email me a link"
               isForBrowser
               send={(api) => api.requestPasswordReset({ email })}
-              done="The link is on its way. It lasts an hour."
+              done="Link sent. It expires in 1 hour."
               onDone={onClose}
             >
-              <p className="text-muted wrap-anywhere">
-                You choose the password through a link that is sent to {email}.
-              </p>
+              <p className="text-muted wrap-anywhere">We will send a link to {email} so you can set a password.</p>
             </Form>
           ) : (
-            <Notice>This installation sends no email. Ask its operator for a password reset link.</Notice>
+            <Notice>Email is not configured. Contact support for a password reset link.</Notice>
           )
         }
       </Loaded>

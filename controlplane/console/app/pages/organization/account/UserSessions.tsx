@@ -25,9 +25,9 @@ const COLUMNS: readonly Column<UserSession>[] = [
     isActions: true,
     cell: ({ id, current }) =>
       current ? (
-        <Badge>This one</Badge>
+        <Badge>This session</Badge>
       ) : (
-        <WriteButton variant="quiet" isSmall send={(api) => api.deleteUserSession(id)} done="That session has ended.">
+        <WriteButton variant="quiet" isSmall send={(api) => api.deleteUserSession(id)} done="Session signed out.">
           Sign out
         </WriteButton>
       ),
@@ -37,7 +37,7 @@ const COLUMNS: readonly Column<UserSession>[] = [
 export function UserSessions({ user }: { user: Me }): ReactNode {
   const list = useList(["listUserSessions", user.id], (api, options) => api.listUserSessions(options));
   return (
-    <Section title="Where you are signed in" description="If you do not know one of these, change your password.">
+    <Section title="Active sessions" description="If you do not recognize a session, change your password.">
       <ListTable label="User sessions" list={list} columns={COLUMNS} rowKey={({ id }) => id} />
     </Section>
   );

@@ -27,6 +27,6 @@ const SYSTEMS: Marks = [
 export function titleOfAgent(userAgent: string): string {
   const find = (marks: Marks): string | undefined => marks.find(([mark]) => userAgent.includes(mark))?.[1];
   const [browser, system] = [find(BROWSERS), find(SYSTEMS)];
-  if (!browser) return visible(userAgent) || "Unknown program";
+  if (!browser) return visible(userAgent) || "Unknown application";
   return system ? `${browser} on ${system}` : browser;
 }

@@ -23,7 +23,7 @@ const COLUMNS: readonly Column<Usage>[] = [
     cell: ({ messages_out }) => formatNumber(messages_out),
   },
   {
-    title: "Most connections",
+    title: "Peak connections",
     width: "w-36",
     isNumber: true,
     from: "md",
@@ -47,8 +47,8 @@ export function BusiestTenants({ refreshMs }: { refreshMs: number }): ReactNode 
   return (
     <Section
       title="Busiest tenants"
-      description="By the messages that they have published in the last 24 hours."
-      actions={<ButtonLink link={{ to: "/platform/usage" }}>See all by load</ButtonLink>}
+      description="By messages published in the last 24 hours."
+      actions={<ButtonLink link={{ to: "/platform/usage" }}>View all</ButtonLink>}
     >
       <ReadTable
         label="Busiest tenants"
@@ -58,7 +58,7 @@ export function BusiestTenants({ refreshMs }: { refreshMs: number }): ReactNode 
         rowKey={({ tenant }) => tenant ?? ""}
         rowLink={({ tenant }) => ({ to: "/tenants/$tenant", params: { tenant: tenant ?? "" } })}
         empty={
-          <Empty icon={ChartColumn} title="No usage was reported yet">
+          <Empty icon={ChartColumn} title="No usage yet">
             A tenant appears here a few minutes after its first device has connected.
           </Empty>
         }

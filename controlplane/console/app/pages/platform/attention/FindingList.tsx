@@ -15,7 +15,7 @@ export function FindingList({
 }): ReactNode {
   if (findings.length === 0) return null;
   return (
-    <ul aria-label="What needs attention" className="divide-y rounded-lg border">
+    <ul aria-label="Needs attention" className="divide-y rounded-lg border">
       {findings.map(({ tone, title, advice, place }) => {
         const { Icon, color } = TONE_LOOKS[tone];
         return (

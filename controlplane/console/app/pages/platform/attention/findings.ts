@@ -39,9 +39,9 @@ export function findingsOf({ nodes, revision, cluster, nearLimits, unknownTenant
 function noNode(known: number): Finding {
   return {
     tone: "bad",
-    title: known === 0 ? "There is no node" : "No node reports to the control plane",
+    title: known === 0 ? "No nodes" : "No nodes are reporting to the control plane",
     advice:
-      "Devices need a node that runs. Start one with `tessera node`. If nodes do run, check their `control-url`, their `push.key` and the network.",
+      "Devices need a running node. Start one with `tessera node`. If nodes are running, check their `control-url`, `push.key` and network.",
     place: CLUSTER_PAGE,
   };
 }
@@ -55,7 +55,7 @@ function ofRanges({ ranges }: Cluster): Finding[] {
       tone: "bad",
       title: `${formatCount(leaderless, "range has", "ranges have")} no leader`,
       advice:
-        "Tenants with data there wait until most of the range's voters answer. Start the nodes that are down. If they are lost for ever, use `tessera cluster recover`.",
+        "Affected tenants are blocked until a majority of the range's voters respond. Start the nodes that are down. If they are permanently lost, use `tessera cluster recover`.",
       place: CLUSTER_PAGE,
     });
   }
@@ -63,7 +63,7 @@ function ofRanges({ ranges }: Cluster): Finding[] {
     findings.push({
       tone: "info",
       title: `${formatCount(moving, "range is", "ranges are")} moving to other nodes`,
-      advice: "This ends by itself. Wait for it before you stop a node.",
+      advice: "No action is needed. Wait for this to finish before stopping a node.",
       place: CLUSTER_PAGE,
     });
   }
@@ -83,7 +83,7 @@ function ofRelays(machines: readonly Machine[]): Finding[] {
   return Array.from(relays, ([pair, relay]) => ({
     tone: "warn",
     title: `Nodes ${pair} cannot reach each other`,
-    advice: `Node ${quoted(relay)} relays their calls, so devices go on. Check the routes and firewalls between the two, and stop no node until then.`,
+    advice: `Node ${quoted(relay)} is relaying their traffic, so devices keep working. Check routes and firewalls between them. Do not stop any nodes until this is fixed.`,
     place: CLUSTER_PAGE,
   }));
 }
@@ -91,13 +91,13 @@ function ofRelays(machines: readonly Machine[]): Finding[] {
 function ofVersions(cluster: Cluster): Finding[] {
   const versions = new Set(cluster.members.filter(({ is_reachable }) => is_reachable).map(({ version }) => version));
   if (versions.size > 1) {
-    const advice = "Finish the upgrade one node at a time, and let the cluster settle after each.";
+    const advice = "Upgrade one node at a time, and wait for the cluster to be healthy after each.";
     return [{ tone: "info", title: `The nodes run ${versions.size} different versions`, advice, place: CLUSTER_PAGE }];
   }
   const level = reachableLevel(cluster);
   if (level === undefined) return [];
   const advice =
-    "Every node knows this level, and some features need it. Raise it once you no longer want to go back to the former version.";
+    "All nodes support this level, and some features require it. After raising it, you cannot roll back to the previous version.";
   return [{ tone: "info", title: `The cluster can be raised to level ${level}`, advice, place: CLUSTER_PAGE }];
 }
 
@@ -125,7 +125,7 @@ function ofNearLimits({ data, next_cursor }: ApiPage<NearLimit>): Finding[] {
     {
       tone: isReached ? "warn" : "info",
       title: `${count} ${isReached ? "at or near" : "near"} a limit`,
-      advice: `Devices are slowed or refused at a limit. Consider an override or a larger plan for ${names.join(", ")}${others}.`,
+      advice: `Devices are throttled or refused at a limit. Consider an override or a larger plan for ${names.join(", ")}${others}.`,
       place: { title: "Open near limits", link: { to: "/platform/near-limits" } },
     },
   ];

@@ -12,7 +12,7 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
       tone: "bad",
       title: "has a full disk",
       advice:
-        "Messages that must be stored are refused. Enlarge the disk, or delete sessions that nobody needs. Never delete files in its data folder.",
+        "Messages that need storage are refused. Expand the disk or delete unused sessions. Never delete files in the data folder.",
     },
   ],
   [
@@ -21,7 +21,7 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
       tone: "warn",
       title: "has a nearly full disk",
       advice:
-        "Enlarge the disk, or find the tenant that stores most. Other nodes have the same data, so check them too.",
+        "Expand the disk, or find the tenant using the most storage. Check the other nodes too, since they hold replicas.",
     },
   ],
   [
@@ -29,7 +29,7 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
     {
       tone: "warn",
       title: "has damaged data",
-      advice: "It repairs itself as soon as the other nodes can do without it. Its log says what it waits for.",
+      advice: "Repair starts automatically once the other nodes can take over. See the node's log for details.",
     },
   ],
   [
@@ -37,7 +37,8 @@ const DISKS: ReadonlyMap<string, Words> = new Map([
     {
       tone: "warn",
       title: "has a slow disk",
-      advice: "Other nodes lead meanwhile, and take its devices if it lasts. Check the disk, and what else uses it.",
+      advice:
+        "Other nodes have taken over leadership, and will take its devices if this persists. Check the disk and its other workloads.",
     },
   ],
 ]);
@@ -54,12 +55,12 @@ export function findingsOfNode(machine: Machine, revision: number | undefined): 
 function troublesOf(machine: Machine, revision: number | undefined): Words[] {
   if (isGone(machine)) {
     const advice =
-      "It would take over with its own data if the cluster were down. Stop it, empty its data folder, and let it join.";
-    return machine.node?.live ? [{ tone: "bad", title: "runs, but does not belong to the cluster", advice }] : [];
+      "It would take over with its own data if the cluster were down. Stop it, empty its data folder, and join it to the cluster.";
+    return machine.node?.live ? [{ tone: "bad", title: "is running outside the cluster", advice }] : [];
   }
   if (isDown(machine)) {
     const advice =
-      "Start it again, and stop no other node until it is back. If its machine is lost, remove it and add a new one.";
+      "Restart it, and do not stop other nodes until it is back. If its machine is lost, remove it and add a new one.";
     return [{ tone: "bad", title: "is down", advice }];
   }
   return [
@@ -73,29 +74,31 @@ function troublesOfReport(node: Node, revision: number | undefined): Words[] {
   const effect = "It refuses new credentials and still accepts deleted ones.";
   if (!node.live) {
     const advice = `${effect} Check its \`control-url\`, its \`push.key\` and the network.`;
-    return [{ tone: "warn", title: "does not reach the control plane", advice }];
+    return [{ tone: "warn", title: "cannot reach the control plane", advice }];
   }
   if (node.problem) return [{ tone: "bad", title: "reports a problem", advice: sentence(node.problem) }];
   if (revision === undefined || !isLate(node, revision)) return [];
-  return [{ tone: "warn", title: "lacks the newest configuration", advice: `${effect} If this lasts, read its log.` }];
+  return [
+    { tone: "warn", title: "has an outdated configuration", advice: `${effect} If this persists, check its log.` },
+  ];
 }
 
 function troublesOfMember({ is_reachable, disk, is_behind, state }: ClusterMember): Words[] {
   if (!is_reachable) {
     const advice =
-      "It runs, but the other nodes cannot call it, so it serves no devices. Check the routes and firewalls between them.";
+      "It is running, but other nodes cannot reach it, so it serves no devices. Check routes and firewalls between them.";
     return [{ tone: "bad", title: "is cut off from the cluster", advice }];
   }
   const ofDisk = DISKS.get(disk);
   const troubles = ofDisk ? [ofDisk] : [];
   if (is_behind) {
     const advice =
-      "It needs more than a second to apply what is committed. If this lasts, check its processor and disk. Stop no other node meanwhile.";
-    troubles.push({ tone: "warn", title: "is behind", advice });
+      "It takes more than a second to apply committed writes. If this persists, check its CPU and disk. Do not stop other nodes.";
+    troubles.push({ tone: "warn", title: "is lagging", advice });
   }
   if (state === "leaving") {
-    const advice = "Its devices and its data move to the other nodes. Its process then ends by itself.";
-    troubles.push({ tone: "info", title: "is leaving", advice });
+    const advice = "Its devices and data are moving to other nodes. It shuts down when finished.";
+    troubles.push({ tone: "info", title: "is draining", advice });
   }
   return troubles;
 }

@@ -6,13 +6,13 @@ import type { Finding } from "./finding";
 export function findingsOfRead(subject: string, { error }: Pick<Read<unknown>, "error">): Finding[] {
   if (!error) return [];
   const { kind, detail } = describeFailure(error);
-  const advice = kind === "failed" ? `${detail} This page keeps trying.` : detail;
-  return [{ tone: "warn", title: `${subject} cannot be read`, advice }];
+  const advice = kind === "failed" ? `${detail} Retrying automatically.` : detail;
+  return [{ tone: "warn", title: `${subject} could not be loaded`, advice }];
 }
 
 export function findingsOfClusterRead(read: Pick<Read<unknown>, "error">): Finding[] {
   const otherWay = "On a node's machine, `tessera cluster status --data-dir FOLDER` works without the control plane.";
-  return findingsOfRead("The state of the cluster", read).map((one) => ({
+  return findingsOfRead("Cluster status", read).map((one) => ({
     ...one,
     advice: `${one.advice} ${otherWay}`,
   }));

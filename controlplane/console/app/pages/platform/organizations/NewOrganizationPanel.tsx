@@ -17,14 +17,14 @@ export function NewOrganizationPanel({ onClose }: { onClose: () => void }): Reac
         submit="Create organization"
         needs="organizations:write"
         send={(api) => withFreeSlug(api.createOrganization({ slug, name: name.trim() }))}
-        done="The organization is created."
+        done="Organization created."
         onDone={({ data }) => change({ new: undefined, organization: data.slug }, { replace: true })}
         onCancel={onClose}
       >
         <TextField label="Name" placeholder="Acme Corporation" pointer="/name" value={name} onChange={setName} />
         <TextField
           label="Short name"
-          hint={`It stands in addresses, so it cannot be changed. ${SLUG_RULE}`}
+          hint={`Used in URLs, and cannot be changed. ${SLUG_RULE}`}
           pointer="/slug"
           isMono
           value={slug}

@@ -38,13 +38,13 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
     <>
       <Facts>
         <Fact name="Name">{visible(name)}</Fact>
-        <Fact name="Address for bills">
+        <Fact name="Billing address">
           {billing_address && <span className="whitespace-pre-line">{visibleLines(billing_address)}</span>}
         </Fact>
         <Fact name="Created">
           <Time at={created_at} />
         </Fact>
-        <Fact name="Id">
+        <Fact name="ID">
           <Copyable text={id} />
         </Fact>
       </Facts>
@@ -57,13 +57,13 @@ function OrganizationDetails({ organization }: { organization: Organization }): 
           needs="members:write"
           link={{ to: "/organizations/$organization/members", params, search: { new: "" } }}
         >
-          Invite a member
+          Invite member
         </ButtonLink>
       </Toolbar>
       <SuspensionSection organization={organization} />
       <Section
         title="Limits"
-        description="They bind the customer, not you. A lower limit removes no tenant and no member."
+        description="These apply to the customer, not to staff. Lowering a limit does not remove tenants or members."
       >
         <Loaded read={limits} skeleton={<Skeleton className="h-72" />}>
           {(stored) => <LimitsForm {...{ id, stored }} />}
@@ -77,7 +77,7 @@ const COUNT = {
   inputMode: "numeric" as const,
   placeholder: "Unlimited",
   required: false,
-  hint: "Leave it empty for no limit.",
+  hint: "Leave empty for unlimited.",
 };
 
 function LimitsForm({ id, stored }: { id: string; stored: Versioned<OrganizationLimits> }): ReactNode {
@@ -96,12 +96,12 @@ function LimitsForm({ id, stored }: { id: string; stored: Versioned<Organization
       submit="Save limits"
       needs="organizations:write"
       send={(api) => api.putOrganizationLimits(id, body(), { ifMatch })}
-      done="The limits are saved."
+      done="Limits saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >
       <div className="grid gap-4 sm:grid-cols-2">
-        <TextField label="Tenants at most" {...COUNT} {...bind("tenants")} />
-        <TextField label="Members at most" {...COUNT} {...bind("members")} />
+        <TextField label="Maximum tenants" {...COUNT} {...bind("tenants")} />
+        <TextField label="Maximum members" {...COUNT} {...bind("members")} />
       </div>
       <PlansField label="Available plans" {...bind("plans")} />
     </Form>

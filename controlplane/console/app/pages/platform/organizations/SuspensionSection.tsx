@@ -17,7 +17,7 @@ export function SuspensionSection({ organization }: { organization: Organization
   const { id, suspension_reason: reason } = organization;
   const [isAsking, setIsAsking] = useState(false);
   const resume = (
-    <WriteButton needs={SCOPE} send={(api) => api.resumeOrganization(id, APPLIED)} done="The organization is resumed.">
+    <WriteButton needs={SCOPE} send={(api) => api.resumeOrganization(id, APPLIED)} done="Organization resumed.">
       Resume organization
     </WriteButton>
   );
@@ -47,7 +47,7 @@ function SuspendDialog({ organization, onClose }: { organization: Organization; 
         submit="Suspend"
         variant="danger"
         send={(api) => api.suspendOrganization(organization.id, draft, APPLIED)}
-        done="The organization is suspended."
+        done="Organization suspended."
         onDone={onClose}
         onCancel={onClose}
       >
@@ -57,7 +57,7 @@ function SuspendDialog({ organization, onClose }: { organization: Organization; 
         </p>
         <TextField
           label="Reason"
-          hint="All members of the organization see this text."
+          hint="Visible to all members of the organization."
           maxLength={256}
           {...bind("reason")}
         />

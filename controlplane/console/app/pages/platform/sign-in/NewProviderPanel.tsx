@@ -20,9 +20,10 @@ export function NewProviderPanel({ onClose }: { onClose: () => void }): ReactNod
   const [draft, bind] = useDraft(providerDraftOf());
   const origin = useSignInOptions().data?.public_url;
   const check = async (api: Tessera): Promise<void> => {
-    if (!NAME.test(name)) throw new InvalidField("/name", "Use up to 63 of a-z, 0-9 and -, with a letter first.");
+    if (!NAME.test(name))
+      throw new InvalidField("/name", "Use up to 63 lowercase letters, digits and hyphens, starting with a letter.");
     if (await unlessMissing(api.getIdentityProvider(name)))
-      throw new InvalidField("/name", "Another provider has this name.");
+      throw new InvalidField("/name", "A provider with this name already exists.");
   };
   return (
     <Panel title="New identity provider" onClose={onClose}>
@@ -31,7 +32,7 @@ export function NewProviderPanel({ onClose }: { onClose: () => void }): ReactNod
         needs="users:write"
         check={check}
         send={(api) => api.putIdentityProvider(name, providerRequestOf(draft), { ifNoneMatch: "*" })}
-        done="The identity provider is created."
+        done="Identity provider created."
         onDone={() => change({ new: undefined, provider: name }, { replace: true })}
         onCancel={onClose}
       >

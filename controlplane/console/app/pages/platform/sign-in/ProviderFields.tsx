@@ -37,32 +37,32 @@ export function providerRequestOf(draft: ProviderDraft): IdentityProviderPut {
 export function ProviderFields({ bind }: { bind: Bind<ProviderDraft> }): ReactNode {
   return (
     <>
-      <TextField label="Name on the button" isOptional placeholder="Acme SSO" {...bind("display_name")} />
+      <TextField label="Display name" isOptional placeholder="Acme SSO" {...bind("display_name")} />
       <TextField
         label="Issuer"
-        hint="Exactly as in its ID tokens. It is not contacted until somebody signs in."
+        hint="Must match the issuer in its ID tokens exactly. It is first contacted at sign-in."
         placeholder="https://sso.example.com"
         isMono
         {...bind("issuer")}
       />
-      <TextField label="Client id" isMono {...bind("client_id")} />
+      <TextField label="Client ID" isMono {...bind("client_id")} />
       <TextField
         label="Client secret"
-        hint="It is never shown again, so each change needs it anew."
+        hint="Hidden after you save. Enter it again with each change."
         type="password"
         autoComplete="new-password"
         {...bind("client_secret")}
       />
       <OrganizationField
-        label="Only for the organization"
+        label="Restrict to organization"
         isOptional
-        hint="Its short name or id. Everybody whom the provider signs in joins it as a viewer, also while sign-up is closed. Without one, the sign-in page offers the provider to all."
+        hint="Short name or ID. Users of this provider join the organization as viewers, even if sign-up is closed. Leave empty to offer the provider to everyone."
         {...bind("organization")}
       />
       <TextArea
         label="Google Workspace domains"
         isOptional
-        hint="One on each line. Accounts of other domains are refused. Leave it empty for other providers."
+        hint="One per line. Accounts from other domains are refused. Leave empty for other providers."
         placeholder="example.com"
         rows={2}
         isMono
@@ -70,7 +70,7 @@ export function ProviderFields({ bind }: { bind: Bind<ProviderDraft> }): ReactNo
       />
       <Checkbox
         label="Treat email addresses as verified"
-        hint="Only for a provider of your own, whose users cannot choose their address."
+        hint="Enable only for a provider you control, where users cannot choose their email."
         {...bind("trust_email")}
       />
     </>

@@ -27,7 +27,7 @@ export function ProviderPanel({ name, onClose }: { name: string; onClose: () => 
                 {stored.data.redirect_uri && <Copyable text={stored.data.redirect_uri} wraps />}
               </Fact>
               <Fact name="For">
-                {stored.data.organization ? <OrganizationSlug id={stored.data.organization} /> : "Everybody"}
+                {stored.data.organization ? <OrganizationSlug id={stored.data.organization} /> : "Everyone"}
               </Fact>
               <Fact name="Created">
                 <Time at={stored.data.created_at} />
@@ -42,12 +42,12 @@ export function ProviderPanel({ name, onClose }: { name: string; onClose: () => 
                   name={name}
                   needs="users:write"
                   send={(api) => api.deleteIdentityProvider(name)}
-                  done="The identity provider is deleted."
+                  done="Identity provider deleted."
                   onDone={onClose}
                 >
                   <p>
-                    Nobody can sign in through it any more. Its users who have no other way in will need a password
-                    reset.
+                    Users can no longer sign in with this provider. Those without another sign-in method will need a
+                    password reset.
                   </p>
                   {stored.data.organization && (
                     <p>If the organization has no other provider, its members get access without single sign-on.</p>
@@ -70,7 +70,7 @@ function ProviderForm({ stored, onSaved }: { stored: Versioned<IdentityProvider>
       submit="Save"
       needs="users:write"
       send={(api) => api.putIdentityProvider(stored.data.name, providerRequestOf(draft), { ifMatch })}
-      done="The identity provider is saved."
+      done="Identity provider saved."
       onDone={onSaved}
     >
       <ProviderFields bind={bind} />

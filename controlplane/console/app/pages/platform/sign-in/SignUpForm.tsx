@@ -32,24 +32,24 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
       submit="Save"
       needs="users:write"
       send={(api) => api.putSignUpSettings(body(), { ifMatch })}
-      done="The sign-up settings are saved."
+      done="Sign-up settings saved."
       onDone={({ etag }) => setIfMatch(etag)}
     >
       <Checkbox
-        label="Let newcomers sign up"
-        hint="This needs email, or an identity provider for everybody."
+        label="Allow sign-ups"
+        hint="Requires email, or an identity provider available to everyone."
         {...bind("enabled")}
       />
       <div className="grid gap-4 sm:grid-cols-2">
         <SelectField
           label="Plan"
-          hint={<>New organizations start with it. {chosen && <PlanSummary plan={chosen} />}</>}
+          hint={<>The default for new organizations. {chosen && <PlanSummary plan={chosen} />}</>}
           choices={plans.map((slug) => ({ value: slug, label: slug }))}
           {...bind("plan")}
         />
         <TextField
-          label="Sign-ups in 24 hours"
-          hint="Further ones are refused."
+          label="Daily sign-up limit"
+          hint="The maximum in any 24 hours."
           inputMode="numeric"
           {...bind("sign_ups_per_day")}
         />
@@ -58,7 +58,7 @@ export function SignUpForm({ stored }: { stored: Versioned<SignUpSettings> }): R
       <TextArea
         label="Allowed email domains"
         isOptional
-        hint="One on each line. Subdomains are not included. Without any, every address may sign up."
+        hint="One per line. Subdomains are not included. Leave empty to allow all domains."
         placeholder="example.com"
         rows={3}
         isMono

@@ -13,7 +13,7 @@ export function TwoFactorSettings(): ReactNode {
   return (
     <Section
       title="Two-factor authentication"
-      description="People who need it must set it up before they can continue. API keys are not affected."
+      description="Affected users must set it up before they can continue. API keys are not affected."
     >
       <Card className="max-w-2xl">
         <Loaded read={read} skeleton={<Skeleton className="h-36" />}>
@@ -33,16 +33,16 @@ function SettingsForm({ stored }: { stored: Versioned<SecondFactorSettings> }): 
       submit="Update requirements"
       needs="users:write"
       send={(api) => api.putSecondFactorSettings(draft, { ifMatch: stored.etag })}
-      done="The requirements are updated."
+      done="Requirements updated."
     >
       <Checkbox
-        label="Require it for staff"
-        hint="Applies to everybody with a platform role, including you."
+        label="Require for staff"
+        hint="Applies to everyone with a platform role, including you."
         disabled={disabled}
         {...bind("required_for_staff")}
       />
       <Checkbox
-        label="Require it for all customers"
+        label="Require for all customers"
         hint="Otherwise each organization decides. A customer's own single sign-on is exempt."
         disabled={disabled}
         {...bind("required_for_members")}

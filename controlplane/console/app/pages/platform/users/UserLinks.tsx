@@ -11,8 +11,8 @@ export function UserLinks({ user }: { user: User }): ReactNode {
   const [made, setMade] = useState<{ url: string; what: string }>();
   return (
     <Section
-      title="Links into this account"
-      description="A link works once, within an hour, and opens the account to whoever has it. Give a reset link only to this user. Activity through a sign-in link is logged as yours, and customers see it as staff access."
+      title="Account access links"
+      description="Links work once, expire in 1 hour, and give anyone who has them access to this account. Share a reset link only with this user. Activity through a sign-in link is logged as yours, and customers see it as staff access."
     >
       <Toolbar>
         <WriteButton
@@ -20,14 +20,14 @@ export function UserLinks({ user }: { user: User }): ReactNode {
           send={(api) => api.createPasswordResetLink(user.id)}
           onDone={({ data }) => setMade({ url: data.url, what: "the password reset link" })}
         >
-          Make a password reset link
+          Create password reset link
         </WriteButton>
         <WriteButton
           needs="users:write"
           send={(api) => api.createSignInLink(user.id)}
           onDone={({ data }) => setMade({ url: data.url, what: "the sign-in link" })}
         >
-          Make a sign-in link
+          Create sign-in link
         </WriteButton>
       </Toolbar>
       {made && (

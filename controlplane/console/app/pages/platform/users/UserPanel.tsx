@@ -50,7 +50,7 @@ export function UserPanel({ id, onClose }: { id: string; onClose: () => void }):
               <Fact name="Created">
                 <Time at={user.created_at} />
               </Fact>
-              <Fact name="Id">
+              <Fact name="ID">
                 <Copyable text={user.id} />
               </Fact>
             </Facts>
@@ -60,7 +60,7 @@ export function UserPanel({ id, onClose }: { id: string; onClose: () => void }):
                 needs="audit:read"
                 link={{ to: "/platform/audit-log", search: { actor: user.id } }}
               >
-                See what they did
+                View activity
               </ButtonLink>
               <BlockButton user={user} />
               {user.has_second_factor && <ResetTwoFactorButton user={user} />}
@@ -81,24 +81,24 @@ function BlockButton({ user }: { user: User }): ReactNode {
   const send = (api: Tessera): Promise<unknown> => api.updateUser(user.id, { blocked: !user.blocked });
   if (user.blocked) {
     return (
-      <WriteButton needs="users:write" send={send} done="The user can sign in again.">
+      <WriteButton needs="users:write" send={send} done="User unblocked.">
         Unblock
       </WriteButton>
     );
   }
   return (
-    <ConfirmButton label="Block" title="Block this user?" needs="users:write" send={send} done="The user is blocked.">
+    <ConfirmButton label="Block" title="Block this user?" needs="users:write" send={send} done="User blocked.">
       <p className="wrap-anywhere">
-        {user.email} is signed out everywhere and cannot sign in. The links that they have made stop working, but their
-        API keys do not.
+        {user.email} will be signed out and cannot sign in. Links they created stop working, but their API keys keep
+        working.
       </p>
-      {isCaller && <Notice tone="warn">This is your own account. Only somebody else can unblock it.</Notice>}
+      {isCaller && <Notice tone="warn">This is your own account. Only someone else can unblock it.</Notice>}
     </ConfirmButton>
   );
 }
 
 const ROLES: readonly Choice<PlatformRole | "">[] = [
-  { value: "", label: "None", hint: "Sees only the organizations of which they are a member." },
+  { value: "", label: "None", hint: "Can access only their own organizations." },
   ...PLATFORM_ROLES,
 ];
 
@@ -110,13 +110,13 @@ function PlatformRoleForm({ user, etag }: { user: User; etag: string }): ReactNo
       submit="Save role"
       needs="users:write"
       send={(api) => api.updateUser(user.id, { platform_role: draft.platform_role || null }, { ifMatch: etag })}
-      done="The role is saved."
+      done="Role saved."
     >
       <RadioField
         label="Platform role"
         hint={
           isCaller
-            ? "This is your own account. If you lower your role, only somebody else can raise it again."
+            ? "This is your own account. If you lower your role, only someone else can raise it again."
             : undefined
         }
         choices={ROLES}

@@ -12,7 +12,7 @@ export function ResetTwoFactorButton({ user }: { user: User }): ReactNode {
       name={user.email}
       needs="users:write"
       send={(api) => api.resetSecondFactor(user.id)}
-      done="Two-factor authentication is reset."
+      done="Two-factor authentication reset."
     >
       <p>
         The user is signed out everywhere and notified, and can then sign in without a code. Their organizations see
@@ -32,14 +32,14 @@ export function DeleteUserButton({ user, onDone }: { user: User; onDone: () => v
       name={user.email}
       needs="users:write"
       send={(api) => api.deleteUser(user.id)}
-      done="The user is deleted."
+      done="User deleted."
       onDone={onDone}
     >
       <p>
         Their memberships, sessions and invitations are deleted. The API keys that they created and their entries in
         audit logs stay.
       </p>
-      <p>The address can be used for a new account. To keep somebody out, block them instead.</p>
+      <p>The email can be used for a new account. To prevent that, block the user instead.</p>
       {isCaller && <Notice tone="warn">This is your own account.</Notice>}
     </ConfirmButton>
   );

@@ -22,7 +22,7 @@ export interface Language {
 }
 
 function trustBy(variable: string): string {
-  return `If a private authority has signed the server's certificate, name its file in \`${variable}\`.`;
+  return `If the broker's certificate is from a private CA, set \`${variable}\` to the CA file.`;
 }
 
 const isMqtt = ({ scheme }: Endpoint): boolean => ["mqtt", "mqtts", "ws", "wss"].includes(scheme);
@@ -33,7 +33,7 @@ export const LANGUAGES: readonly Language[] = [
     title: "mosquitto",
     canUse: isTcp,
     code: mosquitto,
-    instruction: "Paste it into a shell. It needs the package `mosquitto-clients`, or `mosquitto` from Homebrew.",
+    instruction: "Run this in a terminal. Requires the `mosquitto-clients` package, or `mosquitto` from Homebrew.",
     trust: trustBy("SSL_CERT_FILE"),
   },
   {
@@ -68,7 +68,7 @@ export const LANGUAGES: readonly Language[] = [
     code: arduino,
     instruction:
       "This sketch is for an ESP32. Install the library `ArduinoMqttClient`, enter your Wi-Fi name and password, and upload it.",
-    trust: "Paste the root certificate of the server's authority, public or private, into `ROOT_CERTIFICATE`.",
+    trust: "Paste the broker's root CA certificate, public or private, into `ROOT_CERTIFICATE`.",
     isForBoard: true,
   },
   {
@@ -76,9 +76,9 @@ export const LANGUAGES: readonly Language[] = [
     title: "ESP-IDF",
     canUse: isMqtt,
     code: espIdf,
-    instruction: "Add it to a project of ESP-IDF 5, and call `start_mqtt()` once the network is up.",
+    instruction: "Add it to an ESP-IDF 5 project, and call `start_mqtt()` once the network is up.",
     trust:
-      "If a private authority has signed the server's certificate, replace the line with `crt_bundle_attach` by `.broker.verification.certificate`, set to the authority's certificate as PEM text.",
+      "If the broker's certificate is from a private CA, replace the `crt_bundle_attach` line with `.broker.verification.certificate`, set to the CA certificate in PEM format.",
     isForBoard: true,
   },
   {
@@ -86,7 +86,7 @@ export const LANGUAGES: readonly Language[] = [
     title: "curl",
     canUse: ({ http_url }) => http_url != null,
     code: curl,
-    instruction: "Paste it into a shell. HTTP only publishes, so a message back needs one of the MQTT clients.",
+    instruction: "Run this in a terminal. HTTP can only publish; use an MQTT client to receive messages.",
     trust: trustBy("CURL_CA_BUNDLE"),
   },
 ];

@@ -22,7 +22,7 @@ export function ExplorerPage(): ReactNode {
       {isAllowed ? (
         <WithEndpoints>{(endpoints) => <Session endpoints={endpoints} />}</WithEndpoints>
       ) : (
-        <Empty icon={Lock} title="Your role does not allow this">
+        <Empty icon={Lock} title="Permission required">
           The topic explorer requires a role that can create tokens, such as Developer.
         </Empty>
       )}

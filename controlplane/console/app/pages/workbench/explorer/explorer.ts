@@ -92,7 +92,7 @@ function wishFor(filter: string): Wish {
 }
 
 function noticeOf(state: ConnectionState, slug: string): BackgroundNotice | undefined {
-  const subject = `The topic explorer of ${slug}`;
+  const subject = `The topic explorer for ${slug}`;
   if (state.kind === "open")
     return { state: "running", text: `${subject} is running. Its messages count toward usage.` };
   if (state.kind === "opening") return { state: "waiting", text: `${subject} is connecting.` };
