@@ -60,6 +60,7 @@ impl TenantCounts {
     pub(crate) fn note_connected(&self) {
         let (now, permits) = (self.clock.now(), self.limits.connections());
         self.tally.lock().connect(now, permits);
+        self.diagnostics.records.note_connections(permits);
     }
 
     /// A connection with an accepted CONNECT has ended.

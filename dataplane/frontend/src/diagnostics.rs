@@ -1,13 +1,19 @@
 //! What this node records so that a tenant can find out why a message did not arrive.
 //!
 //! - `recent_drops` keeps a sample of the tenant's last drops. `loss` names the ways in which a message is lost.
-//! - `client_history` keeps the last drop and the last broken connections of each client.
+//! - `client_history` keeps the last broken connections of each client.
+//! - `client_records` keeps each client's last disconnect, and its `loss_tally` of denials and drops, in a `client_table`.
+//! - `client_snapshots` keeps the list of all clients while somebody sorts or searches it.
 //! - `trace` is one live trace, `records` describes packets for it, and `sent` finds them in the bytes for a client.
 //!
 //! Without a trace, a connection reads one flag for each read and each write.
 
 mod client_history;
+mod client_records;
+pub(crate) mod client_snapshots;
+mod client_table;
 mod loss;
+mod loss_tally;
 mod recent_drops;
 pub(crate) mod records;
 pub(crate) mod sent;
@@ -18,13 +24,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::RwLock;
+use tessera_mqtt::{ClientId, ReasonCode, TopicName};
 use tessera_tenancy::NodeRequestId;
 use tessera_tenancy::diagnosis::{NodeTraceRecord, RecentDrop, TracePage};
 
 use self::client_history::ClientHistory;
+use self::client_records::ClientRecords;
+use self::client_snapshots::ClientSnapshots;
+use self::loss_tally::{Cause, Incident};
 use self::recent_drops::RecentDrops;
 use crate::clock::Clock;
 
+pub(crate) use client_records::LossWalk;
 pub(crate) use loss::{Affected, Loss};
 pub(crate) use trace::{Subject, Trace};
 
@@ -43,6 +54,8 @@ pub(crate) struct Diagnostics {
     traces: RwLock<Vec<Arc<Trace>>>,
     drops: RecentDrops,
     pub(crate) clients: ClientHistory,
+    pub(crate) records: ClientRecords,
+    pub(crate) snapshots: Arc<ClientSnapshots>,
 }
 
 impl Diagnostics {
@@ -53,6 +66,8 @@ impl Diagnostics {
             traces: RwLock::default(),
             drops: RecentDrops::default(),
             clients: ClientHistory::default(),
+            records: ClientRecords::default(),
+            snapshots: Arc::default(),
         }
     }
 
@@ -85,9 +100,13 @@ impl Diagnostics {
     pub(crate) fn note_loss(&self, loss: Loss, count: u64, affected: Affected<'_>) {
         let now = self.clock.now();
         self.drops.sample(now, loss, affected);
-        if let (Loss::Dropped(_), Some(receiver)) = (loss, affected.client) {
-            self.clients.note_drop(receiver, now, loss);
-        }
+        self.records.note_incident(Incident {
+            cause: Cause::Message(loss),
+            count,
+            at_ms: records::milliseconds(now),
+            client: affected.client.map_or("", ClientId::as_str),
+            topic: affected.topic.map_or("", TopicName::as_str),
+        });
         self.trace_loss(loss, count, affected);
     }
 
@@ -105,6 +124,21 @@ impl Diagnostics {
         for trace in traces.iter().filter(|of| of.wants_loss(loss, affected)) {
             trace.record(|| records::of_loss(loss, count, affected));
         }
+    }
+
+    pub(crate) fn note_refused_subscription(
+        &self,
+        client: &ClientId,
+        filter: &str,
+        reason: ReasonCode,
+    ) {
+        self.records.note_incident(Incident {
+            cause: Cause::Subscription(reason),
+            count: 1,
+            at_ms: records::milliseconds(self.clock.now()),
+            client: client.as_str(),
+            topic: filter,
+        });
     }
 
     /// The sample of drops, the oldest first. `date_ms` is the date now.
@@ -151,7 +185,7 @@ impl Diagnostics {
 
 #[cfg(test)]
 mod tests {
-    use tessera_mqtt::{ClientId, TopicFilter, TopicName};
+    use tessera_mqtt::TopicFilter;
     use tokio::time::advance;
 
     use super::*;

@@ -3,10 +3,12 @@
 //! `requests` dispatches them. `clients` lists clients, and `client_search` those that match a filter. `sessions` ends
 //! connections and sessions, and `subscriptions` lists and changes subscriptions. `credentials` tells which credentials are
 //! in use. `stored` dispatches the requests about `retained` messages, `queues` and the `receivers` of a topic.
+//! `sorted_clients` reads all clients, from which `client_selection` takes a sorted page.
 //! `diagnosis` inspects a client, previews a policy, and serves traces.
 //! `event_log` reads events and when clients were last seen.
 
 mod client_search;
+mod client_selection;
 mod clients;
 mod credentials;
 mod diagnosis;
@@ -18,5 +20,6 @@ mod receivers;
 mod requests;
 mod retained;
 mod sessions;
+mod sorted_clients;
 mod stored;
 mod subscriptions;

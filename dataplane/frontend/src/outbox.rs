@@ -16,7 +16,7 @@
 //! - `replay` and `live_topics` keep a retained message from following a newer live one. `wills` keeps a will from coming
 //!   twice.
 //! - `large` sends large payloads in parts, and `buffers` lends buffers for reading and writing.
-//! - `keep_alive` ends connections whose clients are silent for too long.
+//! - `keep_alive` ends connections whose clients are silent for too long. `traffic` counts their messages.
 
 pub(crate) mod bounds;
 pub(crate) mod buffers;
@@ -36,6 +36,7 @@ mod pace;
 mod phase;
 mod replay;
 mod take;
+mod traffic;
 mod wake;
 mod wills;
 
@@ -59,6 +60,7 @@ use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
 use self::phase::Phase;
+use self::traffic::Traffic;
 use self::wake::Wake;
 use self::wills::RecentWills;
 use crate::counts::TenantCounts;
@@ -117,6 +119,7 @@ struct State {
     delivered: u32,
     /// How many subscriptions the client has.
     subscriptions: u32,
+    traffic: Traffic,
     extras: Option<Box<Extras>>,
 }
 
@@ -191,6 +194,7 @@ impl Outbox {
             phase: Phase::Connecting,
             delivered: 0,
             subscriptions: 0,
+            traffic: Traffic::default(),
             extras: None,
         };
         Self {
@@ -258,11 +262,6 @@ impl Outbox {
         if had_to_wait {
             self.reads.store(true, Ordering::Relaxed);
         }
-    }
-
-    /// Counts messages that the connection's own task delivered.
-    pub(crate) fn note_delivered(&self, messages: u64) {
-        self.counts.add_delivered(messages);
     }
 
     /// Counts messages that were dropped, and whose topics are not known any more.

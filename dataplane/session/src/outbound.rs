@@ -36,7 +36,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use tessera_mqtt::{Message, ProtocolVersion, Qos, ReasonCode, TopicAlias};
 
-use alias::Aliases;
+use alias::{AliasLimit, Aliases};
 use kept::Kept;
 use loan::Loans;
 use queue::{Queue, Queued};
@@ -57,6 +57,7 @@ pub struct Outbound {
     packet_bytes_max: u32,
     window: Window,
     aliases: Aliases,
+    alias_limit: AliasLimit,
     queue: Queue,
     loans: Loans,
     kept: Kept,
@@ -72,7 +73,8 @@ impl Outbound {
             numbering: config.numbering,
             packet_bytes_max: config.packet_bytes_max,
             window: Window::new(config.receive_maximum.max(1)),
-            aliases: Aliases::new(config.topic_alias_maximum),
+            aliases: Aliases::default(),
+            alias_limit: AliasLimit::new(config.topic_alias_maximum),
             queue: Queue::new(bounds),
             loans: Loans::default(),
             kept: Kept::default(),
@@ -279,7 +281,7 @@ impl Outbound {
 
     /// Whether all aliases are in use, so that one of them may have been given another topic.
     pub fn replaces_aliases(&self) -> bool {
-        self.aliases.are_all_used()
+        self.aliases.are_all_used(self.alias_limit)
     }
 
     /// The client's protocol version.

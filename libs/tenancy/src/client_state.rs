@@ -33,6 +33,11 @@ pub struct ClientState {
 }
 
 impl ClientState {
+    /// Whether it is connected to any node.
+    pub const fn is_online(&self) -> bool {
+        !matches!(self.presence, Presence::Offline { .. })
+    }
+
     pub(crate) fn json_bytes_max(&self) -> usize {
         let username = self.username.as_ref().map_or(0, String::len);
         (self.client_id.len() + username) * ESCAPED_BYTES_MAX + REST_BYTES_MAX

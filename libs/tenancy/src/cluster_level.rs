@@ -89,6 +89,8 @@ impl ClusterLevel {
     pub const GROWING_INCARNATION: Self = Self(5);
     /// Replicas compare digests of their rows, and a member can say that its disk is damaged.
     pub const COMPARED_REPLICAS: Self = Self(5);
+    /// Nodes sort and search clients, and count their messages, denials and drops.
+    pub const CLIENT_ACTIVITY: Self = Self(5);
     /// A host name of the customer can lead to its tenant.
     pub const CUSTOM_DOMAINS: Self = Self(5);
     /// Integrations have managed credentials, whose messages are stamped and whose drops are counted.

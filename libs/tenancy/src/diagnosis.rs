@@ -1,5 +1,5 @@
 //! Requests to nodes that help to find out why a message did not arrive: the inspection of a client, the preview of a policy,
-//! and traces. Nodes below level 4 do not know them.
+//! and traces. Nodes below level 4 do not know them. Sorted lists, activity and losses need level 5.
 //!
 //! Nodes report facts. The control plane judges them.
 
@@ -7,6 +7,8 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::client_activity::{Activity, LossCounts};
+use crate::client_list::{ClientListing, ClientQuery};
 use crate::client_state::ClientState;
 use crate::ids::{NodeRequestId, ObjectId};
 use crate::names::DeviceUsername;
@@ -37,6 +39,23 @@ pub enum DiagnosisRequest {
         /// What it shows.
         subject: TraceSubject,
     },
+    /// A page of a sorted or searched list of clients: [`DiagnosisResponse::Clients`].
+    Clients {
+        /// Which page of which list.
+        query: ClientQuery,
+    },
+    /// What the node has counted for a client: [`DiagnosisResponse::Activity`].
+    Activity {
+        /// Its identifier.
+        client_id: String,
+        /// Whether the caller may see the payload of its will.
+        with_payload: bool,
+    },
+    /// The tenant's denials and drops: [`DiagnosisResponse::Losses`].
+    Losses {
+        /// Whether each client has counts of its own.
+        by_client: bool,
+    },
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -52,6 +71,15 @@ pub enum DiagnosisResponse {
     Preview(Preview),
     /// Records of a trace.
     Trace(TracePage),
+    /// Clients that match a query.
+    Clients {
+        /// The node's share of them.
+        listing: ClientListing,
+    },
+    /// The messages and connections of a client.
+    Activity(Box<Activity>),
+    /// Denials and drops.
+    Losses(LossCounts),
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -404,6 +432,13 @@ mod tests {
         );
         for request in [
             r#"{"kind":"inspect","client_id":"c","topic":"t"}"#.to_owned(),
+            r#"{"kind":"activity","client_id":"c","with_payload":true}"#.to_owned(),
+            r#"{"kind":"losses","by_client":true}"#.to_owned(),
+            concat!(
+                r#"{"kind":"clients","query":{"order":"longest_queue","after":["c",3],"limit":5,"#,
+                r#""online":true,"username":"u","prefix":"p","text":"t"}}"#
+            )
+            .to_owned(),
             format!(r#"{{"kind":"preview","policy":"{policy}","statements":[]}}"#),
             format!(r#"{{"kind":"trace","trace":"{trace}","subject":{{"client_id":"c"}}}}"#),
             format!(r#"{{"kind":"trace","trace":"{trace}","subject":{{"filter":"a/+"}}}}"#),
@@ -435,7 +470,21 @@ mod tests {
             r#""packet":"PUBLISH","packet_id":4,"topic":"t","#,
             r#""message":{"qos":1,"retain":false,"payload":[104,105],"payload_bytes":2},"reason":null,"detail":""}]}"#,
         );
-        for response in [inspection, preview, trace] {
+        let clients = concat!(
+            r#"{"kind":"clients","listing":{"state":"ready","online":{"clients":[],"more":false,"total":1},"#,
+            r#""offline":null,"age_ms":2}}"#,
+        );
+        let activity = concat!(
+            r#"{"kind":"activity","connection":{"connected_ms":1,"keep_alive_seconds":2,"published":3,"#,
+            r#""last_published_ms":4,"delivered":0,"last_delivered_ms":null},"#,
+            r#""will":{"topic":"t","qos":1,"retain":true,"delay_seconds":5,"size":6,"payload":null},"#,
+            r#""ended":{"ended_ms":7,"cause":"banned","detail":"d","counts":null},"logged_end":null,"losses":[]}"#,
+        );
+        let losses = concat!(
+            r#"{"kind":"losses","counts":[{"kind":"delivery","reason":"expired","detail":"d","count":1,"#,
+            r#""first_ms":2,"last_ms":3,"client_id":"c","topic":null}],"is_truncated":false}"#,
+        );
+        for response in [inspection, preview, trace, clients, activity, losses] {
             let golden = format!(r#"{{"kind":"diagnosis","response":{response}}}"#);
             let read: NodeResponse = serde_json::from_str(&golden).unwrap();
             assert_eq!(serde_json::to_string(&read).unwrap(), golden);

@@ -15,6 +15,7 @@
 //! - [`change`]: what the control plane pushes and how a frame is signed. `encoded_change`: the same as JSON, divided into frames.
 //! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
+//! - [`client_list`]: sorted and searched lists of clients. [`client_activity`]: what nodes count for them.
 //! - [`event_request`]: its requests about events, presence and event webhooks.
 //! - [`message`]: messages that are published over HTTP.
 //! - [`stored`]: its requests about retained messages, queues and the receivers of a topic.
@@ -31,6 +32,8 @@
 
 pub mod backup;
 pub mod change;
+pub mod client_activity;
+pub mod client_list;
 pub mod diagnosis;
 mod encoded_change;
 pub mod encoding;

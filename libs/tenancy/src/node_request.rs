@@ -163,9 +163,10 @@ pub struct ClientFilter {
 impl ClientFilter {
     /// Whether this client is wanted.
     pub fn matches(&self, client: &ClientState) -> bool {
-        let is_online = !matches!(client.presence, Presence::Offline { .. });
         client.client_id.starts_with(&self.prefix)
-            && self.online.is_none_or(|wanted| wanted == is_online)
+            && self
+                .online
+                .is_none_or(|wanted| wanted == client.is_online())
             && (self.username.is_none() || self.username == client.username)
     }
 }

@@ -3,6 +3,7 @@
 
 use tessera_mqtt::{PacketType, ReasonCode, TopicName};
 use tessera_session::Loan;
+use tessera_tenancy::client_activity::EndedConnection;
 use tessera_tenancy::diagnosis::BrokenConnection;
 
 use super::presence::connection_end;
@@ -75,6 +76,22 @@ impl Connection {
 }
 
 impl Session {
+    /// Remembers why the connection ended, and its messages. Call it before the outbox is closed: that lets the client's next
+    /// connection go on.
+    pub(super) fn record_end(&self, end: &End) {
+        let (counts, told) = (&self.tenant.counts, connection_end(end));
+        let ended = EndedConnection {
+            ended_ms: Some(milliseconds(counts.clock.now())),
+            cause: told.cause,
+            detail: with_limit(told.reason, end),
+            counts: Some(self.outbox.message_counts()),
+        };
+        counts
+            .diagnostics
+            .records
+            .note_end(self.outbox.client(), ended);
+    }
+
     /// Empties the queue in memory, and counts what a transient session loses with it. Returns the messages that go to other
     /// members of their shared subscriptions instead.
     pub(super) fn discard_queue(&self) -> Vec<Loan> {

@@ -50,6 +50,7 @@ impl Connection {
         session.take(&self.state, &mut self.unwritten);
         let acknowledged_below = session.acknowledged_below();
         let loans = session.discard_queue();
+        session.record_end(&end);
         session.outbox.close();
         session.needs_flush |= matches!(end, End::Error(_))
             || self.inbound.has_unanswered_publishes()

@@ -99,6 +99,12 @@ impl Connection {
         let events = &session.tenant.counts.events;
         for (entry, outcome) in request.entries.iter().zip(outcomes) {
             let Err(reason) = outcome else { continue };
+            let diagnostics = &session.tenant.counts.diagnostics;
+            diagnostics.note_refused_subscription(
+                session.outbox.client(),
+                entry.text.as_str(),
+                *reason,
+            );
             let now = (self.state.clock.now(), || self.state.environment.date_ms());
             events.report_sample(Sampled::SubscriptionRefused, now, |count| {
                 Event::SubscriptionRefused {

@@ -99,6 +99,7 @@ impl Session {
     pub(super) fn pay(&mut self, state: &FrontendState, now: Duration) {
         let charges = std::mem::take(&mut self.charges);
         self.tenant.counts.add_received(charges.publishes.into());
+        self.outbox.note_published(charges.publishes, now);
         charges.pay(&self.tenant.limits, (state.clock, now));
     }
 

@@ -1,16 +1,11 @@
-//! What has lately gone wrong for each client: its last drop, and its last broken connections. Unlike in the sample of all
-//! drops, one busy client cannot hide another here.
+//! The last broken connections of each client.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_mqtt::ClientId;
-use tessera_tenancy::diagnosis::{BrokenConnection, RecentDrop};
-
-use super::loss::Loss;
-use super::records::milliseconds;
+use tessera_tenancy::diagnosis::BrokenConnection;
 
 /// At least so many of a tenant's clients are remembered, and at most twice as many.
 const CLIENTS_MIN: usize = 64;
@@ -22,18 +17,10 @@ const LISTED_OTHERS_MAX: usize = 40;
 /// It allocates nothing until something goes wrong. Its times are monotonic.
 #[derive(Debug, Default)]
 pub(crate) struct ClientHistory {
-    drops: Mutex<RecentClients<Option<(Duration, Loss)>>>,
     connections: Mutex<RecentClients<Vec<BrokenConnection>>>,
 }
 
 impl ClientHistory {
-    pub(super) fn note_drop(&self, receiver: &ClientId, now: Duration, loss: Loss) {
-        // In a flood of drops, threads must not wait for each other. The client's next drop is noted instead.
-        if let Some(mut drops) = self.drops.try_lock() {
-            drops.update(receiver.as_str(), |last| *last = Some((now, loss)));
-        }
-    }
-
     pub(crate) fn note_broken(&self, client: &ClientId, connection: BrokenConnection) {
         self.connections.lock().update(client.as_str(), |known| {
             if known.len() == CONNECTIONS_MAX {
@@ -47,23 +34,6 @@ impl ClientHistory {
     /// A connection of the client has ended well, so it is in no loop.
     pub(crate) fn forget_broken(&self, client: &ClientId) {
         self.connections.lock().remove(client.as_str());
-    }
-
-    /// The last message that the client did not get. `date_of` converts monotonic milliseconds.
-    pub(crate) fn last_drop(
-        &self,
-        client: &ClientId,
-        date_of: impl Fn(u64) -> u64,
-    ) -> Option<RecentDrop> {
-        let (at, loss) = (*self.drops.lock().get(client.as_str())?)?;
-        Some(RecentDrop {
-            at_ms: date_of(milliseconds(at)),
-            is_refusal: false,
-            client_id: Some(client.as_str().to_owned()),
-            topic: None,
-            reason: loss.name(),
-            detail: loss.text(),
-        })
     }
 
     /// The broken connections of the client, and the last ones of others that a PUBLISH has ended.

@@ -6,7 +6,7 @@ use tessera_tenancy::LimitCode;
 use crate::metrics::DropReason;
 
 /// Why a message did not reach a receiver, or any receiver.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Loss {
     /// The publisher was refused for good.
     Refused(ReasonCode),
@@ -47,8 +47,10 @@ impl Loss {
             Self::Refused(ReasonCode::NotAuthorized) => {
                 "the policy does not allow publishing to this topic"
             }
-Self::Refused(ReasonCode::PacketTooLarge) => "the packet is too large for the limit `packet_bytes_max`",
-            Self::Refused(reason) => return format!("the message is refused with {reason}"),
+            Self::Refused(ReasonCode::PacketTooLarge) => {
+                "the packet is too large for the limit `packet_bytes_max`"
+            }
+            Self::Refused(reason) => return format!("the message is refused: {}", reason.name()),
             Self::RateLimited(limit, value) => {
                 return format!("the limit {limit} of {value} is reached");
             }

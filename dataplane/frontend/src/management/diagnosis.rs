@@ -1,8 +1,9 @@
 //! Carries out the requests that help a tenant to find a fault.
 //!
 //! `inspection` collects the facts about a client and a topic, and `nearest` finds the filter that almost matches.
-//! `preview` has connections judge another policy.
+//! `preview` has connections judge another policy. `activity` reports message counts, denials and drops.
 
+mod activity;
 mod inspection;
 mod nearest;
 mod preview;
@@ -35,6 +36,22 @@ impl Frontend {
             DiagnosisRequest::Trace { trace, subject } => {
                 let page = self.trace(tenant, trace, &subject);
                 page.map(DiagnosisResponse::Trace)
+            }
+            DiagnosisRequest::Clients { query } => {
+                let listing = self.sorted_clients(tenant, query).await?;
+                Some(DiagnosisResponse::Clients { listing })
+            }
+            DiagnosisRequest::Activity {
+                client_id,
+                with_payload,
+            } => {
+                let client = ClientId::try_from(client_id.as_str())?;
+                let activity = self.activity(tenant, client, with_payload).await?;
+                Some(DiagnosisResponse::Activity(Box::new(activity)))
+            }
+            DiagnosisRequest::Losses { by_client } => {
+                let losses = self.losses(tenant, by_client).await?;
+                Some(DiagnosisResponse::Losses(losses))
             }
             DiagnosisRequest::Unknown => None,
         };

@@ -49,6 +49,12 @@ impl KeepAlive {
         }
     }
 
+    /// The keep alive of MQTT, of which the timeout is one and a half times. 0: none.
+    pub(super) fn seconds(&self) -> u16 {
+        let timeout = TICK * self.timeout_ticks.map_or(0, NonZeroU32::get);
+        u16::try_from((timeout * 2 / 3).as_secs()).unwrap_or(u16::MAX)
+    }
+
     /// A read happened at this tick.
     pub(crate) fn note_read(&self, tick: u32) {
         self.last_tick.store(tick, Ordering::Relaxed);

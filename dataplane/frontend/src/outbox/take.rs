@@ -60,7 +60,9 @@ impl Outbox {
         state.signalled = false;
         let delivered = std::mem::take(&mut state.delivered);
         if delivered > 0 {
-            let waited = self.wake.since_cause(self.counts.clock.now());
+            let now = self.counts.clock.now();
+            state.traffic.add_delivered(delivered.into(), now);
+            let waited = self.wake.since_cause(now);
             self.counts.add_delivered_after(delivered.into(), waited);
         }
         self.count_left(state);
@@ -84,7 +86,11 @@ impl Outbox {
         if left != LeftQueue::default() {
             state.held.note_taken();
         }
-        self.counts.add_delivered(left.written);
+        if left.written > 0 {
+            self.counts.add_delivered(left.written);
+            let now = self.counts.clock.now();
+            state.traffic.add_delivered(left.written, now);
+        }
         self.note_dropped(DropReason::Expired, left.expired);
         self.note_dropped(DropReason::TooLarge, left.too_large);
     }

@@ -1,6 +1,7 @@
 //! Several nodes in one process, with devices of one tenant on different nodes. Some nodes fail.
 
 mod catch_up;
+mod clients;
 mod config_lag;
 mod ephemeral;
 mod failing;

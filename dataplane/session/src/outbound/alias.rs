@@ -22,9 +22,8 @@ pub(super) enum Choice {
 ///
 /// An alias is recorded only when the packet that defines it is in the buffer. So a dropped packet
 /// cannot leave the client without the alias.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Aliases {
-    max: u16,
     /// Without memory until the first one is defined.
     known: Option<Box<Known>>,
 }
@@ -44,22 +43,25 @@ struct Entry {
     used: bool,
 }
 
-impl Aliases {
+/// How many aliases are used. It is apart from [`Aliases`], where padding would cost each connection eight bytes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct AliasLimit(u8);
+
+impl AliasLimit {
     /// `client_maximum` is the client's Topic Alias Maximum; 0: no aliases are used.
     pub(super) fn new(client_maximum: u16) -> Self {
-        Self {
-            max: client_maximum.min(OUTBOUND_ALIASES_MAX),
-            known: None,
-        }
+        Self(u8::try_from(client_maximum.min(OUTBOUND_ALIASES_MAX)).unwrap_or(u8::MAX))
     }
+}
 
-    pub(super) fn choose(&mut self, topic: &TopicName) -> Choice {
-        if self.max == 0 {
+impl Aliases {
+    pub(super) fn choose(&mut self, topic: &TopicName, AliasLimit(max): AliasLimit) -> Choice {
+        if max == 0 {
             return Choice::Plain;
         }
         match &mut self.known {
             None => alias(0).map_or(Choice::Plain, Choice::Define),
-            Some(known) => known.choose(topic, usize::from(self.max)),
+            Some(known) => known.choose(topic, usize::from(max)),
         }
     }
 
@@ -68,9 +70,9 @@ impl Aliases {
         Some(&entries.get(usize::from(alias.get()) - 1)?.topic)
     }
 
-    pub(super) fn are_all_used(&self) -> bool {
+    pub(super) fn are_all_used(&self, AliasLimit(max): AliasLimit) -> bool {
         let known = self.known.as_ref();
-        known.is_some_and(|known| known.entries.len() >= usize::from(self.max))
+        known.is_some_and(|known| known.entries.len() >= usize::from(max))
     }
 
     /// Records an alias after the packet that defines it was written. Copies the topic, because
@@ -143,9 +145,9 @@ mod tests {
         TopicName::try_from(name).unwrap()
     }
 
-    fn send(aliases: &mut Aliases, name: &str) -> Choice {
+    fn send(aliases: &mut Aliases, max: AliasLimit, name: &str) -> Choice {
         let topic = topic(name);
-        let choice = aliases.choose(&topic);
+        let choice = aliases.choose(&topic, max);
         if let Choice::Define(alias) = choice {
             aliases.define(alias, &topic);
         }
@@ -158,23 +160,23 @@ mod tests {
 
     #[test]
     fn an_alias_that_was_not_written_is_offered_for_definition_again() {
-        let mut aliases = Aliases::new(4);
-        assert_eq!(aliases.choose(&topic("a")), Choice::Define(number(1)));
-        assert_eq!(aliases.choose(&topic("a")), Choice::Define(number(1)));
-        assert_eq!(send(&mut aliases, "b"), Choice::Define(number(1)));
-        assert_eq!(send(&mut aliases, "a"), Choice::Define(number(2)));
-        assert_eq!(send(&mut aliases, "b"), Choice::Known(number(1)));
+        let (mut aliases, max) = (Aliases::default(), AliasLimit::new(4));
+        assert_eq!(aliases.choose(&topic("a"), max), Choice::Define(number(1)));
+        assert_eq!(aliases.choose(&topic("a"), max), Choice::Define(number(1)));
+        assert_eq!(send(&mut aliases, max, "b"), Choice::Define(number(1)));
+        assert_eq!(send(&mut aliases, max, "a"), Choice::Define(number(2)));
+        assert_eq!(send(&mut aliases, max, "b"), Choice::Known(number(1)));
     }
 
     #[test]
     fn a_busy_topic_keeps_its_alias_while_others_come_and_go() {
-        let mut aliases = Aliases::new(2);
-        send(&mut aliases, "busy");
-        send(&mut aliases, "idle");
+        let (mut aliases, max) = (Aliases::default(), AliasLimit::new(2));
+        send(&mut aliases, max, "busy");
+        send(&mut aliases, max, "idle");
         let mut redefined = 0;
         for n in 0..100 {
-            assert_eq!(send(&mut aliases, "busy"), Choice::Known(number(1)));
-            if let Choice::Define(alias) = send(&mut aliases, &format!("rare/{n}")) {
+            assert_eq!(send(&mut aliases, max, "busy"), Choice::Known(number(1)));
+            if let Choice::Define(alias) = send(&mut aliases, max, &format!("rare/{n}")) {
                 assert_eq!(alias, number(2));
                 redefined += 1;
             }
@@ -185,9 +187,9 @@ mod tests {
     #[test]
     fn no_alias_goes_above_the_clients_maximum() {
         for maximum in [0, 1, 3, 65_535] {
-            let mut aliases = Aliases::new(maximum);
+            let (mut aliases, max) = (Aliases::default(), AliasLimit::new(maximum));
             for n in 0..500 {
-                match send(&mut aliases, &format!("t/{}", n % 120)) {
+                match send(&mut aliases, max, &format!("t/{}", n % 120)) {
                     Choice::Plain => {}
                     Choice::Known(alias) | Choice::Define(alias) => {
                         assert!(alias.get() <= maximum.min(OUTBOUND_ALIASES_MAX));
@@ -202,12 +204,12 @@ mod tests {
         // Two words with the same 32-bit FNV-1a hash, and the published hash of a letter.
         assert_eq!(hash(b"costarring"), hash(b"liquid"));
         assert_eq!(hash(b"a"), 0xE40C_292C);
-        let mut aliases = Aliases::new(4);
+        let (mut aliases, max) = (Aliases::default(), AliasLimit::new(4));
         for (name, alias) in [("first", 1), ("costarring", 2), ("liquid", 3), ("last", 4)] {
-            assert_eq!(send(&mut aliases, name), Choice::Define(number(alias)));
+            assert_eq!(send(&mut aliases, max, name), Choice::Define(number(alias)));
         }
         for (name, alias) in [("liquid", 3), ("last", 4), ("costarring", 2), ("first", 1)] {
-            assert_eq!(send(&mut aliases, name), Choice::Known(number(alias)));
+            assert_eq!(send(&mut aliases, max, name), Choice::Known(number(alias)));
         }
     }
 }

@@ -31,7 +31,7 @@ impl Outbound {
                 .for_each(|sequence| self.pass_over(sequence));
             return Delivery::Expired;
         }
-        let mut choice = self.aliases.choose(&message.topic);
+        let mut choice = self.aliases.choose(&message.topic, self.alias_limit);
         let mut header = PublishHeader {
             qos: grant.qos,
             retain: grant.retain,

@@ -177,4 +177,4 @@ pub use session_end::SessionEnd;
 pub use shared_members::SharedMembership;
 pub use tenant_bounds::TenantBounds;
 pub use tessera_store_base::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
-pub use will::{DueWill, WillNumber};
+pub use will::{ArmedWill, DueWill, WillNumber};

@@ -19,7 +19,7 @@ use crate::partition::Review;
 use crate::query::expiry_clock;
 use crate::rows::EndedRow;
 use crate::session::EndedSession;
-use crate::will::{DueWill, WillNumber, WillRow, WillState};
+use crate::will::{ArmedWill, DueWill, WillNumber, WillRow, WillState};
 
 /// When the first session of a tenant ends, its first large payload can be removed, or its first review is due.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
@@ -227,6 +227,39 @@ pub(crate) fn earlier_wills(
     wills
         .map(|number| due_will(rows, tenant, client, number))
         .collect()
+}
+
+/// The will of a client's open connection. It scans the same rows as [`earlier_wills`], so one query serves both.
+pub(crate) fn armed_will(
+    rows: &dyn Rows,
+    tenant: TenantId,
+    client: &[u8],
+) -> Result<Option<ArmedWill>, RowError> {
+    const DAMAGED: RowError = RowError::undecodable("will");
+    let (from, until) = wills_of(tenant, client);
+    let mut armed = None;
+    rows.scan(&from, &until, &mut |key, value| {
+        if let Some((_, Row::Will { .. })) = Row::parse(key)
+            && let Some(row) = WillRow::decode(value)
+            && row.state == WillState::Armed
+        {
+            armed = Some(row);
+        }
+        ControlFlow::Continue(())
+    })?;
+    let Some(WillRow {
+        body,
+        delay_seconds,
+        ..
+    }) = armed
+    else {
+        return Ok(None);
+    };
+    let message = decode_body(&body.into()).ok_or(DAMAGED)?.message;
+    Ok(Some(ArmedWill {
+        message,
+        delay_seconds,
+    }))
 }
 
 fn due_will(

@@ -44,6 +44,15 @@ impl WillNumber {
     }
 }
 
+/// The will of an open connection.
+#[derive(Debug, Clone)]
+pub struct ArmedWill {
+    /// The message.
+    pub message: Message,
+    /// How long after the end of the connection it is published.
+    pub delay_seconds: u32,
+}
+
 /// A will that is due. [Claim it](crate::Inbox::claim_will), publish it, then [remove it](crate::Inbox::forget_will).
 #[derive(Debug, Clone)]
 pub struct DueWill {

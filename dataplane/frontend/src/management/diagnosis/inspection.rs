@@ -93,7 +93,7 @@ impl Frontend {
             counts.diagnostics.recent_drops(date_ms),
             &counts.diagnostics.clients,
         );
-        if let Some(last) = clients.last_drop(client, date_of)
+        if let Some(last) = counts.diagnostics.records.last_drop(client, date_of)
             && !drops
                 .iter()
                 .any(|of| of.client_id == last.client_id && of.reason == last.reason)

@@ -14,7 +14,9 @@ use crate::attached::SessionRef;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
+use crate::scan::armed_will;
 use crate::session::StoredSubscription;
+use crate::will::ArmedWill;
 
 /// How old the principal of a session may be on a node without a replica. It changes only with a new session.
 const PRINCIPAL_AGE_MAX: Duration = Duration::from_secs(5);
@@ -137,6 +139,19 @@ impl Inbox {
                 return Ok(Some(found));
             }
         }
+    }
+
+    /// The will of a client's open connection, also on a node without a replica.
+    pub async fn armed_will(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> Result<Option<ArmedWill>, ReadError> {
+        let client = client.as_bytes();
+        let partition = tenant.partition_of(client);
+        let lookup = || Lookup::Wills { client }.encode();
+        let read = |rows: &dyn Rows| armed_will(rows, partition, client);
+        self.query(partition, lookup, read).await
     }
 
     /// The stored sessions of those of these clients that have one, also on a node without a replica.
