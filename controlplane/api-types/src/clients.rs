@@ -93,12 +93,24 @@ pub struct SubscriptionPut {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ClientPage {
-    /// The clients, at most `limit`: shorter identifiers first.
+    /// The clients, at most `limit`. Without `sort`, shorter client IDs come first.
     pub data: Vec<ClientStatus>,
     /// Send it as `cursor` to get the next page; null on the last page. Valid for one day.
     pub next_cursor: Option<String>,
     /// Live nodes that did not answer. If it is not 0, clients that are connected to them may be missing here.
     pub nodes_missing: u32,
+    /// With `sort` or `q`: how many clients match, on all pages.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub total: Option<u64>,
+    /// With `sort` or `q`: when the clients were read. Above 1,000 clients, a list is reused for some seconds.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        with = "time::serde::rfc3339::option"
+    )]
+    #[schema(nullable = false)]
+    pub as_of: Option<OffsetDateTime>,
 }
 
 impl ClientPage {
@@ -113,6 +125,8 @@ impl ClientPage {
             data,
             next_cursor,
             nodes_missing,
+            total: None,
+            as_of: None,
         }
     }
 }

@@ -9,6 +9,7 @@
 //! - [`quota_details`]: quotas and plans. [`plan_previews`]: what another plan would mean.
 //! - [`logins`]: the credentials of devices.
 //! - [`policies`]: what a credential may do; [`policy_tests`]: asking what a policy says.
+//! - [`client_activity`]: the messages, connections, denials and drops of clients.
 //! - [`clients`]: devices that are connected or have a stored session.
 //! - [`connect_attempts`]: devices that could not connect. [`endpoints`]: where devices connect.
 //! - [`messages`]: what is published over HTTP.
@@ -63,6 +64,7 @@ pub mod api_key_details;
 pub mod audit;
 pub mod branding;
 pub mod browser_sign_ins;
+pub mod client_activity;
 pub mod clients;
 pub mod cluster;
 mod compat;
@@ -123,6 +125,9 @@ pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use audit::{AuditActor, AuditEntry};
 pub use branding::{Branding, BrandingPut};
 pub use browser_sign_ins::{BrowserSignIn, BrowserSignInCodes, BrowserSignInFinish};
+pub use client_activity::{
+    ClientActivity, ClientConnection, ClientDisconnect, ClientWill, DropCount, DropReport,
+};
 pub use clients::{ClientPage, ClientStatus, ClientSubscription, SubscriptionPut};
 pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,

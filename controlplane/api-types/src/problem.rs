@@ -167,6 +167,8 @@ error_codes! {
         "A credit can be withdrawn only in the month in which it was granted.";
     ClientOffline = "client_offline", 409, "Client offline",
         "Try again when the device is connected.";
+    TooManyClients = "too_many_clients", 409, "Too many clients",
+        "List the clients without `sort` and `q`. The filters `prefix`, `username` and `online` work at any size.";
     SubscriptionRefused = "subscription_refused", 409, "Subscription refused",
         "Change the topic filter or the policy of the credential; the detail says which rule it breaks.";
     ClusterRefuses = "cluster_refuses", 409, "Cluster refuses",
@@ -210,6 +212,8 @@ error_codes! {
     NodesUnavailable = "nodes_unavailable", 503, "Nodes unavailable",
         "The broker did not respond in time. A write may still have been applied: after `Retry-After`, check its \
          result, or retry if that is safe.";
+    ListNotReady = "list_not_ready", 503, "List not ready",
+        "A large list takes a few seconds to prepare. Retry after `Retry-After`.";
     Overloaded = "overloaded", 503, "Overloaded",
         "Too many concurrent requests. Nothing was changed. Retry after `Retry-After`.";
     OutcomeUnknown = "outcome_unknown", 504, "Outcome unknown",

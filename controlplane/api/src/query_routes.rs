@@ -56,11 +56,17 @@ const KEY_ID: Name = Name {
     in_path: "key_id",
 };
 
-static ALIASES: [Alias; 9] = [
+static ALIASES: [Alias; 10] = [
     Alias {
         path: "client",
         target: "clients/{client_id}",
         methods: MethodFilter::GET.or(MethodFilter::DELETE),
+        names: &[CLIENT],
+    },
+    Alias {
+        path: "client/activity",
+        target: "clients/{client_id}/activity",
+        methods: MethodFilter::GET,
         names: &[CLIENT],
     },
     Alias {

@@ -9,6 +9,7 @@ pub(crate) mod backups;
 pub(crate) mod branding;
 pub(crate) mod browser_sign_ins;
 pub(crate) mod check_ins;
+pub(crate) mod client_activity;
 pub(crate) mod client_subscriptions;
 pub(crate) mod clients;
 pub(crate) mod cluster;
@@ -106,6 +107,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         presence::resource(),
         connect_attempts::resource(),
         clients::resource(),
+        client_activity::resource(),
         client_subscriptions::resource(),
         queues::resource(),
         receivers::resource(),

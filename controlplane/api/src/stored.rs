@@ -80,7 +80,7 @@ pub(crate) fn shape(excerpt: MessageExcerpt) -> StoredMessage {
     shown
 }
 
-fn text_or_base64(bytes: Option<ShownBytes>) -> (Option<String>, Option<String>) {
+pub(crate) fn text_or_base64(bytes: Option<ShownBytes>) -> (Option<String>, Option<String>) {
     match bytes {
         None => (None, None),
         Some(ShownBytes::Text(text)) => (Some(text), None),

@@ -61,7 +61,7 @@ impl KnownClients {
 }
 
 impl KnownClient {
-    fn new(told_by: NodeId, state: ClientState) -> Self {
+    pub(crate) fn new(told_by: NodeId, state: ClientState) -> Self {
         let node = match state.presence {
             Presence::Here { .. } => Some(told_by),
             Presence::Elsewhere { node } => Some(node),
@@ -75,7 +75,7 @@ impl KnownClient {
     }
 
     /// The node with the connection knows most. If two have one, the later connection replaces the other.
-    const fn rank(&self) -> (u8, u64) {
+    pub(crate) const fn rank(&self) -> (u8, u64) {
         match self.state.presence {
             Presence::Here { since_ms, .. } => (2, since_ms),
             Presence::Elsewhere { .. } => (1, 0),

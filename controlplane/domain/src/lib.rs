@@ -17,6 +17,7 @@
 //! - [`branding`]: the product's name and links.
 //! - [`precondition`]: `If-Match` against a resource's revision.
 //! - [`clients`]: puts together what several nodes know of a tenant's devices.
+//!   [`client_lists`] does so for sorted lists, and [`client_activity`] for one client's counts.
 //! - [`backup`]: what a backup has of a tenant besides its data; [`backup_call`]: the steps of backups and restores.
 //! - [`roster`]: which cluster serves the tenants, and which nodes are gone.
 //! - [`usage`]: the steps of its history, and which of them answer a request.
@@ -48,6 +49,8 @@ pub mod ban;
 pub mod billing;
 pub mod branding;
 pub mod browser_sign_in;
+pub mod client_activity;
+pub mod client_lists;
 pub mod clients;
 pub mod cursor;
 pub mod custom_domain;

@@ -1,5 +1,7 @@
 //! `/v1/tenants/{tenant}/clients`: only the nodes know them.
 
+mod sorted;
+
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
@@ -12,6 +14,7 @@ use tessera_tenancy::{
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
+use self::sorted::ClientSort;
 use crate::app::App;
 use crate::audit::Audit;
 use crate::error::ApiError;
@@ -47,12 +50,22 @@ struct ClientListParams {
     username: Option<String>,
     /// Only those whose client identifier begins with this.
     prefix: Option<String>,
+    /// Only those whose client ID or username contains this text, in upper or lower case.
+    #[param(value_type = String, required = false, max_length = 256, pattern = "^[^\\u0000]*$")]
+    q: Option<String>,
+    /// `natural` sorts by client ID, with `pump-2` before `pump-10`. `longest_queue` puts the most queued messages first.
+    /// Default: shorter client IDs first.
+    #[param(inline)]
+    sort: Option<ClientSort>,
 }
 
 /// Lists a tenant's clients: those that are connected, and those with a stored session.
 ///
 /// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients for
 /// one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
+///
+/// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over 200,000.
+/// 503 `list_not_ready`: they are still being read.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"), ClientListParams),
     responses((status = 200, body = ClientPage, description = "A page")))]
@@ -67,12 +80,17 @@ async fn list_clients(
         username: filters::username(params.username.as_deref())?.map(|name| name.to_string()),
         prefix: filters::prefix(params.prefix)?,
     };
+    let (limit, cursor) = (params.limit, params.cursor);
+    if params.sort.is_some() || params.q.is_some() {
+        let query = sorted::query_of(filter, params.sort, &params.q.unwrap_or_default())?;
+        let page = sorted::read_page(&read.app, tenant, query, ListParams { limit, cursor });
+        return Ok(Json(page.await?).into_response());
+    }
     let filter = Some(filter).filter(|filter| *filter != ClientFilter::default());
     let name = match &filter {
         None => format!("clients of {tenant}"),
         Some(filter) => format!("clients of {tenant} with {filter:?}"),
     };
-    let (limit, cursor) = (params.limit, params.cursor);
     let paging = Paging::new(&read.app, name, ListParams { limit, cursor })?;
     let after = Some(paging.after.clone()).filter(|after| !after.is_empty());
     let limit = paging.rows();
@@ -226,6 +244,7 @@ async fn request_clients(
         | NodeResponse::Cluster { .. }
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
+        | NodeResponse::Backlog(_)
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -29,6 +29,9 @@ fn respond(request: &NodeRequest) -> NodeResponse {
             "filtered": 0, "not_examined": 4,
             "examples": [{"client_id": "c", "username": "u", "effect": "disconnected", "action": "connect"}]})
         }
+        DiagnosisRequest::Clients { .. }
+        | DiagnosisRequest::Activity { .. }
+        | DiagnosisRequest::Losses { .. } => return NodeResponse::Unavailable,
         DiagnosisRequest::Trace { .. } | DiagnosisRequest::Unknown => {
             json!({"kind": "trace", "began_ms": 1, "total": 4,
             "records": [{"at_ms": 1_500, "kind": "sent", "client_id": "c", "packet": "PUBLISH", "topic": "t", "detail": "",

@@ -19,6 +19,7 @@ mod branding;
 mod browser_sign_in;
 mod change_batches;
 mod check_ins;
+mod client_activity;
 mod clients;
 mod connect_attempts;
 mod control_planes;
