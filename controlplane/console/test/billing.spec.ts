@@ -32,7 +32,7 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("Base price").fill("8.20");
   await panel.getByLabel("Price of messages").fill("1.005");
   await panel.getByLabel("Billing unit (messages)").fill("1,000");
-  await panel.getByLabel("Retained bytes").fill("1.5 GiB");
+  await panel.getByLabel("Retained message storage").fill("1.5 GiB");
   await panel.getByLabel("Name", { exact: true }).fill(plan);
   await page.keyboard.press("Enter");
   await expect(panel.getByRole("alert")).toContainText("Enter 1005, or 1.0050");
@@ -45,10 +45,10 @@ test("an administrator makes a plan with prices, and a second version of it", as
   });
 
   await panel.getByRole("link", { name: "New version" }).click();
-  await panel.getByLabel("Retained bytes").fill("2 GiB");
+  await panel.getByLabel("Retained message storage").fill("2 GiB");
   await panel.getByLabel("Charge for this plan").uncheck();
   await panel.getByRole("button", { name: "Create version" }).click();
-  await expect(panel.getByRole("row", { name: /^Retained bytes/ })).toContainText("2 GiB1.5 GiB in version 1");
+  await expect(panel.getByRole("row", { name: /^Retained message storage/ })).toContainText("2 GiB1.5 GiB in version 1");
   await expect(panel).toContainText("This version is free");
   expect((await platform.getPlanPrices(plan)).data).toMatchObject({ version: 2, prices: null });
 
@@ -70,7 +70,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   const plan = uniqueName("metered");
   const banner = page.getByText("This tenant is suspended");
   await page.goto(customer.path("billing"));
-  await expect(page.getByText("the plan pro has no prices")).toBeVisible();
+  await expect(page.getByText("the pro plan is free")).toBeVisible();
 
   await platform.createPlanVersion(plan, {
     prices: { currency: CURRENCY, base: 5_000_000, messages: { price: 1_100_000 } },
@@ -86,7 +86,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await expect(connect(login, "pump")).rejects.toThrow();
 
   await page.goto(customer.path("limits"));
-  await page.getByRole("link", { name: "See the spend limit" }).click();
+  await page.getByRole("link", { name: "View spend limit" }).click();
   await expect(banner).toBeVisible();
   await expect(page.getByText("€3.30 of €2.50 for usage this month")).toBeVisible();
   await expect(page.getByRole("row", { name: /^Messages/ })).toContainText(/3 messages.*€1\.10 per message€3\.30/);
@@ -174,7 +174,7 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
 
   await signInAs("owner", customer.organization);
   await page.goto(customer.path("limits"));
-  await page.getByRole("link", { name: "See the credit limit" }).click();
+  await page.getByRole("link", { name: "View credit limit" }).click();
   await expect(page.getByText("€5.00 of €4.00 for base prices and usage")).toBeVisible();
   await expect(page.getByRole("button", { name: /credit|Withdraw|customer ID/ })).toHaveCount(0);
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();

@@ -213,9 +213,9 @@ test("a viewer sees why an unknown client was refused, but no payloads", async (
   await page.goto(customer.path("client?id=..&tab=queue"));
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("..");
   await expect(page.getByText("A connection with this identifier was refused")).toBeVisible();
-  await expect(page.getByText("It needs the scope messages:read")).toBeVisible();
+  await expect(page.getByText("Requires the Developer role")).toBeVisible();
   await openTab(page, "Trace");
-  await expect(page.getByText("It needs the scope messages:read")).toBeVisible();
+  await expect(page.getByText("Requires the Developer role")).toBeVisible();
   await expect(page.getByRole("button", { name: "Ban", exact: true })).toBeDisabled();
   expect(refused).toEqual([]);
 });

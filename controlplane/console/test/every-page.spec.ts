@@ -79,3 +79,42 @@ test("every page whose reads fail says so", async ({ page, customer, signInAs })
     if (!needsNoRead.includes(path)) await expect(page.getByRole("main"), path).toContainText("This read is broken.");
   });
 });
+
+const INTERNALS =
+  /\b0x[\da-f]{2}\b|\b(cluster|needs|below) level\b|\blevel \d\b|\bnode:?\s+\d|\b\d{16,20}\b|\d+ nodes?\b/i;
+
+test("customers see no cluster level, node id or hexadecimal code until they unfold it", async ({
+  page,
+  customer,
+  platform,
+  connect,
+}) => {
+  await platform.patchTenant(customer.tenant, { settings: { event_log: "on" } }, { wait: "applied" });
+  const login = await customer.addCredential("pump");
+  await expect(connect(login, "stranger", { password: "not the secret" })).rejects.toThrow();
+  const device = await connect(login, "pump");
+  await expect(device.publishAsync("$delayed/5/valve", "open", { qos: 1 })).rejects.toThrow();
+  await page.goto(customer.path("drops"));
+  await expect(page.getByRole("main")).toContainText("topic name invalid");
+
+  const expectNoInternals = async (path: string) =>
+    expect(await page.locator("body").innerText(), path).not.toMatch(INTERNALS);
+  const details = [
+    "client?id=pump",
+    "limits?q=e",
+    "credentials?credential=pump",
+    "limits?limit=packet_bytes_max",
+    "explain?client_id=pump&topic=$delayed/5/valve",
+    "settings",
+  ];
+  const paths = [...pathsOf([...TENANT_TOPICS, ...ORGANIZATION_TOPICS], customer), ...details.map(customer.path)];
+  await visit(page, paths, expectNoInternals);
+
+  await page.getByText("Advanced settings").click();
+  await page.getByLabel("Wildcard subscriptions").selectOption("Not allowed");
+  await page.getByRole("button", { name: "Save settings" }).click();
+  await expect(page.getByText("Settings saved.")).toBeVisible();
+  await expectNoInternals("the advanced settings");
+  await page.getByText("Protocol details").first().click();
+  await expect(page.getByRole("main")).toContainText(INTERNALS, { useInnerText: true });
+});

@@ -83,7 +83,7 @@ test("it runs on other pages until a stop, another tenant or a sign-out", async 
   await expect(bar).toBeHidden();
   await device.publishAsync("door", "open");
   await rows.click();
-  await follow("Acme Corporation");
+  await page.getByLabel("Breadcrumb").getByRole("link", { name: "Acme Corporation" }).click();
   await expect(bar).toContainText("count toward usage");
   await expectAccessible(page);
   await device.publishAsync("door", "shut");

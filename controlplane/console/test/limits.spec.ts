@@ -10,7 +10,7 @@ test("an administrator's override reaches a device, and the customer sees it", a
   connect,
 }) => {
   const login = await customer.addCredential("pump");
-  const panel = page.getByRole("dialog", { name: "Limit connections" });
+  const panel = page.getByRole("dialog", { name: "Connections" });
   const connections = async () =>
     (await platform.getQuotas(customer.tenant)).data.data.find(({ name }) => name === "connections");
   const ownersCookies = await page.context().cookies();
@@ -38,7 +38,9 @@ test("an administrator's override reaches a device, and the customer sees it", a
   await expect(row).toContainText(/100%.*\d times?/);
   await row.getByRole("link").click();
   await expect(panel).toContainText("Unpaid invoice");
-  await expect(panel).toContainText("CONNACK 0x97");
+  await expect(panel.getByText("CONNACK 0x97")).toBeHidden();
+  await panel.getByText("What devices see at the limit").click();
+  await expect(panel.getByText("CONNACK 0x97")).toBeVisible();
   await expect(panel.getByLabel("New limit")).toHaveCount(0);
 
   await page.context().addCookies(adminsCookies);
@@ -67,7 +69,7 @@ test("an owner changes a setting and the labels, and deletes the tenant once its
   await platform.patchTenant(customer.tenant, { labels: { site: "oslo" } });
   await page.goto(customer.path("settings"));
   await expect(page.getByLabel("Protocol versions")).toHaveAccessibleDescription(/MQTT versions/);
-  await page.getByLabel("Protocol versions").selectOption("Only 5");
+  await page.getByLabel("Protocol versions").selectOption("MQTT 5 only");
   await page.getByRole("button", { name: "Save settings" }).click();
   await expect(page.getByText("Unsaved")).toBeHidden();
   await expect(connect(login, "old", { protocolVersion: 4 })).rejects.toThrow("Unacceptable protocol version");
@@ -160,6 +162,7 @@ test("a setting and a limit of a later server appear without a change of the con
   await expect(page.getByRole("dialog")).toContainText("The pot is empty.");
 
   await page.goto(customer.path("settings"));
+  await page.getByText("Advanced settings").click();
   const field = page.getByLabel("Tea strength");
   await expect(field).toHaveAccessibleDescription("How long the tea steeps.");
   await expect(field.getByRole("option")).toHaveText(["Weak (default)", "Very strong"]);

@@ -1,3 +1,5 @@
+import { describeRequirement } from "../app/api/permissions";
+import { MEMBER_ROLES } from "../app/parts/people/roles";
 import { expectAccessible } from "./support/checks";
 import { expect, test } from "./support/fixtures";
 
@@ -52,4 +54,49 @@ test("signing out ends the session", async ({ page, customer }) => {
   await page.getByRole("button", { name: "Sign out" }).click();
   await expect(page).toHaveURL("/console/login");
   expect((await page.request.get("/v1/me")).status()).toBe(401);
+});
+
+test("inside a tenant, Ctrl-K finds the organization's pages, synonyms and allowed actions", async ({
+  page,
+  customer,
+  signInAs,
+}) => {
+  const search = async (text: string) => {
+    await page.goto(customer.path("limits"));
+    await expect(page.getByRole("navigation", { name: "Breadcrumb" })).toContainText("Acme Corporation");
+    await page.keyboard.press("Control+k");
+    await page.getByRole("combobox", { name: "Go to" }).fill(text);
+  };
+  const found = { members: "Members Organization", invoice: "Billing Organization", device: "All clients" };
+  for (const [text, name] of Object.entries(found)) {
+    await search(text);
+    await expect(page.getByRole("option", { name })).toBeVisible();
+  }
+  await search("add user");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("dialog", { name: "Invite member" })).toBeVisible();
+
+  await signInAs("viewer", customer.organization);
+  await search("add user");
+  await expect(page.getByText("No results")).toBeVisible();
+});
+
+test("a missing scope is explained by the lowest role that has it", async ({ page, customer, signInAs }) => {
+  let lower: string[] = [];
+  for (const { value, label } of MEMBER_ROLES) {
+    await signInAs(value, customer.organization);
+    const scopes: string[] = (await (await page.request.get("/v1/me")).json()).memberships[0].scopes;
+    for (const scope of scopes.filter((one) => !lower.includes(one))) {
+      expect(describeRequirement(scope), scope).toBe(`Requires the ${label} role.`);
+    }
+    lower = scopes;
+  }
+});
+
+test("an invalid name of a tenant is answered with a valid one", async ({ page, customer }) => {
+  await page.goto(`/console/organizations/${customer.organization}?new=`);
+  const field = page.getByRole("dialog").getByLabel("Name", { exact: true });
+  await field.fill("My Plänt!");
+  await field.press("Enter");
+  await expect(field).toHaveAccessibleDescription(/Try “my-plant”/);
 });

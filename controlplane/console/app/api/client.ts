@@ -8,11 +8,13 @@ export function newClient(apiKey?: string): Tessera {
   return new Tessera({ url: location.origin, apiKey, retry: { attempts: 4 } });
 }
 
-let client = newClient();
+/** It is made on first use, so that tests can import modules without a browser. */
+let client: Tessera | undefined;
 let hasKey = false;
 
 /** The client of whoever uses the console. Components get it from `useRead` and `useWrite`. */
 export function currentClient(): Tessera {
+  client ??= newClient();
   return client;
 }
 

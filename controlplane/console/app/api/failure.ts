@@ -1,5 +1,6 @@
 import { ApiError, type FieldError, TransportError, UnexpectedResponseError } from "tessera-sdk";
 import { sentence } from "../format/text";
+import { describeRequirement } from "./permissions";
 
 /** A form throws this from `send` for a value that it cannot put into a request, such as broken JSON. */
 export class InvalidField extends Error {
@@ -42,7 +43,7 @@ function describeProblem({ status, problem }: ApiError): Failure {
     return {
       kind: "refused",
       title: "Permission required",
-      detail: `It needs the scope ${problem.missing_scope}.`,
+      detail: describeRequirement(problem.missing_scope),
       advice: "Ask an owner or administrator for access.",
     };
   }

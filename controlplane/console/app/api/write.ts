@@ -1,6 +1,5 @@
 import { type UseMutationResult, useMutation } from "@tanstack/react-query";
 import type { Applied, Tessera } from "tessera-sdk";
-import { formatCount } from "../format/numbers";
 import { cache } from "./cache";
 import { currentClient } from "./client";
 import { showToast } from "./toasts";
@@ -8,7 +7,7 @@ import { showToast } from "./toasts";
 export interface WriteOptions<R> {
   /** Makes the request. For `Form`, it must have no other effect, since "Copy as curl" calls it too. */
   send: (api: Tessera) => Promise<R>;
-  /** A sentence that reports success, such as "The policy is saved." How many nodes have applied it is added. */
+  /** A sentence that reports success, such as "Policy saved." A warning is added unless all nodes have applied it. */
   done?: string;
   onDone?: (result: R) => unknown;
   /** The request changes nothing, like the test of a policy. So nothing is read again after it. */
@@ -34,7 +33,6 @@ export function useWrite<R>(options: WriteOptions<R>): UseMutationResult<R, Erro
 function report(done: string, result: unknown): void {
   const applied = (result as { data?: { applied?: Applied | null } } | undefined)?.data?.applied;
   const { nodes, of } = applied ?? { nodes: 0, of: 0 };
-  const text = of === 0 ? done : `${done} Applied on ${nodes} of ${formatCount(of, "node")}.`;
-  if (nodes < of) showToast("warn", `${text} The others get it as soon as they respond.`);
-  else showToast("good", text);
+  if (nodes < of) showToast("warn", `${done} The change has not reached all of the broker yet.`);
+  else showToast("good", done);
 }

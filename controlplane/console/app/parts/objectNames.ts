@@ -8,8 +8,14 @@ export function checkName(name: string): void {
   if (!/^[a-z]([a-z0-9-]*[a-z0-9])?$/.test(name)) throw new InvalidField("/name", NAME_RULE);
 }
 
+/** The valid name that is most like `text`. It is empty if `text` has no Latin letter. */
+export function nearestName(text: string): string {
+  const letters = text.toLowerCase().replaceAll("ß", "ss").normalize("NFKD").replace(/\p{M}/gu, "");
+  const name = letters.replace(/[^a-z0-9]+/g, "-").replace(/^[^a-z]+/, "");
+  return name.slice(0, NAME_LENGTH_MAX).replace(/-$/, "");
+}
+
 /** A valid name that begins with `prefix`, and has as much of `text` as a name can. */
 export function proposeName(prefix: string, text: string): string {
-  const name = `${prefix}-${text.toLowerCase()}`.replace(/[^a-z0-9]+/g, "-");
-  return name.slice(0, NAME_LENGTH_MAX).replace(/-$/, "");
+  return nearestName(`${prefix}-${text}`);
 }

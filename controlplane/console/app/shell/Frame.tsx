@@ -8,6 +8,7 @@ import { UnmetRequirements } from "../parts/people/UnmetRequirements";
 import { Button } from "../ui/Button";
 import { Modal } from "../ui/Modal";
 import { BackgroundBar } from "./BackgroundBar";
+import { Breadcrumb } from "./Breadcrumb";
 import { type Area, allowedTopics } from "./navigation";
 import { Palette } from "./Palette";
 import { Sidebar } from "./Sidebar";
@@ -62,6 +63,9 @@ export function Frame({ area: wholeArea, scopes, organization, children }: Props
         <span className="grow truncate font-medium">{visible(area.name)}</span>
         <Button variant="quiet" icon={Search} aria-label="Go to" onClick={sidebar.onSearch} />
       </header>
+      {organization && scopes.includes("organizations:read") && (
+        <Breadcrumb organization={organization} tenant={area.name} />
+      )}
       <main ref={main} tabIndex={-1} className="outline-none lg:ml-60">
         <BackgroundBar />
         <UnmetRequirements className="mx-auto w-full max-w-6xl px-4 pt-6 sm:px-8" />

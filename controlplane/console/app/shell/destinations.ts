@@ -1,11 +1,13 @@
 import type { LinkProps } from "@tanstack/react-router";
 import { Boxes, Building2, Cpu, KeyRound, type LucideIcon } from "lucide-react";
+import { useContext } from "react";
 import type { Tessera } from "tessera-sdk";
 import { type Caller, platformScopes } from "../api/caller";
-import { useCaller } from "../api/context";
+import { ScopesContext, TenantContext, useCaller } from "../api/context";
 import { useRead } from "../api/read";
 import { useSettled } from "../ui/settled";
-import { ACCOUNT_TOPICS, type Area, PLATFORM_TOPICS } from "./navigation";
+import { ACCOUNT_TOPICS, type Area, allowedTopics, ORGANIZATION_TOPICS, PLATFORM_TOPICS } from "./navigation";
+import { ACTIONS, hasWords, SYNONYMS } from "./shortcuts";
 
 /** So many tenants, clients or credentials are offered. */
 const MATCHES_MAX = 5;
@@ -14,11 +16,12 @@ const MATCHES_MAX = 5;
 export interface Match {
   group: string;
   title: string;
+  synonyms?: string;
   icon: LucideIcon;
   link: LinkProps;
 }
 
-/** The pages, organizations, tenants, clients and credentials that a text finds. */
+/** The pages, actions, organizations, tenants, clients and credentials that a text finds. */
 export function useMatches(area: Area, typed: string): { matches: Match[]; isSearching: boolean } {
   const caller = useCaller();
   const text = typed.trim();
@@ -29,29 +32,57 @@ export function useMatches(area: Area, typed: string): { matches: Match[]; isSea
   });
   const has = (words: string): boolean => words.toLowerCase().includes(text.toLowerCase());
   const found = (read.data ?? []).filter(({ title }) => has(title));
-  const pages = pageMatches(area, caller).filter(({ group, title }) => has(title) || (text.length > 2 && has(group)));
+  const scopes = useContext(ScopesContext);
+  const allPages = useAreas(area).flatMap(pageMatches);
+  const places = [...allPages, ...allPages.flatMap((page) => actionMatches(page, scopes))];
+  const pages = places.filter(({ title }) => has(title));
+  const related = places.filter(
+    ({ group, title, synonyms = "" }) =>
+      !has(title) && text.length > 1 && hasWords(`${group} ${title} ${synonyms}`, text),
+  );
   const organizations = organizationMatches(caller).filter(({ title }) => has(title));
   return {
     // Without a text, the palette is the list from which one changes the tenant.
-    matches: text === "" ? [...found, ...organizations, ...pages] : [...pages, ...organizations, ...found],
+    matches: text === "" ? [...found, ...organizations, ...pages] : [...pages, ...organizations, ...found, ...related],
     isSearching: read.isFetching || searched !== text,
   };
 }
 
-function pageMatches(area: Area, caller: Caller): Match[] {
-  const areas: Pick<Area, "kind" | "topics">[] = [area];
+/** The present area, and the others that the caller can reach from it. */
+function useAreas(area: Area): Omit<Area, "name">[] {
+  const caller = useCaller();
+  const organization = useContext(TenantContext)?.organization;
+  const scopes = useContext(ScopesContext);
+  const areas: Omit<Area, "name">[] = [area];
+  if (organization && scopes.includes("organizations:read"))
+    areas.push({ kind: "Organization", params: { organization }, topics: allowedTopics(ORGANIZATION_TOPICS, scopes) });
   if (area.kind !== "Platform" && platformScopes(caller).length > 0)
-    areas.push({ kind: "Platform", topics: PLATFORM_TOPICS });
-  if (area.kind !== "Account") areas.push({ kind: "Account", topics: ACCOUNT_TOPICS });
-  return areas.flatMap(({ kind, topics }) =>
-    topics.flatMap(({ title: topic, icon, pages }) =>
-      pages.map(({ title, to }) => ({
-        group: topic === title ? kind : `${kind} › ${topic}`,
-        title,
-        icon,
-        link: { to, params: area.params },
-      })),
-    ),
+    areas.push({ kind: "Platform", params: {}, topics: PLATFORM_TOPICS });
+  if (area.kind !== "Account") areas.push({ kind: "Account", params: {}, topics: ACCOUNT_TOPICS });
+  return areas;
+}
+
+function pageMatches({ kind, params, topics }: Omit<Area, "name">): Match[] {
+  return topics.flatMap(({ title: topic, icon, pages }) =>
+    pages.map(({ title, to }) => ({
+      group: topic === title ? kind : `${kind} › ${topic}`,
+      title,
+      synonyms: SYNONYMS[title],
+      icon,
+      link: { to, params },
+    })),
+  );
+}
+
+function actionMatches({ icon, link }: Match, scopes: readonly string[]): Match[] {
+  return ACTIONS.filter(({ to, needs }) => to === link.to && scopes.includes(needs)).map(
+    ({ title, synonyms, search }) => ({
+      group: "Action",
+      title,
+      synonyms,
+      icon,
+      link: { ...link, search },
+    }),
   );
 }
 

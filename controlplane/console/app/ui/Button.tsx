@@ -2,6 +2,7 @@ import { Link, type LinkProps } from "@tanstack/react-router";
 import { LoaderCircle, type LucideIcon } from "lucide-react";
 import type { ComponentProps, MouseEvent, ReactNode } from "react";
 import { useHasScope } from "../api/context";
+import { describeRequirement } from "../api/permissions";
 import { showToast } from "../api/toasts";
 
 const VARIANTS = {
@@ -34,7 +35,8 @@ function classes({ variant = "secondary", isSmall = false }: ButtonLook, hasText
 /** A button without text needs an `aria-label`. */
 export function Button(props: ButtonProps): ReactNode {
   const { variant, icon, isSmall, needs, isBusy = false, className = "", onClick, children, ...rest } = props;
-  const refusal = useHasScope(needs) ? undefined : `Your role does not allow this: it needs the scope ${needs}.`;
+  const isStaff = useHasScope("platform:read");
+  const refusal = useHasScope(needs) || needs === undefined ? undefined : describeRequirement(needs, isStaff);
   const Icon = isBusy ? LoaderCircle : icon;
   // A disabled button would lose the focus, and could not say why it does nothing.
   const click = (event: MouseEvent<HTMLButtonElement>): void => {

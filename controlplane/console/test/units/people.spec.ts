@@ -2,7 +2,7 @@ import { expect, test } from "@playwright/test";
 import { type KeyDraft, keyRequestOf } from "../../app/pages/keys/keyDraft";
 import { PLATFORM_KEYS } from "../../app/pages/keys/owners";
 import { titleOfAgent } from "../../app/pages/organization/account/browsers";
-import { proposedSlug } from "../../app/pages/platform/organizations/proposedSlug";
+import { nearestName } from "../../app/parts/objectNames";
 
 test("a key gets no scope that was ticked under another role, and never all by mistake", () => {
   const draft: KeyDraft = {
@@ -27,6 +27,6 @@ test("a browser is named by itself, not by those from which it descends", () => 
 });
 
 test("a proposed slug is a DNS label, or empty", () => {
-  expect(["Müller & Söhne", "3M (Europe)", "株式会社"].map(proposedSlug)).toEqual(["muller-sohne", "m-europe", ""]);
-  expect(proposedSlug(`${"a".repeat(62)} b`)).toBe("a".repeat(62));
+  expect(["Müller & Söhne", "3M (Europe)", "株式会社"].map(nearestName)).toEqual(["muller-sohne", "m-europe", ""]);
+  expect(nearestName(`${"a".repeat(62)} b`)).toBe("a".repeat(62));
 });

@@ -2,6 +2,7 @@ import { Lock } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Invoice } from "tessera-sdk";
 import { useHasScope } from "../../api/context";
+import { describeRequirement } from "../../api/permissions";
 import { Empty } from "../../ui/Empty";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Page } from "../../ui/Page";
@@ -20,12 +21,12 @@ interface Props {
 export function BillingPage({ billed, description, actions, children }: Props): ReactNode {
   const isAllowed = useHasScope("billing:read");
   return (
-    <Page title="Billing" description={description} actions={actions} isLive={isAllowed}>
+    <Page title="Billing" description={description} actions={actions}>
       {isAllowed ? (
         <Content billed={billed}>{children}</Content>
       ) : (
         <Empty icon={Lock} title="Permission required">
-          Viewing costs and invoices requires the Administrator role.
+          {describeRequirement("billing:read")} Ask an owner or administrator for access.
         </Empty>
       )}
     </Page>

@@ -2,9 +2,9 @@ import { Plus } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Plan, PlanLimit } from "tessera-sdk";
 import { searchLink, useFilter } from "../../api/search";
-import { titleOf } from "../../format/text";
 import { formatLimit } from "../../parts/limits/amounts";
 import { usePlanVersions } from "../../parts/limits/reads";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
 import { Select } from "../../ui/fields";
 import { Loaded } from "../../ui/Loaded";
@@ -79,7 +79,7 @@ function limitColumns(former: Plan | undefined): Column<PlanLimit>[] {
     );
   };
   return [
-    { title: "Name", wraps: true, cell: ({ name }) => titleOf(name) },
+    { title: "Name", wraps: true, cell: ({ name }) => titleOfLimit(name) },
     { title: "Limit", isNumber: true, wraps: true, width: "w-2/5", cell },
   ];
 }

@@ -3,9 +3,9 @@ import type { ReactNode } from "react";
 import type { Plan } from "tessera-sdk";
 import { useHasScope } from "../../api/context";
 import { searchLink, useChangeSearch, useSearchParam } from "../../api/search";
-import { titleOf } from "../../format/text";
 import { formatLimit } from "../../parts/limits/amounts";
 import { usePlans } from "../../parts/limits/reads";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
 import { ReadTable } from "../../ui/ListTable";
 import { Mono } from "../../ui/Mono";
@@ -59,7 +59,7 @@ function columnsLike(sample: Plan | undefined): Column<Plan>[] {
     { title: "Plan", cell: ({ slug }) => <Mono text={slug} /> },
     { title: "Version", width: "w-20", isNumber: true, cell: ({ version }) => version },
     ...limits.map(({ name, unit }, index) => ({
-      title: titleOf(name),
+      title: titleOfLimit(name),
       width: "w-32 @2xl:w-40",
       isNumber: true,
       from: LIMITS_SHOWN_FROM[index],

@@ -1,8 +1,8 @@
 import type { ReactNode } from "react";
 import type { PlanLimit } from "tessera-sdk";
-import { titleOf } from "../../format/text";
 import { formatAmount } from "../../parts/limits/amounts";
 import { useRegistry } from "../../parts/limits/registry";
+import { titleOfLimit } from "../../parts/limits/titles";
 import type { Binding } from "../../ui/draft";
 import { TextField } from "../../ui/fields";
 import { Prose } from "../../ui/Prose";
@@ -62,7 +62,7 @@ export function LimitFields({ limits, bind }: { limits: readonly PlanLimit[]; bi
         return (
           <TextField
             key={name}
-            label={titleOf(name)}
+            label={titleOfLimit(name)}
             hint={<Prose text={`${description} ${bound}`} />}
             placeholder="Unlimited"
             required={false}

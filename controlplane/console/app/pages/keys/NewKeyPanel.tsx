@@ -32,6 +32,7 @@ export function NewKeyPanel({ owner, onClose }: Props): ReactNode {
           <Section title="Try it" description="Set TESSERA_API_KEY to your key, then run this command.">
             <CodeBlock
               what="the command"
+              syntax="shell"
               text={`curl ${shellWord(`${location.origin}/v1/whoami`)} \\\n  --header "authorization: Bearer $TESSERA_API_KEY"`}
             />
           </Section>

@@ -7,7 +7,10 @@ import { formatCount } from "../../format/numbers";
 import { sentence, visible } from "../../format/text";
 import { formatDateTime } from "../../format/time";
 import { formatAmount, formatLimit } from "../../parts/limits/amounts";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { UsageMeter } from "../../parts/limits/UsageMeter";
+import { Copyable } from "../../ui/Copy";
+import { Details } from "../../ui/Details";
 import { Empty } from "../../ui/Empty";
 import { Fact, Facts, None } from "../../ui/Facts";
 import { Panel } from "../../ui/Modal";
@@ -28,20 +31,20 @@ interface Props {
 export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
   const mayOverride = useHasScope("quotas:write");
   return (
-    <Panel kind="Limit" title={name} onClose={onClose}>
+    <Panel title={titleOfLimit(name)} onClose={onClose}>
       {quota ? (
         <>
           <p>
             <Prose text={quota.description} />
           </p>
           <LimitFacts quota={quota} />
-          <Section title="What devices see at the limit">
-            {quota.observe && <Notice>This limit is not enforced, so devices are not affected.</Notice>}
+          {quota.observe && <Notice>This limit is not enforced, so devices are not affected.</Notice>}
+          <Details summary="What devices see at the limit">
             <Facts>
               <Fact name="MQTT 5">{sentence(quota.at_limit.v5)}</Fact>
               <Fact name="MQTT 3">{sentence(quota.at_limit.v3)}</Fact>
             </Facts>
-          </Section>
+          </Details>
           {mayOverride ? (
             <Override quota={quota} etag={etag} onDone={onClose} />
           ) : (
@@ -83,6 +86,9 @@ function LimitFacts({ quota }: { quota: Quota }): ReactNode {
       </Fact>
       {peak != null && <Fact name="Peak">{formatAmount(peak, unit)}</Fact>}
       {exceeded != null && <Fact name="Exceeded">{exceeded > 0 ? formatCount(exceeded, "time") : "Never"}</Fact>}
+      <Fact name="API name">
+        <Copyable text={quota.name} />
+      </Fact>
     </Facts>
   );
 }
@@ -94,7 +100,7 @@ function Override({ quota, etag, onDone }: { quota: Quota; etag: string; onDone:
       isSmall
       needs="quotas:write"
       send={(api) => api.patchQuotas(id, { quotas: { [quota.name]: null } }, { ...APPLIED, ifMatch: etag })}
-      done={`Override removed.`}
+      done="Override removed."
       onDone={onDone}
     >
       Remove override

@@ -2,8 +2,8 @@ import type { ReactNode } from "react";
 import type { Quota } from "tessera-sdk";
 import { searchLink } from "../../api/search";
 import { formatCount } from "../../format/numbers";
-import { titleOf } from "../../format/text";
 import { formatAmount, formatLimit } from "../../parts/limits/amounts";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { UsageMeter } from "../../parts/limits/UsageMeter";
 import { Badge } from "../../ui/Badge";
 import { None } from "../../ui/Facts";
@@ -51,7 +51,7 @@ function amount(value: number | null | undefined, unit: string): ReactNode {
 function Name({ quota: { name, description } }: { quota: Quota }): ReactNode {
   return (
     <>
-      {titleOf(name)}
+      {titleOfLimit(name)}
       <span className="block truncate font-normal text-muted text-xs @max-lg:hidden">
         {" "}
         <Prose text={description} />

@@ -7,13 +7,14 @@ import { BrokerNotice } from "../../parts/broker/BrokerNotice";
 import { currentQuotas, useBrokerStatus } from "../../parts/broker/status";
 import { useQuotas } from "../../parts/limits/reads";
 import { ChangePlanButton } from "../../parts/tenants/ChangePlanButton";
+import { Details } from "../../ui/Details";
 import { Empty } from "../../ui/Empty";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Card, Page, Section, Toolbar } from "../../ui/Page";
 import { SearchBox } from "../../ui/SearchBox";
 import { Segments } from "../../ui/Segments";
 import { DroppedMessages } from "./DroppedMessages";
-import { groupLimits, matches } from "./groups";
+import { groupLimits, type LimitGroup, matches } from "./groups";
 import { LimitPanel } from "./LimitPanel";
 import { LimitTable } from "./LimitTable";
 
@@ -32,6 +33,7 @@ export function LimitsPage(): ReactNode {
   const [search, setSearch] = useFilter("q");
   const [source, setSource] = useFilter("source");
   const [openName, setOpenName] = useSearchParam("limit");
+  const isFiltered = search !== "" || source !== "";
   const isShown = (quota: Quota): boolean => matches(quota, search) && (source === "" || quota.source === source);
   return (
     <Page
@@ -48,8 +50,12 @@ export function LimitsPage(): ReactNode {
       <Loaded read={read} skeleton={<Skeleton className="h-160" />}>
         {({ data: { data: quotas, dropped = {} }, etag }) => (
           <>
-            {search === "" && source === "" && <DroppedMessages counts={dropped} />}
-            <LimitGroups quotas={currentQuotas(quotas, broker).filter(isShown)} isSearched={search !== ""} />
+            {!isFiltered && <DroppedMessages counts={dropped} />}
+            <LimitGroups
+              quotas={currentQuotas(quotas, broker).filter(isShown)}
+              isSearched={search !== ""}
+              isFiltered={isFiltered}
+            />
             {openName !== undefined && (
               <LimitPanel
                 key={openName}
@@ -66,7 +72,14 @@ export function LimitsPage(): ReactNode {
   );
 }
 
-function LimitGroups({ quotas, isSearched }: { quotas: readonly Quota[]; isSearched: boolean }): ReactNode {
+interface GroupsProps {
+  quotas: readonly Quota[];
+  isSearched: boolean;
+  /** What a search or a filter finds is never folded. */
+  isFiltered: boolean;
+}
+
+function LimitGroups({ quotas, isSearched, isFiltered }: GroupsProps): ReactNode {
   if (quotas.length === 0) {
     return (
       <Card>
@@ -76,7 +89,20 @@ function LimitGroups({ quotas, isSearched }: { quotas: readonly Quota[]; isSearc
       </Card>
     );
   }
-  return groupLimits(quotas).map((group) => (
+  const groups = groupLimits(quotas);
+  if (isFiltered) return <Sections groups={groups} />;
+  return (
+    <>
+      <Sections groups={groups.filter(({ isProminent }) => isProminent)} />
+      <Details summary="More limits">
+        <Sections groups={groups.filter(({ isProminent }) => !isProminent)} />
+      </Details>
+    </>
+  );
+}
+
+function Sections({ groups }: { groups: readonly LimitGroup[] }): ReactNode {
+  return groups.map((group) => (
     <Section key={group.title} title={group.title}>
       <LimitTable group={group} />
     </Section>

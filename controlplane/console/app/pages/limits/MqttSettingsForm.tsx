@@ -1,14 +1,15 @@
 import { type ReactNode, useId, useState } from "react";
 import { APPLIED } from "../../api/client";
 import { useHasScope } from "../../api/context";
-import { titleOf } from "../../format/text";
 import type { Setting } from "../../parts/limits/registry";
 import { Badge } from "../../ui/Badge";
+import { Details } from "../../ui/Details";
 import { FieldNotes } from "../../ui/Field";
 import { Form, useFieldError } from "../../ui/Form";
 import { Select } from "../../ui/fields";
 import { Prose } from "../../ui/Prose";
 import { SettingRow, SettingRows } from "./SettingRows";
+import { KEY_SETTINGS, splitDescription, titleOfSetting, titleOfValue } from "./settingWords";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
 
 /** The settings that the user has chosen, and the ETag at the first choice. */
@@ -27,6 +28,17 @@ export function MqttSettingsForm({
   const saved: Record<string, string | undefined> = { ...tenant.settings };
   const choose = (name: string, value: string): void =>
     setDraft({ ifMatch: draft?.ifMatch ?? etag, settings: { ...draft?.settings, [name]: value } });
+  const fieldOf = (setting: Setting): ReactNode => (
+    <SettingField
+      key={setting.name}
+      setting={setting}
+      saved={saved[setting.name] ?? setting.defaultValue ?? ""}
+      chosen={draft?.settings[setting.name]}
+      onChange={(value) => choose(setting.name, value)}
+    />
+  );
+  const important = KEY_SETTINGS.flatMap((key) => settings.filter(({ name }) => name === key));
+  const advanced = settings.filter((setting) => !important.includes(setting));
   return (
     <Form
       submit="Save settings"
@@ -42,17 +54,10 @@ export function MqttSettingsForm({
       }}
       onCancel={draft && (() => setDraft(undefined))}
     >
-      <SettingRows>
-        {settings.map((setting) => (
-          <SettingField
-            key={setting.name}
-            setting={setting}
-            saved={saved[setting.name] ?? setting.defaultValue ?? ""}
-            chosen={draft?.settings[setting.name]}
-            onChange={(value) => choose(setting.name, value)}
-          />
-        ))}
-      </SettingRows>
+      <SettingRows>{important.map(fieldOf)}</SettingRows>
+      <Details summary="Advanced settings">
+        <SettingRows>{advanced.map(fieldOf)}</SettingRows>
+      </Details>
     </Form>
   );
 }
@@ -66,17 +71,17 @@ interface FieldProps {
 
 function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps): ReactNode {
   const { name, description = "", values, defaultValue } = setting;
+  const { summary, protocol } = splitDescription(description);
   const id = useId();
   const error = useFieldError(`/settings/${name}`);
   const mayWrite = useHasScope("tenants:write");
   const choices = values.map((value) => ({
     value,
-    // An underscore between digits is the dot of a version, as in `from_3_1_1`.
-    label: titleOf(value.replace(/(?<=\d)_(?=\d)/g, ".")) + (value === defaultValue ? " (default)" : ""),
+    label: titleOfValue(name, value) + (value === defaultValue ? " (default)" : ""),
   }));
   const title = (
     <span className="flex h-5 items-center gap-2">
-      <label htmlFor={id}>{titleOf(name)}</label>
+      <label htmlFor={id}>{titleOfSetting(name)}</label>
       {chosen !== saved && <Badge tone="info">Unsaved</Badge>}
     </span>
   );
@@ -95,8 +100,15 @@ function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps):
   return (
     <SettingRow title={title} control={select}>
       <p id={`${id}-description`}>
-        <Prose text={description} />
+        <Prose text={summary} />
       </p>
+      {protocol && (
+        <Details summary="Protocol details">
+          <p>
+            <Prose text={protocol} />
+          </p>
+        </Details>
+      )}
       <FieldNotes id={`${id}-error`} error={error} />
     </SettingRow>
   );

@@ -1,19 +1,23 @@
 import type { Quota } from "tessera-sdk";
-import { titleOf } from "../../format/text";
 import { fullestFirst, shareOf } from "../../parts/limits/shares";
+import { KEY_LIMITS, titleOfLimit } from "../../parts/limits/titles";
 import { NEAR } from "../../ui/Meter";
 
 export interface LimitGroup {
   title: string;
+  /** It is shown without unfolding. */
+  isProminent: boolean;
   quotas: readonly Quota[];
 }
 
 const ATTENTION = "Needs attention";
-const FIRST_TITLES = [ATTENTION, "Totals", "Rates"];
+const KEY = "Key limits";
+const FIRST_TITLES = [ATTENTION, KEY, "Totals", "Rates"];
 
-/** It looks at no limit's name, so a new limit finds its place too. */
+/** Only the key limits are known by name, so a new limit finds its place too. */
 function groupTitleOf(quota: Quota): string {
   if ((shareOf(quota) ?? 0) >= NEAR || quota.exceeded) return ATTENTION;
+  if (KEY_LIMITS.includes(quota.name)) return KEY;
   if (quota.scope !== "tenant") return `Per ${quota.scope}`;
   return quota.unit.includes(" per ") ? "Rates" : "Totals";
 }
@@ -22,7 +26,11 @@ function groupTitleOf(quota: Quota): string {
 export function groupLimits(quotas: readonly Quota[]): LimitGroup[] {
   const groups = [...new Set(quotas.map(groupTitleOf))].map((title) => {
     const members = quotas.filter((quota) => groupTitleOf(quota) === title);
-    return { title, quotas: title === ATTENTION ? fullestFirst(members) : members };
+    return {
+      title,
+      isProminent: title === ATTENTION || title === KEY,
+      quotas: title === ATTENTION ? fullestFirst(members) : members,
+    };
   });
   const rank = ({ title }: LimitGroup): number =>
     FIRST_TITLES.includes(title) ? FIRST_TITLES.indexOf(title) : FIRST_TITLES.length;
@@ -31,7 +39,7 @@ export function groupLimits(quotas: readonly Quota[]): LimitGroup[] {
 
 /** Whether each word is in the limit's name or description. */
 export function matches({ name, description }: Quota, search: string): boolean {
-  const text = `${name} ${titleOf(name)} ${description}`.toLowerCase();
+  const text = `${name} ${titleOfLimit(name)} ${description}`.toLowerCase();
   return search
     .toLowerCase()
     .split(/\s+/)

@@ -2,6 +2,7 @@ import { Lock, Plus, RotateCw, Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { cache } from "../../api/cache";
 import { useHasScope } from "../../api/context";
+import { describeRequirement } from "../../api/permissions";
 import { searchLink, useSearchParam } from "../../api/search";
 import { Button, ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
@@ -22,7 +23,7 @@ export function RetainedPage(): ReactNode {
     return (
       <Page title={TITLE} description={DESCRIPTION}>
         <Empty icon={Lock} title="Permission required">
-          Viewing messages requires the Developer role, or an API key with the messages:read scope.
+          {describeRequirement("messages:read")} Ask an owner or administrator for access.
         </Empty>
       </Page>
     );

@@ -46,7 +46,7 @@ export function TopicTree({ selected, onSelect }: Props): ReactNode {
       aria-label="Topics"
       aria-activedescendant={activeId}
       tabIndex={0}
-      className="group/tree max-h-72 overflow-auto rounded-lg border p-1 md:max-h-[max(18rem,100dvh_-_18rem)]"
+      className="group/tree max-h-72 overflow-auto rounded-lg border p-1 md:max-h-[max(18rem,100dvh_-_20.5rem)]"
       onKeyDown={onKeyDown}
       onFocus={(event) => {
         const rows = rowsOf(event.currentTarget);

@@ -3,9 +3,9 @@ import type { ReactNode } from "react";
 import type { NearLimit } from "tessera-sdk";
 import { useList } from "../../api/list";
 import { formatNumber } from "../../format/numbers";
-import { titleOf } from "../../format/text";
 import { formatAmount } from "../../parts/limits/amounts";
 import { usePlans } from "../../parts/limits/reads";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
 import { Meter } from "../../ui/Meter";
@@ -24,7 +24,7 @@ export function NearLimitsPage(): ReactNode {
   const unitOf = (limit: string): string => limits.find(({ name }) => name === limit)?.unit ?? "";
   const columns: readonly Column<NearLimit>[] = [
     { title: "Tenant", cell: ({ tenant }) => <Mono text={tenant} /> },
-    { title: "Limit", wraps: true, cell: ({ name }) => titleOf(name) },
+    { title: "Limit", wraps: true, cell: ({ name }) => titleOfLimit(name) },
     {
       title: "In use",
       width: "w-32",

@@ -70,7 +70,7 @@ function AdoptionForm({ id, plans }: { id: string; plans: readonly Plan[] }): Re
     <Form
       submit="Adopt tenant"
       needs="tenants:manage"
-      send={(api) => withFreeSlug(api.adoptUnknownTenant(id, draft, APPLIED))}
+      send={(api) => withFreeSlug(draft.slug, api.adoptUnknownTenant(id, draft, APPLIED))}
       done="Tenant adopted."
       onDone={({ data }) =>
         navigate({ to: "/tenants/$tenant/credentials", params: { tenant: data.slug }, replace: true })

@@ -75,7 +75,8 @@ function TenantForm(props: { membership: Membership; offers: readonly Plan[]; pr
   const navigate = useNavigate();
   const [draft, bind] = useDraft({ slug: membership.slug, plan: proposedPlan });
   const create = async (api: Tessera): Promise<Tenant> =>
-    (await withFreeSlug(api.createTenant({ ...draft, organization: membership.organization }, APPLIED))).data;
+    (await withFreeSlug(draft.slug, api.createTenant({ ...draft, organization: membership.organization }, APPLIED)))
+      .data;
   return (
     <Form
       send={create}

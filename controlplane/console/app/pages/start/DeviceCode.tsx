@@ -60,7 +60,7 @@ export function DeviceCode({ credential, secret, isFolded, onSecret }: Props): R
   return (
     <>
       <p className="text-muted">
-        The credential <Mono text={name} wraps /> is ready.
+        The credential <Mono text={name} wraps /> is ready.{" "}
         {secret
           ? "The code includes its secret, which the device sends as its password. Copy it now: it will not be shown again."
           : "Its secret was shown only once. If you lost it, create a new one. The previous secret stays valid."}
@@ -155,7 +155,7 @@ function Code({ language, device }: { language: Language; device: Device }): Rea
       )}
       {/* The next step stays in sight. */}
       <div className="[tab-size:4] [&_pre]:max-h-72">
-        <CodeBlock key={language.id} text={code(device)} what="the code" />
+        <CodeBlock key={language.id} text={code(device)} what="the code" syntax={language.syntax} />
       </div>
       <p className="text-muted text-xs">
         <Prose text={instruction} /> {isSecure && <Prose text={trust} />}

@@ -2,6 +2,7 @@ import { Lock, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { Credential, CredentialWithSecret, Tessera } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
+import { describeRequirement } from "../../api/permissions";
 import { useRead } from "../../api/read";
 import { searchLink, useChangeSearch, useSearchParam } from "../../api/search";
 import { LABEL } from "../../parts/policy/firstDevice";
@@ -21,7 +22,7 @@ export function StartPage(): ReactNode {
   return (
     <Page title={TITLE}>
       <Empty icon={Lock} title="Permission required">
-        Creating credentials requires the Developer role, or an API key with the credentials:write scope.
+        {describeRequirement("credentials:write")} Ask an owner or administrator for access.
       </Empty>
     </Page>
   );
@@ -50,12 +51,7 @@ function FirstSteps(): ReactNode {
     </ButtonLink>
   );
   return (
-    <Page
-      title={TITLE}
-      description="Connect a device, see its first message, and send a reply."
-      isLive={Boolean(read.data)}
-      actions={another}
-    >
+    <Page title={TITLE} description="Connect a device, see its first message, and send a reply." actions={another}>
       <Loaded read={read} skeleton={<Skeleton className="h-96" />}>
         {(credential) =>
           credential ? (

@@ -58,7 +58,7 @@ export function MessageList({ entries, query, isCovered, empty, onOpen }: Props)
   };
   const items = virtual.getVirtualItems();
   return (
-    <div className="relative h-96 md:h-[clamp(20rem,100dvh_-_23.5rem,56rem)]">
+    <div className="relative h-96 md:h-[clamp(20rem,100dvh_-_26rem,56rem)]">
       <div
         ref={box}
         role="listbox"

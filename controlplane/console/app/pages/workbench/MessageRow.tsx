@@ -69,7 +69,7 @@ export function MessageRow({ id, rows, index, isActive, onOpen }: Props): ReactN
         <span className="shrink-0 text-muted text-xs">{formatInstant(at)}</span>
       </div>
       <div className="col-start-2 truncate text-muted">
-        <PayloadLine bytes={message.payload} />
+        <PayloadLine bytes={message.payload} isColored />
       </div>
     </div>
   );

@@ -7,12 +7,12 @@ import { searchLink } from "../../api/search";
 import { formatDate, formatDateTime, formatTimeOfDay, timeZoneName } from "../../format/time";
 import { Status } from "../../ui/Badge";
 import { ButtonLink } from "../../ui/Button";
-import { CodeBlock } from "../../ui/CodeBlock";
 import { Empty } from "../../ui/Empty";
 import { Panel } from "../../ui/Modal";
 import { Mono } from "../../ui/Mono";
 import { Section } from "../../ui/Page";
 import type { TableProps } from "../../ui/Table";
+import { JsonBlock } from "../payload/JsonBlock";
 import { sentenceOf } from "./sentences";
 import { titleOfType } from "./types";
 
@@ -81,7 +81,7 @@ export function EventPanel({ events }: { events: readonly Event[] }): ReactNode 
         )}
       </div>
       <Section title="As JSON" description="Webhooks and the API use this format.">
-        <CodeBlock text={JSON.stringify(event, null, 2)} what="the event" />
+        <JsonBlock value={event} what="the event" />
       </Section>
     </Panel>
   );

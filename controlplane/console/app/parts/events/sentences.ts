@@ -1,8 +1,8 @@
 import type { Event, EventData } from "tessera-sdk";
 import { formatCount, formatNumber } from "../../format/numbers";
-import { titleOf } from "../../format/text";
 import { formatDuration } from "../../format/time";
 import type { Tone } from "../../ui/Badge";
+import { titleOfLimit } from "../limits/titles";
 import { isLoggedType, type LoggedType } from "./types";
 
 /** The Session Expiry Interval of a session that never expires. */
@@ -71,7 +71,7 @@ const SENTENCES: Record<LoggedType, (data: EventData) => EventSentence> = {
   }),
   "tessera.limit.usage.v1": ({ limit = "", percent = 0, usage = 0, value = 0 }) => ({
     tone: percent >= 100 ? "bad" : "warn",
-    text: `The limit “${titleOf(limit)}” reached ${percent}%: ${formatNumber(usage)} of ${formatNumber(value)}.`,
+    text: `The limit “${titleOfLimit(limit)}” reached ${percent}%: ${formatNumber(usage)} of ${formatNumber(value)}.`,
   }),
   "tessera.spend.reached.v1": ({ limit_of, percent, month, stopped }) => ({
     tone: stopped ? "bad" : "warn",

@@ -1,5 +1,6 @@
 import { type ReactNode, useMemo, useState } from "react";
 import { formatBytes } from "../../format/numbers";
+import { visible } from "../../format/text";
 import { Badge } from "../../ui/Badge";
 import { CodeBlock } from "../../ui/CodeBlock";
 import { None } from "../../ui/Facts";
@@ -60,10 +61,21 @@ export function Payload({ bytes, size = bytes.length, contentType, action }: Pro
   );
 }
 
-/** The start of a payload, for a row. */
-export function PayloadLine({ bytes, size = bytes.length }: LineProps): ReactNode {
+/** The start of a payload, for a row. With `isColored`, one that begins like JSON gets syntax colours. */
+export function PayloadLine({
+  bytes,
+  size = bytes.length,
+  isColored = false,
+}: LineProps & { isColored?: boolean }): ReactNode {
   if (size === 0) return <None>Empty</None>;
   const { text, isHex } = lineOf(bytes, size);
+  if (isColored && /^(\{\s*"|\[\s*[{["])/.test(text)) {
+    return (
+      <span className="mono whitespace-pre">
+        <ColoredJson json={visible(text)} />
+      </span>
+    );
+  }
   return (
     <>
       {isHex && (

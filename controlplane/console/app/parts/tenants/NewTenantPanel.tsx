@@ -51,7 +51,7 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
     <Form
       submit="Create tenant"
       needs="tenants:create"
-      send={(api) => withFreeSlug(api.createTenant(body, APPLIED))}
+      send={(api) => withFreeSlug(body.slug, api.createTenant(body, APPLIED))}
       done="Tenant created."
       onDone={({ data }) => navigate({ to: "/tenants/$tenant/start", params: { tenant: data.slug }, replace: true })}
       onCancel={onClose}

@@ -1,13 +1,13 @@
 import type { ReactNode } from "react";
 import type { LoweredQuota, PlanPreview } from "tessera-sdk";
 import { formatCount } from "../../format/numbers";
-import { titleOf } from "../../format/text";
 import { Notice } from "../../ui/Notice";
 import { type Column, Table } from "../../ui/Table";
 import { formatAmount, formatLimit } from "../limits/amounts";
+import { titleOfLimit } from "../limits/titles";
 
 const COLUMNS: readonly Column<LoweredQuota>[] = [
-  { title: "Limit", wraps: true, cell: ({ name }) => titleOf(name) },
+  { title: "Limit", wraps: true, cell: ({ name }) => titleOfLimit(name) },
   { title: "Current", isNumber: true, width: "w-1/4", cell: ({ limit, unit }) => formatLimit(limit, unit) },
   { title: "New", isNumber: true, width: "w-1/4", cell: ({ new_limit, unit }) => formatLimit(new_limit, unit) },
 ];
@@ -53,7 +53,7 @@ function Excesses({ quotas, figure }: { quotas: readonly LoweredQuota[]; figure:
     <ul>
       {quotas.map((quota) => (
         <li key={quota.name}>
-          {titleOf(quota.name)}: {formatAmount(quota[figure] ?? 0, quota.unit)} used,{" "}
+          {titleOfLimit(quota.name)}: {formatAmount(quota[figure] ?? 0, quota.unit)} used,{" "}
           {formatAmount(quota.new_limit, quota.unit)} allowed
         </li>
       ))}

@@ -87,7 +87,7 @@ function ProofSteps(): ReactNode {
             <p className="text-muted">
               <Prose text="You can use this command. It requires OpenSSL 3, `ca.pem` and `ca.key`." />
             </p>
-            <CodeBlock text={proofCommand(code)} what="the command" />
+            <CodeBlock text={proofCommand(code)} what="the command" syntax="shell" />
           </>
         )}
       </Loaded>

@@ -38,7 +38,7 @@ export function HowToConnect({ credential }: { credential: CredentialWithSecret 
                 </Fact>
                 <Fact name="Password">{password}</Fact>
               </Facts>
-              {command && <CodeBlock text={command} what="the command" wraps />}
+              {command && <CodeBlock text={command} what="the command" syntax="shell" wraps />}
             </>
           );
         }}

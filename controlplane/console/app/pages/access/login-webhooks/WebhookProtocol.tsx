@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { CodeBlock } from "../../../ui/CodeBlock";
+import { JsonBlock } from "../../../parts/payload/JsonBlock";
 import { Mono } from "../../../ui/Mono";
 import { Section } from "../../../ui/Page";
 
@@ -17,7 +17,7 @@ export function WebhookProtocol(): ReactNode {
       title="Request format"
       description="Requests are POSTs, signed according to the Standard Webhooks specification."
     >
-      <CodeBlock text={JSON.stringify(EXAMPLE, null, 2)} what="the example" />
+      <JsonBlock value={EXAMPLE} what="the example" />
       <p className="text-muted">
         Respond with <Mono text='{"allow": true}' /> or <Mono text='{"allow": false}' />. If the request fails, the
         device is refused.

@@ -18,7 +18,7 @@ export function summarize(preview: PolicyPreview): Summary {
     [refused, `${formatNumber(refused)} would have their last publish denied.`],
     [filtered, `${formatNumber(filtered)} would receive only some of a subscription's messages.`],
     [not_examined, `${formatCount(not_examined, "more connection")} could not be checked.`],
-    [nodes_missing, `Part of the broker did not respond, so connections may be missing.`],
+    [nodes_missing, "Part of the broker did not respond, so connections may be missing."],
   ];
   const sentences = counted.filter(([count]) => count > 0).map(([, text]) => text);
   sentences.push("Will messages and offline sessions are not checked.");

@@ -1,22 +1,22 @@
 import { type ReactNode, useState } from "react";
 import { useChangeSearch } from "../../../api/search";
+import { nearestName } from "../../../parts/objectNames";
 import { SLUG_RULE, withFreeSlug } from "../../../parts/tenants/slug";
 import { Form } from "../../../ui/Form";
 import { TextField } from "../../../ui/fields";
 import { Panel } from "../../../ui/Modal";
-import { proposedSlug } from "./proposedSlug";
 
 export function NewOrganizationPanel({ onClose }: { onClose: () => void }): ReactNode {
   const change = useChangeSearch();
   const [name, setName] = useState("");
   const [typedSlug, setTypedSlug] = useState<string>();
-  const slug = typedSlug ?? proposedSlug(name);
+  const slug = typedSlug ?? nearestName(name);
   return (
     <Panel title="New organization" onClose={onClose}>
       <Form
         submit="Create organization"
         needs="organizations:write"
-        send={(api) => withFreeSlug(api.createOrganization({ slug, name: name.trim() }))}
+        send={(api) => withFreeSlug(slug, api.createOrganization({ slug, name: name.trim() }))}
         done="Organization created."
         onDone={({ data }) => change({ new: undefined, organization: data.slug }, { replace: true })}
         onCancel={onClose}

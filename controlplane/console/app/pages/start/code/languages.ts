@@ -1,4 +1,5 @@
 import type { Endpoint } from "tessera-sdk";
+import type { Syntax } from "../../../format/syntax";
 import { isTcp } from "../../../parts/mqtt/endpoints";
 import { arduino } from "./arduino";
 import type { Device } from "./device";
@@ -10,6 +11,7 @@ import { curl, mosquitto } from "./shell";
 
 export interface Language {
   id: string;
+  syntax: Syntax;
   title: string;
   canUse: (endpoint: Endpoint) => boolean;
   code: (device: Device) => string;
@@ -30,6 +32,7 @@ const isMqtt = ({ scheme }: Endpoint): boolean => ["mqtt", "mqtts", "ws", "wss"]
 export const LANGUAGES: readonly Language[] = [
   {
     id: "mosquitto",
+    syntax: "shell",
     title: "mosquitto",
     canUse: isTcp,
     code: mosquitto,
@@ -38,6 +41,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "python",
+    syntax: "python",
     title: "Python",
     canUse: isMqtt,
     code: python,
@@ -47,6 +51,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "node",
+    syntax: "c",
     title: "Node.js",
     canUse: isMqtt,
     code: node,
@@ -55,6 +60,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "go",
+    syntax: "c",
     title: "Go",
     canUse: isMqtt,
     code: go,
@@ -63,6 +69,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "arduino",
+    syntax: "c",
     title: "Arduino",
     canUse: isTcp,
     code: arduino,
@@ -73,6 +80,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "esp-idf",
+    syntax: "c",
     title: "ESP-IDF",
     canUse: isMqtt,
     code: espIdf,
@@ -83,6 +91,7 @@ export const LANGUAGES: readonly Language[] = [
   },
   {
     id: "curl",
+    syntax: "shell",
     title: "curl",
     canUse: ({ http_url }) => http_url != null,
     code: curl,

@@ -68,7 +68,7 @@ function TreePane({ explorer, view, selected }: { explorer: Explorer; view: Live
         <Button icon={ChevronsDownUp} aria-label="Collapse all" onClick={() => branches.set(COLLAPSED)} />
         <Button icon={Eraser} aria-label="Clear" onClick={() => explorer.clear()} />
       </div>
-      <div className="flex h-96 flex-col overflow-hidden rounded-lg border md:h-[clamp(20rem,100dvh_-_16.5rem,60rem)]">
+      <div className="flex h-96 flex-col overflow-hidden rounded-lg border md:h-[clamp(20rem,100dvh_-_19rem,60rem)]">
         <p className="flex gap-4 border-b bg-canvas px-3 py-2.5 text-muted text-xs">
           <span className="grow">{formatCount(root.topicCount, "topic")}</span>
           <span>{formatCount(root.messageCount, "message")}</span>
