@@ -1,4 +1,5 @@
 //! The integration worker.
 
+mod egress;
 mod record;
 mod target;

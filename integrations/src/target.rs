@@ -1,5 +1,14 @@
 //! Where an integration delivers its messages.
 
+#[cfg(test)]
+mod fixtures;
+mod http;
+mod kafka;
+mod postgresql;
+mod properties;
+mod quote;
+mod scram;
+
 use std::time::Duration;
 
 /// Why a target has not taken a batch. Tenants read the texts.

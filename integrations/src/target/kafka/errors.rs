@@ -1,0 +1,90 @@
+//! Tells the faults of a message from those of the cluster, and says what to do about them.
+
+use rskafka::BackoffError;
+use rskafka::client::error::{Error, ProtocolError};
+
+use super::relay::Relay;
+use crate::target::TargetError;
+use crate::target::quote::quote;
+
+/// rskafka shows why no broker could be reached only as a text. These are parts of it, with their meanings.
+const CONNECTION_FAULTS: [(&str, &str); 6] = [
+    (
+        "SaslAuthenticationFailed",
+        "Kafka rejected the login; check the username, the password and the SASL mechanism",
+    ),
+    (
+        "UnsupportedSaslMechanism",
+        "the broker does not offer this SASL mechanism",
+    ),
+    (
+        "IllegalSaslState",
+        "the broker expects no SASL login on this port",
+    ),
+    (
+        "Sasl session error",
+        "the SASL login failed: the broker's response is not valid",
+    ),
+    (
+        "Invalid port",
+        "a broker is named by an IPv6 address; use a host name",
+    ),
+    (
+        "Cannot find matching version",
+        "the broker's version of Kafka is not supported",
+    ),
+];
+
+pub(super) fn explain(error: &Error, relay: &Relay) -> TargetError {
+    if let Error::RetryFailed(BackoffError::DeadlineExceded { source, .. }) = error
+        && let Some(cause) = source.downcast_ref::<Error>()
+    {
+        return explain(cause, relay);
+    }
+    if let Error::ServerError { protocol_error, .. } = error {
+        return explain_code(*protocol_error, &relay.settings.topic);
+    }
+    let text = error.to_string();
+    if let Some((_, meaning)) = CONNECTION_FAULTS
+        .iter()
+        .find(|(part, _)| text.contains(part))
+    {
+        return TargetError::unavailable(*meaning);
+    }
+    TargetError::unavailable(relay.take_fault().unwrap_or_else(|| {
+        format!(
+            "the connection to Kafka failed: {}",
+            quote(&text, relay.settings.password.as_ref())
+        )
+    }))
+}
+
+#[expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "Kafka has over a hundred codes"
+)]
+fn explain_code(code: ProtocolError, topic: &str) -> TargetError {
+    TargetError::unavailable(match code {
+        ProtocolError::MessageTooLarge | ProtocolError::RecordListTooLarge => {
+            return TargetError::Refused(format!(
+                "the message is larger than the topic {topic} allows (max.message.bytes)"
+            ));
+        }
+        ProtocolError::InvalidRecord | ProtocolError::InvalidTimestamp => {
+            return TargetError::Refused(format!("Kafka rejected the record ({code})"));
+        }
+        ProtocolError::UnknownTopicOrPartition => {
+            format!("the topic {topic} does not exist; create it in Kafka")
+        }
+        ProtocolError::TopicAuthorizationFailed => {
+            format!("the user may not write to the topic {topic}; check its ACLs")
+        }
+        ProtocolError::NotEnoughReplicas | ProtocolError::NotEnoughReplicasAfterAppend => {
+            format!("the topic {topic} has too few in-sync replicas")
+        }
+        ProtocolError::LeaderNotAvailable | ProtocolError::NotLeaderOrFollower => {
+            format!("a partition of the topic {topic} has no leader at the moment")
+        }
+        _ => format!("Kafka reported the error {code} for the topic {topic}"),
+    })
+}

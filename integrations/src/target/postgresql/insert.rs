@@ -1,0 +1,94 @@
+//! The transaction that stores a batch, in one round trip.
+//!
+//! It leaves nothing in the session, neither a setting nor a prepared statement, so it works through PgBouncer.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use futures_util::future::join3;
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Error};
+
+use super::jsonb::is_storable;
+use crate::record::Record;
+use crate::target::properties::Properties;
+
+/// The timeouts end what a worker has given up or left behind, which would hold its locks and a connection. A commit
+/// must reach the disk, because the broker then deletes the messages; a stricter setting of the customer stays.
+const BEGIN: &str = "begin; \
+    set local lock_timeout = '5s'; \
+    set local statement_timeout = '25s'; \
+    set local idle_in_transaction_session_timeout = '30s'; \
+    set local client_min_messages = error; \
+    select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'";
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Ending {
+    Commit,
+    Rollback,
+}
+
+#[derive(Debug)]
+pub(super) struct Insert(String);
+
+impl Insert {
+    /// `on conflict` names no column: that would need the SELECT privilege, and would not fit a key of `id` and `time`.
+    pub(super) fn new(quoted_table: &str) -> Self {
+        Self(format!(
+            "insert into {quoted_table} \
+             (id, time, topic, qos, retain, client_id, username, payload, payload_json, properties) \
+             select id, time, topic, qos, retain, client_id, username, payload, \
+             case when is_json then convert_from(payload, 'UTF8')::jsonb end, properties::jsonb \
+             from unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) \
+             as batch (id, time, topic, qos, retain, client_id, username, payload, is_json, properties) \
+             on conflict do nothing"
+        ))
+    }
+
+    /// Returns how many rows were new.
+    pub(super) async fn run(
+        &self,
+        client: &Client,
+        batch: &[Record],
+        ending: Ending,
+    ) -> Result<u64, Error> {
+        let ids = column(batch, |row| row.id.as_str());
+        let times = column(batch, |row| UNIX_EPOCH + Duration::from_millis(row.time_ms));
+        let topics = column(batch, |row| row.message.topic.as_str());
+        let qos = column(batch, |row| i16::from(row.message.qos.as_u8()));
+        let retain = column(batch, |row| row.message.retain);
+        let client_ids = column(batch, |row| row.client_id.as_deref());
+        let usernames = column(batch, |row| row.username.as_deref());
+        let payloads = column(batch, |row| &row.message.payload[..]);
+        let is_json = column(batch, |row| is_storable(&row.message.payload));
+        let properties = column(batch, |row| Properties::of(&row.message).to_json());
+        let parameters: [(&(dyn ToSql + Sync), Type); 10] = [
+            (&ids, Type::TEXT_ARRAY),
+            (&times, Type::TIMESTAMPTZ_ARRAY),
+            (&topics, Type::TEXT_ARRAY),
+            (&qos, Type::INT2_ARRAY),
+            (&retain, Type::BOOL_ARRAY),
+            (&client_ids, Type::TEXT_ARRAY),
+            (&usernames, Type::TEXT_ARRAY),
+            (&payloads, Type::BYTEA_ARRAY),
+            (&is_json, Type::BOOL_ARRAY),
+            (&properties, Type::TEXT_ARRAY),
+        ];
+        let end = match ending {
+            Ending::Commit => "commit",
+            Ending::Rollback => "rollback",
+        };
+        // Each is sent when it is first polled, so in this order. After an error, `commit` rolls back.
+        let (begun, inserted, ended) = join3(
+            client.batch_execute(BEGIN),
+            client.execute_typed(&self.0, &parameters),
+            client.batch_execute(end),
+        )
+        .await;
+        let rows = begun.and(inserted)?;
+        ended.map(|()| rows)
+    }
+}
+
+fn column<'a, T>(batch: &'a [Record], value: impl Fn(&'a Record) -> T) -> Vec<T> {
+    batch.iter().map(value).collect()
+}
