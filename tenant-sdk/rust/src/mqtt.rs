@@ -21,6 +21,7 @@
 //! - Memory is bounded: [`ConnectOptions`] limits received messages, and the server's Receive Maximum limits
 //!   published ones. If the application takes no messages, the client stops reading from the server.
 
+mod budget;
 mod client;
 mod driver;
 mod error;
@@ -33,13 +34,14 @@ mod tls;
 mod transport;
 mod websocket;
 
-pub use client::{Client, Connected, Messages, connect};
+pub use budget::{BytePool, ReceiveBudget};
+pub use client::{Client, Connected, Messages, PendingPublish, Receipt, connect, connect_over};
 pub use error::{Closed, ConnectError, RequestError};
 pub use machine::Received;
 pub use options::ConnectOptions;
 pub use server_url::{Carrier, InvalidServerUrl, ServerUrl};
 pub use tessera_mqtt::{
-    ClientId, ConnAck, ForwardedProperties, ForwardedProperty, Message, ProtocolVersion, Qos,
-    ReasonCode, RetainHandling, SubscribeFilter, SubscriptionOptions, TopicFilter, TopicName,
-    UserProperties, Will,
+    ClientId, ConnAck, ForwardedProperties, ForwardedProperty, Message, MqttString,
+    ProtocolVersion, Qos, ReasonCode, RetainHandling, SubscribeFilter, SubscriptionOptions,
+    TopicFilter, TopicName, UserProperties, Will,
 };

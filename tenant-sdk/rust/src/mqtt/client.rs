@@ -8,10 +8,11 @@ use tessera_mqtt::{
     Packet, ProtocolVersion, Qos, ReasonCode, SubscribeFilter, SubscriptionOptions, TopicName,
     UnsubscribeFilter, encode,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
+use super::budget::Charge;
 use super::driver::{Driver, Reply, Request};
 use super::error::{Closed, ConnectError, RequestError};
 use super::machine::{Delivery, Machine, PendingAck, Received, Response, ServerLimits};
@@ -42,11 +43,26 @@ pub struct Connected {
 /// acknowledged, and sends it again if the session is resumed.
 #[derive(Debug)]
 pub struct Messages {
-    received: mpsc::Receiver<Delivery>,
+    received: mpsc::Receiver<(Delivery, Option<Charge>)>,
     acknowledgements: mpsc::Sender<PendingAck>,
     /// Messages that the application has and that are not acknowledged yet, in order.
     unacknowledged: Vec<PendingAck>,
     closed: Arc<OnceLock<Closed>>,
+}
+
+/// Stands for a received message until [`Messages::settle`]. If it is dropped instead, the server keeps the message.
+#[derive(Debug)]
+pub struct Receipt {
+    unacknowledged: Option<PendingAck>,
+    _charge: Option<Charge>,
+}
+
+fn with_receipt((delivery, charge): (Delivery, Option<Charge>)) -> (Received, Receipt) {
+    let receipt = Receipt {
+        unacknowledged: delivery.unacknowledged,
+        _charge: charge,
+    };
+    (delivery.received, receipt)
 }
 
 impl Messages {
@@ -63,7 +79,7 @@ impl Messages {
     /// again when the session is resumed. The server sends no more messages while
     /// [`ConnectOptions::receive_maximum`] of them are unacknowledged.
     pub async fn next_unacknowledged(&mut self) -> Option<Received> {
-        let delivery = self.received.recv().await?;
+        let (delivery, _) = self.received.recv().await?;
         self.unacknowledged.extend(delivery.unacknowledged);
         Some(delivery.received)
     }
@@ -73,6 +89,23 @@ impl Messages {
         for message in self.unacknowledged.drain(..) {
             // There is room for every packet identifier. If the connection has ended, the server keeps
             // the message.
+            self.acknowledgements.try_send(message).unwrap_or_default();
+        }
+    }
+
+    /// Returns the next message with a receipt, so that a part of a batch can be acknowledged. May be cancelled.
+    pub async fn next_with_receipt(&mut self) -> Option<(Received, Receipt)> {
+        self.received.recv().await.map(with_receipt)
+    }
+
+    /// Like [`next_with_receipt`](Self::next_with_receipt), but returns `None` if no message waits.
+    pub fn try_next_with_receipt(&mut self) -> Option<(Received, Receipt)> {
+        self.received.try_recv().ok().map(with_receipt)
+    }
+
+    /// Acknowledges one message of this connection. MQTT requires the order in which they were received.
+    pub fn settle(&self, receipt: Receipt) {
+        if let Some(message) = receipt.unacknowledged {
             self.acknowledgements.try_send(message).unwrap_or_default();
         }
     }
@@ -92,19 +125,39 @@ pub struct Client {
     closed: Arc<OnceLock<Closed>>,
 }
 
+/// A message that is queued for sending.
+#[derive(Debug)]
+pub struct PendingPublish<'a> {
+    client: &'a Client,
+    response: oneshot::Receiver<Result<Response, RequestError>>,
+}
+
+impl PendingPublish<'_> {
+    /// Waits for what [`Client::publish`] returns.
+    pub async fn acknowledged(self) -> Result<ReasonCode, RequestError> {
+        let Self { client, response } = self;
+        let response = response.await.map_err(|_| client.closed_error())??;
+        let reason = response.codes.first().copied();
+        check_reason(reason.unwrap_or(ReasonCode::Success), response.text)
+    }
+}
+
 impl Client {
     /// Publishes a message and waits for the acknowledgement that its `QoS` requires. `QoS` 0 has none: then
     /// this returns when the message is queued for sending. The reason code says whether there are subscribers.
     pub async fn publish(&self, message: Message) -> Result<ReasonCode, RequestError> {
-        let response = self
-            .request(|reply| Request::Publish(message, reply))
-            .await?;
-        let reason = response
-            .codes
-            .first()
-            .copied()
-            .unwrap_or(ReasonCode::Success);
-        check_reason(reason, response.text)
+        self.start_publish(message).await.acknowledged().await
+    }
+
+    /// Queues a message without waiting for its acknowledgement. Messages are sent in the order in which these calls return.
+    pub async fn start_publish(&self, message: Message) -> PendingPublish<'_> {
+        let (reply, response) = oneshot::channel();
+        // If the connection has ended, the reply is dropped here, and `acknowledged` says why.
+        drop(self.requests.send(Request::Publish(message, reply)).await);
+        PendingPublish {
+            client: self,
+            response,
+        }
     }
 
     /// Like [`Self::publish`], for a message that has only a topic, a payload and a `QoS`.
@@ -223,8 +276,24 @@ impl Client {
 ///
 /// A separate task on the current tokio runtime reads and writes the packets.
 pub async fn connect(options: ConnectOptions) -> Result<Connected, ConnectError> {
+    connect_in_time(&options, None).await
+}
+
+/// Like [`connect`], over a stream that the caller has opened. For `mqtts://` and `wss://`, the stream must be encrypted
+/// already: the options for TLS are not used.
+pub async fn connect_over(
+    options: ConnectOptions,
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+) -> Result<Connected, ConnectError> {
+    connect_in_time(&options, Some(Box::new(stream))).await
+}
+
+async fn connect_in_time(
+    options: &ConnectOptions,
+    stream: Option<Box<dyn Stream>>,
+) -> Result<Connected, ConnectError> {
     let address = format!("{}:{}", options.server.host(), options.server.port());
-    match timeout(options.timeout, open_connection(&options, &address)).await {
+    match timeout(options.timeout, open_connection(options, &address, stream)).await {
         Ok(connected) => connected,
         Err(_elapsed) => Err(ConnectError::Timeout {
             address,
@@ -236,6 +305,7 @@ pub async fn connect(options: ConnectOptions) -> Result<Connected, ConnectError>
 async fn open_connection(
     options: &ConnectOptions,
     address: &str,
+    stream: Option<Box<dyn Stream>>,
 ) -> Result<Connected, ConnectError> {
     let connect = options.to_connect()?;
     let version = connect.version;
@@ -246,13 +316,17 @@ async fn open_connection(
         address: address.to_owned(),
         source,
     };
-    let mut stream = transport::open(options).await.map_err(io)?;
+    let mut stream = match stream {
+        Some(stream) => transport::upgrade(stream, options).await.map_err(io)?,
+        None => transport::open(options).await.map_err(io)?,
+    };
     stream.write_all(&bytes).await.map_err(io)?;
     stream.flush().await.map_err(io)?;
 
+    // A client cannot tell the server of any other limit, and a session would get the same message again and again.
     let limits = DecodeLimits {
         packet_bytes_max: options.packet_bytes_max,
-        ..DecodeLimits::default()
+        ..DecodeLimits::UNLIMITED
     };
     let mut decoder = Decoder::client(version, limits);
     bytes.clear();
@@ -287,6 +361,7 @@ async fn open_connection(
         keep_alive,
         (asked, disconnect_requests),
         (deliver, acknowledged),
+        options.budget.clone(),
     );
     tokio::spawn(driver.run(Arc::clone(&closed)));
     Ok(Connected {

@@ -10,12 +10,17 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::budget::{Admission, Charge, ReceiveBudget};
 use super::error::{Closed, RequestError};
 use super::machine::{Delivery, Effect, Machine, PendingAck, Response};
 use super::stream::Stream;
 
 /// While more bytes than this wait to be written, the driver accepts no new requests.
 const OUT_BYTES_MAX: usize = 256 << 10;
+/// Bytes of acknowledgements that may wait to be written. With more, the server does not read, and so is not read either.
+const UNSENT_RESPONSE_BYTES_MAX: usize = 1 << 20;
+/// A buffer that has held more than this is replaced, so that an idle connection is small.
+const KEPT_BUFFER_BYTES_MAX: usize = 64 << 10;
 /// Free space in the receive buffer before each read, in bytes.
 const READ_BYTES: usize = 16 << 10;
 /// How long sending the last bytes and DISCONNECT may take.
@@ -35,6 +40,8 @@ pub(crate) enum Request {
 
 pub(crate) type Reply = oneshot::Sender<Result<Response, RequestError>>;
 
+type Charged = (Delivery, Option<Charge>);
+
 pub(crate) struct Driver {
     reader: ReadHalf<Box<dyn Stream>>,
     writer: WriteHalf<Box<dyn Stream>>,
@@ -44,16 +51,21 @@ pub(crate) struct Driver {
     machine: Machine<Reply>,
     received: BytesMut,
     out: BytesMut,
+    /// The length of `out` after the last request.
+    requested_bytes: usize,
+    admission: Admission,
     requests: mpsc::Receiver<Request>,
     /// A separate channel, so that a disconnect does not wait behind other requests.
     disconnects: mpsc::Receiver<Reply>,
     /// False when every [`super::Client`] was dropped.
     are_requests_open: bool,
-    deliver: mpsc::Sender<Delivery>,
+    /// Like `are_requests_open`, but false even if abandoned requests still wait for room.
+    has_clients: bool,
+    deliver: mpsc::Sender<Charged>,
     /// Messages that the application has acknowledged.
     acknowledged: mpsc::Receiver<PendingAck>,
     /// A message that waits until the application takes earlier ones. Until then nothing is read.
-    waiting: Option<Delivery>,
+    waiting: Option<Charged>,
     pings: Pings,
     disconnect_reply: Option<Reply>,
 }
@@ -82,7 +94,8 @@ impl Driver {
         machine: Machine<Reply>,
         keep_alive_seconds: u16,
         (requests, disconnects): (mpsc::Receiver<Request>, mpsc::Receiver<Reply>),
-        (deliver, acknowledged): (mpsc::Sender<Delivery>, mpsc::Receiver<PendingAck>),
+        (deliver, acknowledged): (mpsc::Sender<Charged>, mpsc::Receiver<PendingAck>),
+        budget: Option<ReceiveBudget>,
     ) -> Self {
         let (reader, writer) = tokio::io::split(stream);
         Self {
@@ -93,9 +106,12 @@ impl Driver {
             machine,
             received,
             out: BytesMut::new(),
+            requested_bytes: 0,
+            admission: Admission::new(budget),
             requests,
             disconnects,
             are_requests_open: true,
+            has_clients: true,
             deliver,
             acknowledged,
             waiting: None,
@@ -127,10 +143,13 @@ impl Driver {
     async fn drive(&mut self) -> Result<(), Closed> {
         loop {
             self.handle_received()?;
-            let has_room = self.out.len() < OUT_BYTES_MAX && self.machine.has_room();
+            let has_room = self.has_room();
+            let may_read = !self.waits_for_application()
+                && self.out.len() < self.requested_bytes + UNSENT_RESPONSE_BYTES_MAX;
+            let is_abandoned = !(self.are_requests_open && (self.has_clients || has_room));
             self.received.reserve(READ_BYTES);
             let event = tokio::select! {
-                read = self.reader.read_buf(&mut self.received), if self.waiting.is_none() => {
+                read = self.reader.read_buf(&mut self.received), if may_read => {
                     if read? == 0 {
                         return Err(Closed::WithoutWord);
                     }
@@ -150,18 +169,25 @@ impl Driver {
                     }
                     Event::BytesMoved
                 }
+                () = self.admission.wait_for_room(), if self.admission.is_waiting() => Event::BytesMoved,
                 Some(message) = self.acknowledged.recv() => Event::Acknowledged(message),
                 request = self.requests.recv(), if has_room && self.are_requests_open => {
                     request.map_or(Event::NoClientsLeft, Event::Request)
                 }
-                Some(reply) = self.disconnects.recv() => Event::Disconnect(reply),
-                () = self.deliver.closed(), if !self.are_requests_open => return Ok(()),
+                reply = self.disconnects.recv(), if self.has_clients => {
+                    self.has_clients = reply.is_some();
+                    reply.map_or(Event::BytesMoved, Event::Disconnect)
+                }
+                () = self.deliver.closed(), if is_abandoned => return Ok(()),
                 () = sleep_until(self.pings.next()) => Event::TimedOut,
             };
             match event {
                 Event::BytesMoved => {}
-                Event::Acknowledged(message) => self.machine.acknowledge(message, &mut self.out)?,
-                Event::Request(request) => self.handle_request(request),
+                Event::Acknowledged(message) => {
+                    self.machine.acknowledge(message, &mut self.out)?;
+                    self.write_acknowledgements()?;
+                }
+                Event::Request(request) => self.handle_requests(request),
                 Event::NoClientsLeft => self.are_requests_open = false,
                 Event::TimedOut => self.handle_timeout()?,
                 Event::Disconnect(reply) => {
@@ -172,9 +198,26 @@ impl Driver {
         }
     }
 
+    fn has_room(&self) -> bool {
+        self.out.len() < OUT_BYTES_MAX && self.machine.has_room()
+    }
+
+    const fn waits_for_application(&self) -> bool {
+        self.waiting.is_some() || self.admission.is_waiting()
+    }
+
+    /// Takes all that wait, so that they share one write.
+    fn write_acknowledgements(&mut self) -> Result<(), Closed> {
+        while let Ok(message) = self.acknowledged.try_recv() {
+            self.machine.acknowledge(message, &mut self.out)?;
+        }
+        Ok(())
+    }
+
     /// Handles the received packets in order. Stops when a message has to wait for the application.
     fn handle_received(&mut self) -> Result<(), Closed> {
         while self.waiting.is_none()
+            && self.admission.admit(&mut self.received)
             && let Some(packet) = self.decoder.decode(&mut self.received)?
         {
             self.handle_packet(packet)?;
@@ -183,17 +226,41 @@ impl Driver {
     }
 
     fn handle_packet(&mut self, packet: Packet) -> Result<(), Closed> {
+        let charge = self.admission.take_charge();
         match self.machine.handle_packet(packet, &mut self.out)? {
             Effect::Nothing => {}
             Effect::PingResponse => self.pings.response_deadline = None,
             Effect::Responded(reply, response) => send_reply(reply, Ok(response)),
             Effect::Ended(how) => return Err(how),
-            Effect::Deliver(message) => match self.deliver.try_send(message) {
-                Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => {}
-                Err(mpsc::error::TrySendError::Full(message)) => self.waiting = Some(message),
-            },
+            Effect::Deliver(message) => self.hand_over(message, charge),
         }
         Ok(())
+    }
+
+    fn hand_over(&mut self, mut delivery: Delivery, charge: Option<Charge>) {
+        let message = &mut delivery.received.message;
+        if charge.is_some() {
+            // A small message would keep a whole read buffer alive, for which it was not charged.
+            *message = message.detached();
+            if message.body_bytes() > KEPT_BUFFER_BYTES_MAX {
+                self.received = BytesMut::from(&self.received[..]);
+            }
+        }
+        match self.deliver.try_send((delivery, charge)) {
+            Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => {}
+            Err(mpsc::error::TrySendError::Full(message)) => self.waiting = Some(message),
+        }
+    }
+
+    /// Also takes the requests that wait behind the first, so that they share one write.
+    fn handle_requests(&mut self, first: Request) {
+        self.handle_request(first);
+        while self.has_room()
+            && let Ok(request) = self.requests.try_recv()
+        {
+            self.handle_request(request);
+        }
+        self.requested_bytes = self.out.len();
     }
 
     fn handle_request(&mut self, request: Request) {
@@ -231,7 +298,7 @@ impl Driver {
 
     fn handle_timeout(&mut self) -> Result<(), Closed> {
         let now = Instant::now();
-        if self.waiting.is_some() {
+        if self.waits_for_application() {
             // PINGRESP may have arrived already, but nothing is read now.
             self.pings.extend_deadline(now);
         } else if self.pings.response_deadline.is_some_and(|by| by <= now) {
@@ -248,10 +315,8 @@ impl Driver {
 
     /// Sends everything that still waits, then DISCONNECT, and closes the connection.
     async fn disconnect(&mut self) -> Closed {
-        while let Ok(message) = self.acknowledged.try_recv() {
-            if let Err(how) = self.machine.acknowledge(message, &mut self.out) {
-                return how;
-            }
+        if let Err(how) = self.write_acknowledgements() {
+            return how;
         }
         let sent = self.machine.disconnect(&mut self.out);
         let close = async {

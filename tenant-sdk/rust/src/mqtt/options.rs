@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tessera_mqtt::{ClientId, Connect, MqttString, Password, ProtocolVersion, Will};
 
+use super::budget::ReceiveBudget;
 use super::error::ConnectError;
 use super::server_url::{InvalidServerUrl, ServerUrl};
 
@@ -32,6 +33,7 @@ pub struct ConnectOptions {
     pub(crate) timeout: Duration,
     pub(crate) packet_bytes_max: u32,
     pub(crate) messages_max: usize,
+    pub(crate) budget: Option<ReceiveBudget>,
 }
 
 impl fmt::Debug for ConnectOptions {
@@ -80,6 +82,7 @@ impl ConnectOptions {
             timeout: CONNECT_TIMEOUT,
             packet_bytes_max: PACKET_BYTES_MAX,
             messages_max: MESSAGES_MAX,
+            budget: None,
         }
     }
 
@@ -113,6 +116,13 @@ impl ConnectOptions {
     pub fn login(mut self, username: impl Into<String>, password: impl Into<String>) -> Self {
         self.username = Some(username.into());
         self.connect.password = Some(Password::new(password.into()));
+        self
+    }
+
+    /// A user name, for a server that wants no password with it.
+    #[must_use]
+    pub fn username(mut self, username: impl Into<String>) -> Self {
+        self.username = Some(username.into());
         self
     }
 
@@ -177,6 +187,13 @@ impl ConnectOptions {
     pub const fn packet_bytes_max(mut self, bytes: u32) -> Self {
         self.packet_bytes_max = bytes;
         self
+    }
+
+    /// Bounds received messages by their bytes, in place of [`messages_max`](Self::messages_max).
+    #[must_use]
+    pub fn receive_budget(mut self, budget: ReceiveBudget) -> Self {
+        self.budget = Some(budget);
+        self.messages_max(tokio::sync::Semaphore::MAX_PERMITS)
     }
 
     /// The CONNECT packet for these options.

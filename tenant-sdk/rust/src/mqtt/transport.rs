@@ -25,8 +25,19 @@ pub(crate) async fn open(options: &ConnectOptions) -> io::Result<Box<dyn Stream>
         true => encrypt(options, tcp).await?,
         false => Box::new(tcp),
     };
+    upgrade(stream, options).await
+}
+
+/// Makes the handshake of WebSocket, if the server's URL asks for it.
+pub(crate) async fn upgrade(
+    stream: Box<dyn Stream>,
+    options: &ConnectOptions,
+) -> io::Result<Box<dyn Stream>> {
+    let server = &options.server;
     if server.carrier().is_websocket() {
-        return Ok(Box::new(WebSocket::connect(stream, server).await?));
+        return Ok(Box::new(
+            WebSocket::connect(stream, server, options.packet_bytes_max).await?,
+        ));
     }
     Ok(stream)
 }

@@ -19,6 +19,9 @@ use super::stream::Stream;
 
 /// Bytes of one message that the client sends.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
+/// A received message is held whole. It may have so many bytes of other packets beside the largest one.
+const OTHER_PACKETS_BYTES_MAX: usize = 4 << 20;
+const READ_BYTES: usize = 16 << 10;
 
 /// A WebSocket connection after its handshake.
 pub(crate) struct WebSocket {
@@ -28,13 +31,22 @@ pub(crate) struct WebSocket {
 }
 
 impl WebSocket {
-    pub(crate) async fn connect(stream: Box<dyn Stream>, server: &ServerUrl) -> io::Result<Self> {
+    pub(crate) async fn connect(
+        stream: Box<dyn Stream>,
+        server: &ServerUrl,
+        packet_bytes_max: u32,
+    ) -> io::Result<Self> {
         let mut request = server.to_string().into_client_request().map_err(into_io)?;
         let protocol = HeaderValue::from_static("mqtt");
         request
             .headers_mut()
             .insert(SEC_WEBSOCKET_PROTOCOL, protocol);
-        let config = WebSocketConfig::default().write_buffer_size(0);
+        let bytes_max = Some(OTHER_PACKETS_BYTES_MAX.saturating_add(packet_bytes_max as usize));
+        let config = WebSocketConfig::default()
+            .write_buffer_size(0)
+            .read_buffer_size(READ_BYTES)
+            .max_message_size(bytes_max)
+            .max_frame_size(bytes_max);
         let connecting = tokio_tungstenite::client_async_with_config(request, stream, Some(config));
         let (socket, _) = connecting.await.map_err(into_io)?;
         Ok(Self {

@@ -279,3 +279,26 @@ async fn a_missing_pingresp_ends_the_connection() {
     assert_eq!(messages.next().await, None);
     assert_eq!(messages.closed(), Some(&Closed::Silent));
 }
+
+#[tokio::test]
+async fn started_publishes_keep_their_order_and_a_dropped_client_leaves_a_full_window() {
+    let (listener, options) = listen().await;
+    let stream = TcpStream::connect(listener.local_addr().unwrap()).await;
+    let mut answer = ConnAck::new(ReasonCode::Success);
+    answer.receive_maximum = 3.try_into().unwrap();
+    let connecting = crate::mqtt::connect_over(options, stream.unwrap());
+    let ((mut server, _), connected) = tokio::join!(Server::accept(&listener, answer), connecting);
+    let connected = connected.unwrap();
+    for number in 0..4 {
+        let message = message(number, Qos::AtLeastOnce);
+        connected.client.start_publish(message).await;
+    }
+    for number in ["0", "1", "2"] {
+        let Some(Packet::Publish(publish)) = server.next().await else {
+            panic!("no PUBLISH")
+        };
+        assert_eq!(publish.payload, number);
+    }
+    drop(connected);
+    assert!(matches!(server.next().await, Some(Packet::Disconnect(_))));
+}
