@@ -70,7 +70,7 @@ pub struct DevArgs {
     /// The folder for all data, keys and logs.
     #[arg(long, value_name = "FOLDER", default_value = DATA_FOLDER_DEFAULT)]
     data_dir: PathBuf,
-    /// Uses a temporary data folder and removes it at the end.
+    /// Use a temporary data folder and remove it at the end.
     #[arg(long, conflicts_with = "data_dir")]
     ephemeral: bool,
     /// The port for MQTT. If it is in use, the next free port is taken. Default: the port of the last start,
@@ -96,21 +96,20 @@ pub struct DevArgs {
     /// of them is killed. Default: as many as at the last start, or 1.
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: Option<u8>,
-    /// Runs about 30 simulated devices in the tenant `demo`, which send, sleep and fail a little. It also gives the plan `dev`
-    /// prices, and switches the tenant's event log on.
+    /// Simulate about 30 devices in the tenant `demo`. Also adds prices to the plan `dev` and enables the event log.
     #[arg(long)]
     demo: bool,
     /// How often nodes report what tenants have used: every 1 to 60 seconds. Outside of `tessera dev`, the default is 60.
     #[arg(long, value_name = "SECONDS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=60))]
     usage_interval_seconds: u8,
-    /// Writes addresses, secrets and process ids to this file (JSON, mode 0600) when everything is ready, and
-    /// again after a process was restarted.
+    /// Write addresses, secrets and process ids to this file (JSON, mode 0600) when everything is ready, and again after a
+    /// process was restarted.
     #[arg(long, value_name = "FILE")]
     ready_file: Option<PathBuf>,
-    /// Uses this database instead of starting a PostgreSQL server.
+    /// Use this database instead of starting a PostgreSQL server.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
     database_url: Option<String>,
-    /// Sends mail through this SMTP server, such as `smtp://127.0.0.1:1025`. Without it, the links of invitations are shown
+    /// Send mail through this SMTP server, such as `smtp://127.0.0.1:1025`. Without it, the links of invitations are shown
     /// to whoever invites.
     #[arg(
         long,

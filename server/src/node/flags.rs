@@ -10,25 +10,32 @@ use crate::node_file::network;
 use crate::process::ProcessArgs;
 
 /// Stands below the options in the help.
-pub(crate) const FILE_HELP: &str = r#"A file for --config, with a port that uses everything there is:
+pub(crate) const FILE_HELP: &str = r#"Example for --config, with every option of a listener:
 
 data-dir = "/var/lib/tessera"
-# Limits and settings of tenants that hold instead of the control plane's. From a file: { from = "file", file = "tenants.json" }.
-tenant-settings = { from = "webhook", url = "https://settings.example.com", secret-file = "settings.secret" }
+# Tenant limits and settings that override the control plane's.
+# To read them from a file: from = "file", and file = "tenants.json".
+tenant-settings.from = "webhook"
+tenant-settings.url = "https://settings.example.com"
+tenant-settings.secret-file = "settings.secret"
 
 [[listener]]
 on = "mqtts://0.0.0.0:8883"
-# Chosen by the server name that the client asks for. Without any: --tls-certificate-file.
+# Selected by server name (SNI). Default: --tls-certificate-file.
 certificates = [{ certificate-file = "mqtt.pem", key-file = "mqtt.key" }]
-# "off", "optional" (the tenant's authorities decide at login) or "required".
-client-certificates = { demand = "required", ca-file = "ca.pem", revocation-files = ["revoked.pem"] }
-# These addresses must name the device: in a header of the PROXY protocol or, for HTTP, in X-Forwarded-For.
+# "off", "optional" (the tenant's CAs decide at login) or "required".
+client-certificates.demand = "required"
+client-certificates.ca-file = "ca.pem"
+client-certificates.revocation-files = ["revoked.pem"]
+# Trusted proxies. They must pass on the device's IP address, with the
+# PROXY protocol or, for HTTP, in X-Forwarded-For.
 proxies = ["10.0.0.0/8"]
-# Reserves the port for the tenant with this host name, also for devices without TLS or SNI.
+# Reserves the port for the tenant with this host name, also for devices
+# without TLS or SNI.
 # server-name = "acme.mqtt.example.com"
-# false: no device gets a TLS session ticket.
+# Whether devices get TLS session tickets.
 session-tickets = true
-# false: this port takes no messages over HTTP. Without it: --http-messages.
+# Whether this port accepts messages over HTTP. Default: --http-messages.
 http-messages = true"#;
 
 /// The options as the command line has them.

@@ -19,7 +19,7 @@ use tessera_api_types::context::Context;
 pub(crate) struct ApiArgs {
     #[command(flatten)]
     access: AccessArgs,
-    /// How results are printed.
+    /// Output format: table or json.
     #[arg(short, long, global = true, value_enum, default_value_t)]
     pub(crate) output: Format,
 }
@@ -27,10 +27,10 @@ pub(crate) struct ApiArgs {
 /// The options that say which API is called, and by whom.
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccessArgs {
-    /// The address of the API, with or without /v1.
+    /// URL of the console or the API.
     #[arg(long, global = true, value_name = "URL", env = "TESSERA_API_URL")]
     api_url: Option<String>,
-    /// The API key.
+    /// API key.
     #[arg(
         long,
         global = true,
@@ -59,8 +59,7 @@ enum Caller {
 /// The option that names the context file.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ContextArgs {
-    /// The `dev.json` or ready file of an installation. Default: .tessera/dev/dev.json in
-    /// this folder or the nearest folder above it.
+    /// The `dev.json` or ready file of `tessera dev`. Default: the nearest .tessera/dev/dev.json.
     #[arg(long, global = true, value_name = "FILE", env = "TESSERA_CONTEXT")]
     context: Option<PathBuf>,
 }
@@ -113,7 +112,7 @@ impl AccessArgs {
         )?;
         if caller == Caller::Anonymous {
             bail!(
-                "this address needs an API key: give --api-key, set TESSERA_API_KEY, or use `tessera sign-in`"
+                "not signed in: run `tessera sign-in`, or pass an API key with --api-key or TESSERA_API_KEY"
             );
         }
         self.build(&url, caller, context.as_ref())
@@ -193,7 +192,7 @@ fn resolve(
     let of_context = || Some(context?.api_url.clone());
     let of_session = || Some(session.as_ref()?.api_url.clone());
     let url = url.or_else(of_context).or_else(of_session).context(
-        "no address of an API is known: start an installation with `tessera dev`, or give --api-url and --api-key",
+        "no server is configured: run `tessera sign-in URL` with the URL of your console, or pass --api-url. To run a local server, use `tessera dev`",
     )?;
     // A session, and the key in the context, are sent only to the installation that they belong to.
     let session = session.filter(|session| is_address(&url, &session.api_url));

@@ -51,23 +51,23 @@ pub(crate) struct BackupArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum BackupAction {
-    /// Backs up one tenant: its configuration, sessions, queues and retained messages.
+    /// Back up one tenant: its configuration, sessions, queues and retained messages.
     Tenant {
-        /// The tenant's slug or id.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         to: ToArgs,
     },
-    /// Backs up all tenants of the nodes, each of them once.
+    /// Back up all tenants on the nodes.
     Node {
-        /// Only the tenants that this node of a cluster has, read from this node.
+        /// Only the tenants on this cluster node, read from that node.
         node: Option<u64>,
         #[command(flatten)]
         to: ToArgs,
     },
-    /// Backs up all tenants and then PostgreSQL, and removes old backups. Run it from a timer. Needs `psql` and `pg_dump`.
+    /// Back up all tenants and then PostgreSQL, and remove old backups. Run it from a timer. Requires `psql` and `pg_dump`.
     All(AllArgs),
-    /// Checks that a backup is finished and undamaged, and lists its tenants. Needs no installation.
+    /// Verify that a backup is complete and intact, and list its tenants. Works without a running installation.
     Check {
         #[command(flatten)]
         from: FromArgs,
@@ -84,36 +84,35 @@ pub(crate) struct RestoreArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum RestoreAction {
-    /// Replaces one tenant with what a backup has of it, or creates it. Its devices are refused meanwhile.
+    /// Replace or create a tenant from a backup. Its devices cannot connect during the restore.
     Tenant {
-        /// The tenant's slug or id in the backup.
+        /// Tenant ID or slug in the backup.
         tenant: String,
         #[command(flatten)]
         from: FromArgs,
-        /// Restores a copy with this slug, and leaves the tenant itself alone. The copy gets the data, policies, limits and
-        /// settings, but no logins, API keys or webhooks.
+        /// Restore to a new tenant with this slug, leaving the original unchanged. The copy gets data, policies, limits and
+        /// settings, but no credentials, API keys or webhooks.
         #[arg(long = "as", value_name = "SLUG", conflicts_with_all = ["data_only", "ignore_server_key"])]
         copy: Option<TenantSlug>,
-        /// Keeps its present credentials, policies, settings and API keys.
+        /// Keep the current credentials, policies, settings and API keys.
         #[arg(long)]
         data_only: bool,
-        /// Goes on although this installation lacks the backup's server key. Generated secrets and API keys that were made
-        /// under that key will not work.
+        /// Continue without the backup's server key. Secrets and API keys created under that key will not work.
         #[arg(long, conflicts_with = "data_only")]
         ignore_server_key: bool,
-        /// Confirms that what the tenant has now is lost.
+        /// Confirm that the tenant's current data will be lost.
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Replaces the sessions, queues and retained messages of all tenants that a backup has.
+    /// Replace the sessions, queues and retained messages of all tenants in a backup.
     Node {
         #[command(flatten)]
         from: FromArgs,
-        /// Confirms that the data which these tenants have now is lost.
+        /// Confirm that the current data of these tenants will be lost.
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Fills an empty PostgreSQL database from a backup of `backup all`. Needs `psql` and `pg_restore`, and no control plane.
+    /// Restore an empty PostgreSQL database from `backup all`. Requires `psql` and `pg_restore`, but no control plane.
     Database {
         #[command(flatten)]
         from: FromArgs,
@@ -124,7 +123,7 @@ enum RestoreAction {
 
 #[derive(Debug, clap::Args)]
 struct ToArgs {
-    /// A folder, or `s3://BUCKET/PREFIX`. Each backup needs a place of its own.
+    /// Destination: a folder or `s3://BUCKET/PREFIX`. Use a new one for each backup.
     #[arg(long, value_name = "PLACE")]
     to: String,
     #[command(flatten)]
@@ -136,10 +135,10 @@ struct FromArgs {
     /// The backup: a folder, or `s3://BUCKET/PREFIX`.
     #[arg(long, value_name = "PLACE")]
     from: String,
-    /// Takes the newest complete backup that `backup all` has made in this place.
+    /// Use the latest complete backup that `backup all` wrote to this location.
     #[arg(long)]
     newest: bool,
-    /// The file with the private key of an encrypted backup, as `age-keygen` writes it.
+    /// Private key file for an encrypted backup, from `age-keygen`.
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     #[command(flatten)]

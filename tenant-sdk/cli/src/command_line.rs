@@ -61,112 +61,125 @@ pub(crate) struct CommandLine {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Starts a complete installation on this machine, for development.
+    /// Run a complete local installation for development.
     #[cfg(feature = "server")]
     Dev(Box<tessera_server::DevArgs>),
-    /// Prints a link that signs in to the web console. It needs the rights of a platform administrator.
+    /// Print the URL of the web console.
+    ///
+    /// With `tessera dev`, or when a platform administrator gives an email address, it prints a one-time sign-in link.
     Console(ConsoleArgs),
-    /// Tenants. Each has its own MQTT clients and topics.
+    /// Manage tenants, each with its own clients and topics.
     Tenant(TenantArgs),
-    /// Credentials of devices.
+    /// Manage device credentials.
     Credential(CredentialArgs),
-    /// Takes over the logins of mosquitto or EMQX, with their passwords and rules.
+    /// Import users and ACLs from Mosquitto or EMQX.
     Import(Box<ImportArgs>),
-    /// Policies that credentials share, and what a policy decides.
+    /// Manage and test topic permissions.
     Policy(Box<PolicyCommandArgs>),
-    /// Short-lived tokens for browsers and apps.
+    /// Create short-lived tokens for browsers and apps.
     Token(TokenArgs),
-    /// Who issues tokens (JWT) for devices.
+    /// Manage JWT issuers for device authentication.
     TokenIssuer(TokenIssuerArgs),
-    /// Who issues certificates for devices.
+    /// Manage CAs for client certificates.
     CertificateAuthority(Box<CertificateAuthorityArgs>),
-    /// Web services that decide who may connect.
+    /// Authenticate devices with your own HTTP service.
     LoginWebhook(Box<LoginWebhookArgs>),
-    /// Web services that get the events of a tenant.
+    /// Send tenant events to your HTTP endpoint.
     EventWebhook(Box<EventWebhookArgs>),
-    /// The MQTT clients of a tenant: which devices are online.
+    /// Inspect and disconnect MQTT clients.
     Client(ClientArgs),
-    /// Bans, which keep clients out by their identifier, user name or address.
+    /// Block clients by client ID, username or IP address.
     Ban(Box<BanArgs>),
-    /// Maps a customer's own host names to its tenant.
+    /// Manage custom domains.
     Domain(Box<DomainArgs>),
-    /// The retained messages of a tenant.
+    /// Manage retained messages.
     Retained(Box<RetainedArgs>),
-    /// The event log of a tenant: which devices have connected and disconnected.
+    /// List or follow connection and session events.
     Events(EventsArgs),
-    /// Which devices are online, and when the others were last seen. It needs the event log.
+    /// Show who is online, and when others were last seen.
+    ///
+    /// Requires the event log.
     Presence(PresenceArgs),
-    /// Shows why devices of a tenant could not connect in the last 24 hours.
+    /// List failed connections of the last 24 hours.
     ConnectAttempts(ConnectAttemptsArgs),
-    /// Explains whether a device would get a message now, and if not, why. Nothing is published.
+    /// Explain why a message would not be delivered.
+    ///
+    /// Nothing is published.
     Explain(Box<ExplainArgs>),
-    /// Shows the packets, refusals and drops of one client or topic filter as they happen.
+    /// Trace a client or topic filter live.
     Trace(Box<TraceArgs>),
-    /// Quotas of tenants.
+    /// View and override tenant limits.
     Quota(QuotaArgs),
-    /// Shows what a tenant, an organization or the platform has used, over time or by tenant.
+    /// Show usage over time or by tenant.
     Usage(Box<UsageArgs>),
-    /// Invoices, and the preview of the running month.
+    /// View invoices and this month's preview.
     Invoice(InvoiceArgs),
-    /// Shows who changed what, the newest first. Below each change stands what differs.
+    /// Show who changed what, newest first.
     Audit(Box<AuditArgs>),
-    /// Work that continues after its request was answered.
+    /// Check the progress of a background operation.
     Operation(OperationArgs),
-    /// Tenants that have data on nodes but are missing in the control plane's database, for example after a restore.
+    /// Adopt or delete orphaned tenant data.
+    ///
+    /// These tenants have data on nodes but are missing from the database, for example after a restore.
     UnknownTenant(UnknownTenantArgs),
-    /// Backs up a tenant or the nodes while they serve, to a folder or to S3. The same command continues an interrupted backup.
+    /// Back up to a folder or S3, without downtime.
+    ///
+    /// Run the same command again to resume an interrupted backup.
     Backup(Box<BackupArgs>),
-    /// Restores a tenant or the data of nodes from a backup. The same command continues an interrupted restore.
+    /// Restore from a backup.
+    ///
+    /// Run the same command again to resume an interrupted restore.
     Restore(Box<RestoreArgs>),
-    /// Customers that own tenants.
+    /// Manage organizations, which own tenants.
     Organization(OrganizationArgs),
-    /// The people of an organization, and their roles.
+    /// Manage organization members and their roles.
     Member(MemberArgs),
-    /// Plans and their quotas.
+    /// View and manage plans.
     Plan(PlanArgs),
-    /// API keys of a tenant, an organization or the platform.
+    /// Manage API keys.
     ApiKey(ApiKeyArgs),
-    /// The people who sign in.
+    /// Invite users and platform administrators.
     User(UserArgs),
-    /// The installation: its nodes and its configuration.
+    /// Inspect nodes and the platform configuration.
     Platform(PlatformArgs),
-    /// Shows the name and the role of the API key, or of the user who has signed in.
+    /// Show the current user or API key.
     Whoami(WhoamiArgs),
-    /// Signs in through the browser, or with a password or a link, and keeps the session for the commands that follow.
+    /// Sign in with a browser, a password or a link.
     #[command(visible_alias = "login")]
     SignIn(Box<SignInArgs>),
-    /// Ends the session of sign-in.
+    /// Sign out.
     #[command(visible_alias = "logout")]
     SignOut(SignOutArgs),
     #[command(about = api::ABOUT)]
     Api(Box<ApiCallArgs>),
-    /// Publishes a message.
+    /// Publish a message.
     Pub(Box<PublishArgs>),
-    /// Subscribes and prints the messages that it receives.
+    /// Subscribe to topics and print messages.
     Sub(Box<SubscribeArgs>),
-    /// Finds out why a device cannot connect.
+    /// Diagnose why a device cannot connect.
     ///
-    /// Checks the server's name, port, TLS, certificate, clock, the login, the policy and a round trip, one after the
-    /// other. Without options it checks the running `tessera dev`. The exit code is 0 only if all is well.
+    /// Checks DNS, port, TLS, certificate, clock, authentication, permissions and a round trip. Without options, it checks
+    /// the running `tessera dev`. Exits with 0 only if no check fails.
     Doctor(Box<DoctorArgs>),
-    /// Prints a script with which a shell completes these commands when you press Tab.
+    /// Generate a shell completion script.
     ///
-    /// For bash: `source <(tessera completion bash)`. Put the line into .bashrc to have it in every shell.
+    /// For bash, add `source <(tessera completion bash)` to .bashrc.
     Completion {
-        /// The shell.
+        /// Shell to generate the script for.
         shell: clap_complete::Shell,
     },
-    /// Runs a data node.
+    /// Run a data node.
     #[cfg(feature = "server")]
     Node(Box<tessera_server::NodeArgs>),
-    /// Clusters of several data nodes.
+    /// Inspect the cluster, and drain or remove nodes.
     Cluster(ClusterArgs),
-    /// Keeps what can be used of a stopped node's damaged files, and says what is lost.
+    /// Recover data from a stopped node's damaged files.
     ///
-    /// Use it only if no other node has a copy. A member of a cluster with a majority repairs itself, and loses nothing.
+    /// Reports what is lost. Use it only if no other node has a copy: in a cluster with a majority, a node repairs itself
+    /// without loss.
     #[cfg(feature = "server")]
     Salvage(crate::commands::salvage::SalvageArgs),
-    /// Runs a control plane.
+    /// Run a control plane.
     #[cfg(feature = "server")]
     Control(Box<tessera_server::ControlArgs>),
 }

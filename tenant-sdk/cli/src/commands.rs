@@ -56,7 +56,7 @@ use crate::output::note;
 /// The option that says whether a command waits for the nodes.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub(crate) struct WaitArgs {
-    /// Returns when the change is stored, without waiting until all nodes apply it.
+    /// Do not wait for the change to take effect.
     #[arg(long)]
     no_wait: bool,
 }

@@ -60,7 +60,9 @@ pub(crate) fn report(outcome: anyhow::Result<()>, line_breaks: LineBreaks) -> Ex
     // If standard error is closed, the message cannot be shown.
     writeln!(io::stderr(), "{}", message(&error, line_breaks)).unwrap_or_default();
     if is_connection_refused(&error) {
-        note("no server listens at this address: is `tessera dev` running?");
+        note(
+            "could not connect: check the host and port. For a local server, is `tessera dev` running?",
+        );
     }
     ExitCode::from(code_of(&error) as u8)
 }

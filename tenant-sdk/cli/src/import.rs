@@ -43,7 +43,7 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 pub(crate) struct ImportArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Shows what would be imported, and changes nothing.
+    /// Preview the import without changing anything.
     #[arg(long, global = true)]
     dry_run: bool,
     #[command(subcommand)]
@@ -52,13 +52,13 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Source {
-    /// Imports the password file of mosquitto, and its ACL file.
+    /// Import the password file of mosquitto, and its ACL file.
     ///
     /// Rules of the ACL file become policies; users with equal rules share one. The tenant gets the setting
-    /// `wide_subscriptions=filter`: as in mosquitto, a device may subscribe to more than it may read, and gets only
-    /// what it may read. Here a `deny` wins over every other line.
+    /// `wide_subscriptions=filter`: as in mosquitto, a device may subscribe to more than it may read, and gets only what it
+    /// may read. Here a `deny` wins over every other line.
     Mosquitto {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         /// `password_file` in mosquitto's configuration.
         #[arg(long, value_name = "FILE")]
@@ -67,12 +67,12 @@ enum Source {
         #[arg(long, value_name = "FILE")]
         acl: Option<PathBuf>,
     },
-    /// Imports users of EMQX's built-in database: a CSV or JSON file with `user_id`, `password_hash` and `salt`, or
-    /// with `user_id` and `password`; or the file that `emqx_ctl data export` of EMQX 4 writes.
+    /// Import users of EMQX's built-in database: a CSV or JSON file with `user_id`, `password_hash` and `salt`, or with
+    /// `user_id` and `password`; or the file that `emqx_ctl data export` of EMQX 4 writes.
     Emqx {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The file.
+        /// File to import.
         file: PathBuf,
         #[command(flatten)]
         options: emqx::Options,
@@ -82,15 +82,15 @@ enum Source {
 /// The arguments of `tessera credential import`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct CredentialFileArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
     /// CSV with the columns `username` and `password` or `password_hash`, and optionally `policy`, `labels` and
     /// `label.NAME`. Or JSON: `{"credentials": [{"username": "…", "password_hash": "…"}]}`.
     file: PathBuf,
-    /// The name of a shared policy for the entries that have none. Without it, they may do everything in the tenant.
+    /// Shared policy for entries without one. Default: full access to the tenant.
     #[arg(long, value_name = "NAME")]
     policy: Option<String>,
-    /// Checks the file against the tenant's credentials, policies and quota, and changes nothing.
+    /// Validate the file against the tenant's credentials, policies and limits without importing.
     #[arg(long)]
     dry_run: bool,
 }

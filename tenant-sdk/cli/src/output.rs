@@ -16,10 +16,10 @@ const COLUMN_GAP: usize = 2;
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Format {
-    /// For people.
+    /// Human-readable.
     #[default]
     Table,
-    /// For programs: JSON as the API returns it.
+    /// JSON, as the API returns it.
     Json,
 }
 

@@ -15,7 +15,7 @@ const PATH_DEFAULT: &str = ".config/tessera/session.json";
 /// The option that names the file.
 #[derive(Debug, clap::Args)]
 pub(crate) struct SessionFile {
-    /// The file in which `tessera sign-in` keeps the session. Default: .config/tessera/session.json in the home folder.
+    /// Where `tessera sign-in` saves the session. Default: ~/.config/tessera/session.json.
     #[arg(long, global = true, value_name = "FILE", env = "TESSERA_SESSION_FILE")]
     session_file: Option<PathBuf>,
 }

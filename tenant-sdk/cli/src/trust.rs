@@ -11,8 +11,7 @@ use tessera_api_types::context::Context;
 /// The option that names the trusted authorities.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct TrustArgs {
-    /// The authorities that the server's certificate must come from (PEM). Default: those of the system, and for a
-    /// server on this machine the one in the context file.
+    /// CA certificates to trust (PEM). Default: the system's, and for a local server that of the context file.
     #[arg(long, global = true, value_name = "FILE", env = "TESSERA_CA_FILE")]
     ca_file: Option<PathBuf>,
 }
@@ -54,7 +53,7 @@ pub(crate) fn certificates_in(path: &Path) -> anyhow::Result<String> {
 pub(crate) fn warn_of_plain_text(host: &str, secret: &str, instead: &str) {
     if !is_this_machine(host) {
         note(&format!(
-            "warning: {secret} crosses the network to {host} in plain text; use {instead} if the server has it"
+            "warning: {secret} is sent to {host} in plain text; use {instead} if the server has it"
         ));
     }
 }

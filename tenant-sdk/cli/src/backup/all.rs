@@ -18,10 +18,10 @@ pub(super) struct AllArgs {
     /// A folder, or `s3://BUCKET/PREFIX`, for one installation. Each backup gets a folder in it, named after the time.
     #[arg(long, value_name = "PLACE")]
     to: String,
-    /// Removes all but so many complete backups. Default: all are kept.
+    /// Number of complete backups to keep. Default: all.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
-    /// Reads the API key from this file, unless one is given.
+    /// Read the API key from this file, unless one is given.
     #[arg(long, value_name = "FILE")]
     api_key_file: Option<PathBuf>,
     #[command(flatten)]

@@ -67,7 +67,7 @@ impl Calls {
                     Some(chosen) => return Ok((chosen, nodes)),
                     None if self.has_waited_enough(since) => {
                         let reason =
-                            "the node that is needed does not answer: see `tessera platform nodes`";
+                            "a required node is not responding: see `tessera platform nodes`";
                         bail!(TenantFailure(reason.to_owned()));
                     }
                     None => {}

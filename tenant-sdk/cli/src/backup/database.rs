@@ -26,7 +26,7 @@ type Variables = BTreeMap<&'static str, String>;
 /// The option that names the database.
 #[derive(Debug, clap::Args)]
 pub(super) struct DatabaseArgs {
-    /// The address of PostgreSQL, as the control plane has it, but not that of a pooler. Use the variable if it has a password.
+    /// PostgreSQL URL of the control plane, bypassing any pooler. Use the environment variable if it contains a password.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
     database_url: String,
 }
@@ -143,7 +143,7 @@ fn major_version(printed: &[u8]) -> anyhow::Result<u32> {
     let text = String::from_utf8_lossy(printed);
     let mut numbers = text.split(|letter: char| !letter.is_ascii_digit());
     let first = numbers.find_map(|number| number.parse().ok());
-    first.with_context(|| format!("{text:?} is no version of PostgreSQL"))
+    first.with_context(|| format!("{text:?} is not a PostgreSQL version"))
 }
 
 fn check_client(client: u32, server: u32) -> anyhow::Result<()> {
@@ -156,7 +156,7 @@ fn check_client(client: u32, server: u32) -> anyhow::Result<()> {
 
 /// Reads an address as the control plane does. PostgreSQL's programs would refuse some of its spellings.
 fn variables_of(address: &str) -> anyhow::Result<Variables> {
-    let url = Url::parse(address).context("the address of PostgreSQL is no URL")?;
+    let url = Url::parse(address).context("the PostgreSQL URL is not valid")?;
     let port = url.port().map(|port| port.to_string()).unwrap_or_default();
     let mut variables = Variables::new();
     for (variable, value) in [

@@ -63,7 +63,7 @@ fn warnings(
             return None;
         } else if now.contains(former) {
             format!(
-                "it was deleted and has a new id, but its dedicated nodes keep the former one, {former}. Let them leave"
+                "it was deleted and has a new id, but its dedicated nodes keep the former one, {former}. Drain them"
             )
         } else {
             "the dedicated nodes that it had at the backup are not in this cluster".to_owned()

@@ -24,10 +24,10 @@ const S3_STALLED_ATTEMPTS: u32 = 3;
 /// How to reach S3-compatible storage.
 #[derive(Debug, clap::Args)]
 pub(super) struct S3Args {
-    /// The address of the storage: `https://HOST[:PORT]`. Default: that of Amazon S3 in the region.
+    /// S3 endpoint: `https://HOST[:PORT]`. Default: Amazon S3 in the region.
     #[arg(long, value_name = "URL", env = "AWS_ENDPOINT_URL")]
     s3_endpoint: Option<String>,
-    /// The region of the bucket.
+    /// Bucket region.
     #[arg(
         long,
         value_name = "REGION",
@@ -35,10 +35,10 @@ pub(super) struct S3Args {
         default_value = "us-east-1"
     )]
     s3_region: String,
-    /// The id of the access key.
+    /// Access key ID.
     #[arg(long, value_name = "ID", env = "AWS_ACCESS_KEY_ID")]
     s3_access_key_id: Option<String>,
-    /// The secret of the access key.
+    /// Secret access key.
     #[arg(
         long,
         value_name = "KEY",
@@ -46,7 +46,7 @@ pub(super) struct S3Args {
         hide_env_values = true
     )]
     s3_secret_access_key: Option<String>,
-    /// The token of a temporary access key.
+    /// Session token for temporary credentials.
     #[arg(
         long,
         value_name = "TOKEN",
@@ -54,16 +54,16 @@ pub(super) struct S3Args {
         hide_env_values = true
     )]
     s3_session_token: Option<String>,
-    /// Trusts the storage only if its certificate comes from an authority in this file (PEM).
+    /// CA certificates to trust for the S3 endpoint (PEM).
     #[arg(long, value_name = "FILE", env = "AWS_CA_BUNDLE")]
     s3_ca_file: Option<PathBuf>,
-    /// Names the bucket in the host, `BUCKET.HOST`, instead of in the path. Some providers accept nothing else.
+    /// Use virtual-hosted-style URLs (`BUCKET.HOST`). Some providers require them.
     #[arg(long)]
     s3_virtual_hosted: bool,
-    /// Sends no checksum with a file, for storage that refuses the header. Buckets with Object Lock need it.
+    /// Omit upload checksums, for providers that reject the header. Buckets with Object Lock require checksums.
     #[arg(long)]
     s3_no_checksum: bool,
-    /// How long one request may take before it is sent again, up to 300. Most files have 4 MiB.
+    /// Seconds before a request is retried, up to 300. Most files are 4 MiB.
     // Each attempt has the signature of the first, which holds for 15 minutes.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=300))]
     s3_timeout: u64,
@@ -72,7 +72,7 @@ pub(super) struct S3Args {
 /// How a new backup is written.
 #[derive(Debug, clap::Args)]
 pub(super) struct WriteArgs {
-    /// Encrypts the backup to this public key, with the program `age`. Repeat it for further keys.
+    /// Encrypt the backup to this `age` public key. Repeatable.
     #[arg(long, value_name = "KEY")]
     recipient: Vec<String>,
     #[command(flatten)]

@@ -257,7 +257,7 @@ async fn expect_live(calls: &Calls, node: NodeId) -> anyhow::Result<()> {
 async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     let place = &storage.place;
     if storage.read_stored(CHECKSUM_FILE).await?.is_some() {
-        bail!("{place} has a finished backup, which is never overwritten: name another place");
+        bail!("{place} has a finished backup, which is never overwritten: choose another location");
     }
     let recipients = storage.encryption.recipients().to_vec();
     let begun = storage.read_stored(BEGUN_FILE).await?.unwrap_or_default();
@@ -265,11 +265,11 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
         // Its files would stay there, in plain text or for other keys.
         ensure!(
             begun.recipients == recipients,
-            "{place} has an unfinished backup with other recipients: name another place"
+            "{place} has an unfinished backup with other recipients: choose another location"
         );
         ensure!(
             begun.of == of,
-            "{place} has an unfinished backup of {}: name another place",
+            "{place} has an unfinished backup of {}: choose another location",
             begun.of
         );
         note(&format!(

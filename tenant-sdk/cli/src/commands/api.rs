@@ -24,8 +24,7 @@ use crate::input::read_text;
 use crate::output::print_text;
 
 /// The first line of the help.
-pub(crate) const ABOUT: &str =
-    "Calls any operation of the REST API. Without arguments it lists them";
+pub(crate) const ABOUT: &str = "Call any REST API operation, or list them all";
 
 #[derive(Debug, clap::Args)]
 #[command(disable_help_flag = true)]
@@ -34,12 +33,12 @@ pub(crate) struct ApiCallArgs {
     operation: Option<String>,
     #[command(flatten)]
     request: RequestArgs,
-    /// How the result is printed.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t, value_name = "json|csv")]
     output: Format,
     #[command(flatten)]
     access: AccessArgs,
-    /// Prints the help of the operation, or of this command.
+    /// Print the help of the operation, or of this command.
     #[arg(short, long)]
     help: bool,
 }

@@ -18,10 +18,10 @@ const API_KEYS_MAX: usize = 100_000;
 pub(crate) struct ApiKeyArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The tenant whose keys are meant: its id or slug. Default: the keys of the platform.
+    /// Manage the keys of this tenant (ID or slug). Default: platform keys.
     #[arg(long, global = true)]
     tenant: Option<String>,
-    /// The organization whose keys are meant: its id or slug. Such a key works in all its tenants.
+    /// Manage the keys of this organization (ID or slug). They work in all its tenants.
     #[arg(long, global = true, conflicts_with = "tenant")]
     organization: Option<String>,
     #[command(subcommand)]
@@ -30,35 +30,35 @@ pub(crate) struct ApiKeyArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the keys; their secrets are not shown.
+    /// List API keys, without their secrets.
     List,
-    /// Shows one key without its secret.
+    /// Show an API key, without its secret.
     Get {
-        /// Its id.
+        /// ID, as shown in the list.
         key: String,
     },
-    /// Creates a key and shows its secret. The secret cannot be shown again.
+    /// Create an API key. Its secret is shown only once.
     Create(CreateArgs),
-    /// Prints a new key for `tessera control --bootstrap-platform-key-file`. It calls no API.
+    /// Generate a key for `tessera control --bootstrap-platform-key-file`, offline.
     ///
-    /// The key opens nothing until a control plane is started with it.
+    /// The key becomes valid when a control plane starts with it.
     Generate,
-    /// Deletes a key. Requests with it are refused from then on.
+    /// Revoke an API key.
     Delete {
-        /// Its id.
+        /// ID, as shown in the list.
         key: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
-    /// A name for people.
+    /// Display name.
     name: String,
-    /// What the key may do. Default: admin.
+    /// Role of the key. Default: admin.
     #[arg(long, value_enum)]
     role: Option<RoleName>,
-    /// Gives the key only this scope, such as credentials:write. May be given several times. A key of an organization
-    /// may also get tenants:create, tenants:delete, plans:assign, billing:read and billing:write.
+    /// Restrict the key to this scope, such as credentials:write. Repeatable. Organization keys can also have
+    /// tenants:create, tenants:delete, plans:assign, billing:read and billing:write.
     #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
     scopes: Vec<String>,
     /// When the key expires: after a duration such as 90d, at a date, or at a time such as 2027-01-01T12:00:00Z.
@@ -68,9 +68,9 @@ struct CreateArgs {
 
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 enum RoleName {
-    /// May read and change everything in its tenants, or on the platform.
+    /// Full access to its tenants, or to the platform.
     Admin,
-    /// May only read.
+    /// Read-only access.
     Viewer,
 }
 

@@ -28,25 +28,25 @@ pub(crate) struct AuditArgs {
     api: ApiArgs,
     #[command(flatten)]
     owner: OwnerArgs,
-    /// Only what the API key or the user with this id did.
+    /// Filter by API key ID or user ID.
     #[arg(long, value_name = "ID")]
     actor: Option<String>,
-    /// Only this operation, such as `delete_credential`.
+    /// Filter by operation, such as `delete_credential`.
     #[arg(long)]
     operation: Option<String>,
-    /// Only this resource, such as credentials/sensor-7.
+    /// Filter by resource, such as credentials/sensor-7.
     #[arg(long)]
     resource: Option<String>,
-    /// The beginning: a time such as 2027-01-01T12:00:00Z, a date, or a duration before now such as 7d.
+    /// Start time: 2027-01-01T12:00:00Z, a date, or a time ago such as 7d.
     #[arg(long, value_name = "TIME", value_parser = past_time)]
     from: Option<OffsetDateTime>,
-    /// The end, in the same forms.
+    /// End time, in the same formats.
     #[arg(long, value_name = "TIME", value_parser = past_time)]
     to: Option<OffsetDateTime>,
-    /// The most entries that are shown.
+    /// Maximum number of entries.
     #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     limit: u32,
-    /// Prints all entries as CSV.
+    /// Print all entries as CSV.
     #[arg(long, conflicts_with = "limit")]
     csv: bool,
 }
@@ -95,7 +95,7 @@ impl AuditArgs {
         entries.truncate(self.limit as usize);
         print(self.api.output, &entries, || table(&entries))?;
         if has_more {
-            note("there are older entries: raise --limit, or give --to");
+            note("older entries are not shown: increase --limit, or use --to");
         }
         Ok(())
     }

@@ -20,16 +20,16 @@ pub(crate) struct BanArgs {
 enum Action {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates a ban, or replaces one whole. Clients that match any of its values lose their connections.
+    /// Create or replace a ban. Matching clients are disconnected.
     Set {
         #[command(flatten)]
         set: SetArgs,
         #[command(flatten)]
         values: Values,
-        /// Why, for people. Devices are not told.
+        /// Internal note. Not sent to devices.
         #[arg(long)]
         reason: Option<String>,
-        /// The end: a time such as 2027-01-01T12:00:00Z, a date, or a duration from now such as 7d. Default: never.
+        /// Expiry: 2027-01-01T12:00:00Z, a date, or a duration such as 7d. Default: never.
         #[arg(long, value_name = "TIME", value_parser = future_time)]
         until: Option<OffsetDateTime>,
     },
@@ -38,13 +38,13 @@ enum Action {
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = true)]
 struct Values {
-    /// A client identifier. May be given several times.
+    /// A client ID. Repeatable.
     #[arg(long = "client-id", value_name = "ID")]
     client_ids: Vec<String>,
-    /// A user name, without the tenant. May be given several times.
+    /// A username, without the tenant. Repeatable.
     #[arg(long = "username", value_name = "NAME")]
     usernames: Vec<String>,
-    /// An IP address, or a network such as 192.0.2.0/24. May be given several times.
+    /// An IP address, or a network such as 192.0.2.0/24. Repeatable.
     #[arg(long = "address", value_name = "RANGE")]
     addresses: Vec<String>,
 }

@@ -34,7 +34,7 @@ pub(super) async fn sign_in(
     let waited = tokio::time::timeout(limit, wait_for_approval(client, &codes)).await;
     waited
         .ok()
-        .context("nobody has approved the sign-in in time")?
+        .context("timed out waiting for the sign-in to be approved")?
 }
 
 async fn wait_for_approval(

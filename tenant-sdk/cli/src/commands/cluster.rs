@@ -24,7 +24,7 @@ const ASK_EVERY: Duration = Duration::from_millis(500);
 pub(crate) struct ClusterArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The data folder of a member. With it, the command talks to the nodes directly, and needs no control plane.
+    /// Data folder of a cluster node. Talks to the nodes directly, without the control plane.
     #[cfg(feature = "server")]
     #[arg(long, global = true, value_name = "FOLDER")]
     data_dir: Option<std::path::PathBuf>,
@@ -34,61 +34,61 @@ pub(crate) struct ClusterArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the nodes, with their roles, disks and lag, and says what needs attention.
+    /// Show node health and what needs attention.
     Status,
-    /// Lists the key ranges, with their leaders and voters.
+    /// List the key ranges, with their leaders and voters.
     Ranges,
-    /// Lists the nodes that have a tenant, with its load on each.
+    /// Show which nodes host a tenant, and its load on each.
     Placement {
-        /// The slug or id of the tenant. With `--data-dir`, only its id.
+        /// Tenant ID or slug. With `--data-dir`, the ID only.
         tenant: String,
     },
-    /// Waits until all nodes answer and all data is where it should be. Shows the progress.
+    /// Wait until all nodes respond and all data is in place.
     Wait {
-        /// Fails after this time.
+        /// Fail after this time.
         #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
         timeout: u64,
     },
-    /// Lets a node hand over its data and its devices, and then end.
+    /// Drain a node: move its data and devices away, then stop it.
     ///
-    /// The node is not ready from now on, so that load balancers send devices to others. After 10 seconds it disconnects
-    /// its devices, within one minute. Its process ends when others have all of its data. `tessera cluster wait` shows
-    /// how far it is.
+    /// The node reports not ready at once, so load balancers send devices elsewhere. After 10 seconds it disconnects its
+    /// devices, within one minute. It exits when other nodes have all its data. Follow the progress with `tessera cluster
+    /// wait`.
     #[command(visible_alias = "drain")]
     Leave {
-        /// The id of the node.
+        /// Node ID.
         node: u64,
     },
-    /// Takes back the order to leave, within 10 seconds.
+    /// Cancel a drain, within 10 seconds.
     Stay {
-        /// The id of the node.
+        /// Node ID.
         node: u64,
     },
-    /// Removes a node that is gone for ever, for example because its disk has failed. It cannot come back.
+    /// Remove a permanently lost node, for example after a disk failure. It cannot rejoin.
     Remove {
-        /// The id of the node.
+        /// Node ID.
         node: u64,
-        /// Confirms the command.
+        /// Confirm the command.
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Lets another voter lead a range.
+    /// Transfer the leadership of a range to another voter.
     MoveLeader {
-        /// The id of the range.
+        /// Range ID.
         #[arg(value_parser = range_id)]
         range: u64,
-        /// The id of the node.
+        /// Node ID.
         node: u64,
     },
-    /// Lets the cluster use what a new version can do. Older versions cannot be started afterwards.
+    /// Enable the features of a new version. You cannot downgrade afterwards.
     RaiseLevel {
         /// The new level.
         level: u16,
-        /// Confirms the command.
+        /// Confirm the command.
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Gives all members a new key. The old one and all join tokens end. Devices notice nothing.
+    /// Rotate the cluster key and revoke all join tokens. Devices are not affected.
     RotateKey,
     #[cfg(feature = "server")]
     #[command(flatten)]
@@ -218,7 +218,7 @@ impl ClusterArgs {
         &self,
         #[cfg_attr(
             not(feature = "server"),
-            expect(unused_variables, reason = "only the API can be asked")
+            expect(unused_variables, reason = "this request requires the API")
         )]
         order: ClusterRequest,
         by_api: impl FnOnce(Api<'_>) -> Call<T, O>,

@@ -13,7 +13,7 @@ const ATTEMPTS_MAX: usize = 10_000;
 pub(crate) struct ConnectAttemptsArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The tenant's slug or id.
+    /// Tenant ID or slug.
     tenant: String,
 }
 

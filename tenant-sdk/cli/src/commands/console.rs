@@ -8,7 +8,7 @@ use crate::output::{note, print_text};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ConsoleArgs {
-    /// The mail address of the user who is signed in. Default: the administrator of `tessera dev`.
+    /// Email of the user to create a sign-in link for.
     #[arg(value_name = "ADDRESS")]
     email: Option<String>,
     #[command(flatten)]

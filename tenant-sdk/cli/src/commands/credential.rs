@@ -31,26 +31,26 @@ pub(crate) struct CredentialArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists a tenant's credentials.
+    /// List a tenant's credentials.
     List(ListArgs),
-    /// Shows one credential.
+    /// Show a credential.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The credential's id or user name.
+        /// Credential ID or username.
         credential: String,
     },
-    /// Creates a credential and shows its secret. The secret cannot be shown again.
+    /// Create a credential. Its secret is shown only once.
     Create(Box<CreateArgs>),
-    /// Changes what a credential may do. The change applies to connected devices at once.
+    /// Change a credential's permissions. Applies to connected devices immediately.
     Policy {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The credential's id or user name.
+        /// Credential ID or username.
         credential: String,
         #[command(flatten)]
         policy: PolicyArgs,
-        /// Allows everything in the tenant.
+        /// Allow everything in the tenant.
         #[arg(
             long,
             conflicts_with_all = ["allow", "deny", "policy"],
@@ -60,39 +60,37 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Changes how the devices of a credential log in. After a new password the previous one stays valid until the next.
+    /// Change a credential's password or certificates. The previous password stays valid until the next change.
     Login(Box<ChangeLoginArgs>),
-    /// Sets labels of a credential, or removes them.
+    /// Set or remove labels.
     Label(LabelArgs),
-    /// Creates credentials from a spreadsheet's CSV file, or from the JSON that the REST API takes.
+    /// Import credentials from a CSV or JSON file.
     ///
-    /// Each entry that is refused is listed, and the exit code is then 1. The others are created.
+    /// Valid entries are created. Rejected entries are listed, and the exit code is then 1.
     Import {
         #[command(flatten)]
         import: CredentialFileArgs,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Creates a new secret and shows it. The secret cannot be shown again. The previous secret stays valid until
-    /// the next rotation.
+    /// Generate a new secret, shown only once. The previous one stays valid until you revoke it or rotate again.
     Rotate {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The credential's id or user name.
+        /// Credential ID or username.
         credential: String,
         #[command(flatten)]
         secret_form: SecretFormArgs,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Deletes a credential. Its devices are refused from then on. Messages that they published are kept.
+    /// Delete a credential and disconnect its devices. Their published messages are kept.
     Delete {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The credential's id or user name.
+        /// Credential ID or username.
         credential: String,
-        /// Also discards messages that its devices published: retained messages and messages in queues are not
-        /// delivered any more.
+        /// Also discard the retained and queued messages that its devices published.
         #[arg(long)]
         purge_messages: bool,
         #[command(flatten)]
@@ -102,36 +100,36 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct ListArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// Only the one with this user name.
+    /// Filter by exact username.
     #[arg(long, value_name = "NAME")]
     username: Option<String>,
-    /// Only those whose user name begins with this.
+    /// Filter by username prefix.
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
-    /// Only those with this label.
+    /// Filter by label.
     #[arg(long, value_name = "KEY[=VALUE]")]
     label: Option<String>,
-    /// Only those with which a device is connected; with `=false`, only the others.
+    /// Only credentials with a connected device, or with `=false` those without.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     online: Option<bool>,
 }
 
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The user name of the device, without the tenant.
+    /// Device username, without the tenant prefix.
     username: String,
     #[command(flatten)]
     login: LoginArgs,
     #[command(flatten)]
     secret_form: SecretFormArgs,
-    /// Generates a secret although there is a password or a certificate.
+    /// Generate a secret in addition to the password or certificate.
     #[arg(long)]
     with_secret: bool,
-    /// A label that you choose. May be given several times.
+    /// Label to add. Repeatable.
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
     labels: Vec<(String, String)>,
     #[command(flatten)]
@@ -142,19 +140,19 @@ struct CreateArgs {
 
 #[derive(Debug, clap::Args)]
 struct ChangeLoginArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The credential's id or user name.
+    /// Credential ID or username.
     credential: String,
     #[command(flatten)]
     login: LoginArgs,
-    /// Ends all passwords.
+    /// Revoke all passwords.
     #[arg(long, conflicts_with_all = ["password_file", "password_hash_file"])]
     end_passwords: bool,
-    /// Accepts no client certificate any more.
+    /// Revoke all client certificates.
     #[arg(long, conflicts_with = "certificates")]
     end_certificates: bool,
-    /// Ends all generated secrets.
+    /// Revoke all secrets.
     #[arg(long)]
     end_secrets: bool,
     #[command(flatten)]
@@ -163,14 +161,14 @@ struct ChangeLoginArgs {
 
 #[derive(Debug, clap::Args)]
 struct LabelArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The credential's id or user name.
+    /// Credential ID or username.
     credential: String,
-    /// A label and its value.
+    /// Labels to set.
     #[arg(value_name = "KEY=VALUE", value_parser = key_value, required_unless_present = "remove")]
     labels: Vec<(String, String)>,
-    /// A label to remove. May be given several times.
+    /// A label to remove. Repeatable.
     #[arg(long, value_name = "KEY")]
     remove: Vec<String>,
 }
@@ -393,7 +391,9 @@ fn show_secret(format: Format, what: &str, made: &CreatedCredential) -> anyhow::
         table
     })?;
     if made.secret.is_some() {
-        note("Store the password now: it cannot be shown again.");
+        note(
+            "Save this secret now: it cannot be shown again. The device sends it as its password.",
+        );
     }
     note_applied(what, made.credential.applied);
     Ok(())

@@ -23,13 +23,13 @@ const DEV_TOPIC: &str = "tessera/doctor";
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
     mqtt: MqttArgs,
-    /// A topic that the device must be allowed to publish and subscribe to. One message is published there.
+    /// Topic to test permissions on. One message is published to it.
     #[arg(long)]
     topic: Option<String>,
-    /// The address of the API. Its clock is compared with the clock of this machine.
+    /// URL of the console or the API, to check this machine's clock against.
     #[arg(long, value_name = "URL", env = "TESSERA_API_URL")]
     api_url: Option<String>,
-    /// How the result is printed.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
 }

@@ -18,11 +18,11 @@ pub(crate) struct DomainArgs {
 enum Action {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates a custom domain. Only the operator may.
+    /// Add a custom domain. Requires a platform key.
     Set {
         #[command(flatten)]
         set: SetArgs,
-        /// The host name that the devices have, such as mqtt.acme.example.
+        /// Host that devices connect to, such as mqtt.acme.example.
         #[arg(long, value_name = "NAME")]
         host: String,
     },

@@ -24,30 +24,30 @@ pub(crate) struct EventsArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the last events, or the next ones after a cursor. The oldest is printed first.
+    /// List recent events, or those after a cursor, oldest first.
     List {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         wanted: Wanted,
-        /// The most events that are shown.
+        /// Maximum number of events.
         #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
         limit: u32,
     },
-    /// Prints events as they happen, one on each line. If the connection breaks, it resumes and misses nothing.
+    /// Stream events live. Reconnects without missing any.
     Follow {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         #[arg(required_unless_present = "organization")]
         tenant: Option<String>,
-        /// Follows all tenants of the organization with this id or slug. Each line then begins with the id of its tenant.
+        /// Follow all tenants of the organization with this ID or slug. Each line then begins with the ID of its tenant.
         #[arg(long, conflicts_with = "tenant")]
         organization: Option<String>,
         #[command(flatten)]
         wanted: Wanted,
-        /// Begins with the oldest event that the log has.
+        /// Start from the oldest event in the log.
         #[arg(long, conflicts_with = "after")]
         all: bool,
-        /// Ends after this many events.
+        /// Exit after this many events.
         #[arg(long, value_name = "EVENTS")]
         count: Option<u64>,
     },
@@ -55,13 +55,13 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Wanted {
-    /// Only those after the event with this cursor. `-o json` shows cursors.
+    /// Start after this cursor. `-o json` shows cursors.
     #[arg(long, value_name = "CURSOR")]
     after: Option<String>,
-    /// Only those of this type, such as client.connected.
+    /// Filter by type, such as client.connected.
     #[arg(long = "type", value_name = "TYPE", value_parser = full_type)]
     event_type: Option<&'static str>,
-    /// Only those about this client.
+    /// Filter by client ID.
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
 }

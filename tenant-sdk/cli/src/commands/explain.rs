@@ -11,24 +11,24 @@ use crate::output::{Format, Table, escape, json_text, print_text, word};
 pub(crate) struct ExplainArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The client identifier of the device that should get the message.
+    /// Client ID of the subscriber.
     #[arg(long, value_name = "ID")]
     client_id: String,
-    /// The topic to which the message is published.
+    /// Topic of the message.
     #[arg(long)]
     topic: String,
-    /// The quality of service (QoS) at which it is published. Default: 1.
+    /// QoS of the message. Default: 1.
     #[arg(long, value_parser = clap::value_parser!(u8).range(0..=2))]
     qos: Option<u8>,
-    /// It is published as a retained message.
+    /// Treat it as a retained message.
     #[arg(long)]
     retain: bool,
-    /// The id or user name of the credential that publishes it. Without it, no publisher's policy is checked.
+    /// Credential ID or username of the publisher, to check its permissions too.
     #[arg(long, value_name = "CREDENTIAL")]
     publisher: Option<String>,
-    /// The client identifier of the publisher.
+    /// Client ID of the publisher.
     #[arg(long, value_name = "ID")]
     publisher_client_id: Option<String>,
 }

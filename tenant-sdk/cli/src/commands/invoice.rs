@@ -29,18 +29,18 @@ pub(crate) struct InvoiceArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the invoices of an organization. For the platform, it lists those of all payers in one month.
+    /// List an organization's invoices. With a platform key, list all invoices of a month.
     List {
-        /// For the platform: the month, such as 2027-01. Default: the running one.
+        /// Month to list with a platform key, such as 2027-01. Default: the current month.
         #[arg(long)]
         month: Option<String>,
     },
-    /// Shows the invoice of a tenant or an organization with its lines.
+    /// Show an invoice with its line items.
     Get {
-        /// The month, such as 2027-01. The running one is a preview.
+        /// Month, such as 2027-01. The current month is a preview.
         #[arg(default_value = "current")]
         month: String,
-        /// Prices the same usage by this plan.
+        /// Show what the same usage would cost on this plan.
         #[arg(long)]
         plan: Option<String>,
     },

@@ -26,7 +26,7 @@ pub(crate) struct TokenIssuerArgs {
 enum IssuerAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates a token issuer, or replaces one whole.
+    /// Create or replace a token issuer.
     Set(Box<SetIssuerArgs>),
 }
 
@@ -34,32 +34,32 @@ enum IssuerAction {
 struct SetIssuerArgs {
     #[command(flatten)]
     set: SetArgs,
-    /// What the claim `iss` must be.
+    /// Expected `iss` claim.
     #[arg(long)]
     issuer: String,
-    /// What the claim `aud` must be or contain.
+    /// Expected `aud` claim.
     #[arg(long)]
     audience: Option<String>,
-    /// Whether a token may be made for any application. If not, its `aud` must be absent, or be `tessera:TENANT`.
-    /// Default: false with --keys-url, true with --keys-file.
+    /// Accept tokens for any audience. Otherwise `aud` must be absent or `tessera:TENANT`. Default: false with --keys-url,
+    /// true with --keys-file.
     #[arg(long, value_name = "BOOL", conflicts_with = "audience", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     any_audience: Option<bool>,
-    /// The file with the keys that sign tokens: a JSON Web Key Set.
+    /// JSON Web Key Set (JWKS) file with the signing keys.
     #[arg(long, value_name = "FILE", required_unless_present = "keys_url")]
     keys_file: Option<PathBuf>,
-    /// Where that key set is: https://…
+    /// HTTPS URL of the JWKS.
     #[arg(long, value_name = "URL", conflicts_with = "keys_file")]
     keys_url: Option<String>,
-    /// An algorithm that may be used. May be given several times. Default: RS256 and ES256.
+    /// Allowed algorithm. Repeatable. Default: RS256 and ES256.
     #[arg(long = "algorithm", value_name = "NAME", value_parser = word::<tessera_tenancy::object::TokenAlgorithm>)]
     algorithms: Vec<tessera_tenancy::object::TokenAlgorithm>,
-    /// The claim that is the device's user name.
+    /// Claim that holds the username.
     #[arg(long, value_name = "CLAIM", default_value = "sub")]
     username_claim: String,
-    /// The claim that the client identifier must be equal to.
+    /// Claim that the client ID must match.
     #[arg(long, value_name = "CLAIM")]
     client_id_claim: Option<String>,
-    /// The claim with the statements of a policy. The device may do what both policies allow.
+    /// Claim that holds policy statements. The device gets only what both policies allow.
     #[arg(long, value_name = "CLAIM")]
     policy_claim: Option<String>,
     #[command(flatten)]
@@ -78,23 +78,22 @@ pub(crate) struct CertificateAuthorityArgs {
 enum AuthorityAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Prints a code. Let your authority issue a certificate with this code as its common name, and register the
-    /// authority with that certificate.
+    /// Get a verification code. Have your CA issue a certificate with it as the common name, and pass that to `set`.
     Code {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Registers a certificate authority, or replaces one whole.
+    /// Register or replace a certificate authority.
     Set {
         #[command(flatten)]
         set: SetArgs,
-        /// The authority's own certificate, in PEM form.
+        /// CA certificate (PEM).
         #[arg(long, value_name = "FILE")]
         certificate_file: PathBuf,
-        /// A certificate that it issued for a code: see `code`. Not needed if the authority stays the same.
+        /// Verification certificate: see `code`. Not needed if the CA is unchanged.
         #[arg(long, value_name = "FILE")]
         verification_file: Option<PathBuf>,
-        /// What in a device's certificate is its user name: `common_name`, `dns_name` or `uri`. Default: `common_name`.
+        /// Certificate field that holds the username: `common_name`, `dns_name` or `uri`. Default: `common_name`.
         #[arg(long, value_name = "PART", value_parser = word::<tessera_tenancy::object::CertificateField>)]
         username_from: Option<tessera_tenancy::object::CertificateField>,
         #[command(flatten)]

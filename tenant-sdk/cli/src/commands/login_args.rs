@@ -10,13 +10,13 @@ use crate::trust::certificates_in;
 /// Passwords come from files: everybody on the machine can read the arguments of a process.
 #[derive(Debug, clap::Args)]
 pub(crate) struct LoginArgs {
-    /// A file with a password of your choice, 8 to 128 characters in its first line. `-` reads standard input.
+    /// Read a password of 8 to 128 characters from this file's first line, or `-` for standard input.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// A file with the hash of a password, such as `$argon2id$…` or `$2b$…`, in its first line.
+    /// Read a password hash, such as `$argon2id$…` or `$2b$…`, from this file's first line.
     #[arg(long, value_name = "FILE", conflicts_with = "password_file")]
     password_hash_file: Option<PathBuf>,
-    /// A client certificate: a file in PEM form, or its SHA-256 fingerprint. May be given twice.
+    /// Client certificate: a PEM file or a SHA-256 fingerprint. Up to two.
     #[arg(long = "certificate", value_name = "FILE|FINGERPRINT")]
     certificates: Vec<String>,
 }
@@ -24,7 +24,7 @@ pub(crate) struct LoginArgs {
 /// The option for small devices.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub(crate) struct SecretFormArgs {
-    /// Generates a secret of 32 characters, for small devices.
+    /// Generate a 32-character secret, for constrained devices.
     #[arg(long)]
     short_secret: bool,
 }

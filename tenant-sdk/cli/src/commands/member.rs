@@ -15,7 +15,7 @@ const ITEMS_MAX: usize = 100_000;
 pub(crate) struct MemberArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The id or slug of the organization. Default: the one that you belong to.
+    /// Organization ID or slug. Default: your organization.
     #[arg(long, global = true)]
     organization: Option<String>,
     #[command(subcommand)]
@@ -24,46 +24,46 @@ pub(crate) struct MemberArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the members with their roles.
+    /// List the members with their roles.
     List,
-    /// Invites a person by mail. If the installation sends no mail, it prints the token to pass on.
+    /// Invite a member by email. Prints the link if email is not configured.
     Invite {
-        /// The person's mail address.
+        /// Email address.
         address: String,
-        /// The role that the person gets.
+        /// Role to assign.
         #[arg(long, value_enum)]
         role: RoleName,
     },
-    /// Lists the invitations that are still open.
+    /// List pending invitations.
     Invitations,
-    /// Withdraws an invitation.
+    /// Revoke an invitation.
     Withdraw {
-        /// Its id.
+        /// ID, as shown in the list.
         invitation: String,
     },
-    /// Gives a member another role.
+    /// Change a member's role.
     Role {
-        /// The member's mail address or id.
+        /// Member email or ID.
         member: String,
         /// The new role.
         role: RoleName,
     },
-    /// Removes a member. The API keys that the member has created stay valid.
+    /// Remove a member. The API keys that the member has created stay valid.
     Remove {
-        /// The member's mail address or id.
+        /// Member email or ID.
         member: String,
     },
 }
 
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub(super) enum RoleName {
-    /// Reads in all tenants of the organization.
+    /// Read-only access to all tenants.
     Viewer,
-    /// Also manages what is inside its tenants.
+    /// Can also manage resources inside tenants.
     Developer,
-    /// Also manages tenants, keys and all members but owners, and reads invoices.
+    /// Can also manage tenants, API keys and members except owners, and view invoices.
     Admin,
-    /// Also manages owners, spend limits and the organization itself.
+    /// Can also manage owners, spend limits and the organization.
     Owner,
 }
 
@@ -145,7 +145,7 @@ pub(super) fn show_invitation(format: Format, invitation: &Invitation) -> anyhow
     if let Some(link) = &invitation.link {
         let api_url = link.url.split("/console/").next().unwrap_or_default();
         note(&format!(
-            "Pass the link on now: it cannot be shown again. It works in a browser, and with `tessera sign-in --api-url {api_url} --link LINK`."
+            "Share this link now: it cannot be shown again. It works in a browser, and with `tessera sign-in --api-url {api_url} --link LINK`."
         ));
     }
     Ok(())

@@ -28,20 +28,20 @@ pub(crate) struct MqttArgs {
     /// A credential of this tenant in the context file. Default: the first one.
     #[arg(long = "as", value_name = "USER")]
     login: Option<String>,
-    /// The address of the MQTT server, instead of --host and --port: mqtts://HOST:PORT for TLS, ws:// or wss:// for
-    /// WebSocket, mqtt:// for plain TCP.
+    /// Broker URL, instead of --host and --port: mqtts://HOST:PORT for TLS, ws:// or wss:// for WebSocket, mqtt:// for
+    /// plain TCP.
     #[arg(long)]
     url: Option<ServerUrl>,
-    /// The host of the MQTT server, for plain TCP. Default: the one in the context file.
+    /// Broker host, for plain TCP. Default: from the context file.
     #[arg(long, env = "TESSERA_MQTT_HOST")]
     host: Option<String>,
-    /// The port of the MQTT server. Default with --host: 1883.
+    /// Broker port. Default with --host: 1883.
     #[arg(long, env = "TESSERA_MQTT_PORT", requires = "host")]
     port: Option<u16>,
-    /// The user name: TENANT.USER.
+    /// Username: TENANT.USER.
     #[arg(short = 'u', long, env = "TESSERA_MQTT_USERNAME", requires = "secret")]
     username: Option<String>,
-    /// The password: the credential's secret, tsd_…
+    /// Password, such as the credential's secret (tsd_…).
     #[arg(
         short = 'P',
         long,
@@ -49,22 +49,22 @@ pub(crate) struct MqttArgs {
         hide_env_values = true
     )]
     password: Option<String>,
-    /// A file with the password. It wins over --password.
+    /// Read the password from a file. Overrides --password.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// The certificate that this client shows, followed by its intermediate certificates (PEM).
+    /// Client certificate, followed by its intermediates (PEM).
     #[arg(long, value_name = "FILE", requires = "key_file")]
     certificate_file: Option<PathBuf>,
-    /// The private key of the certificate (PEM).
+    /// Private key of the client certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "certificate_file")]
     key_file: Option<PathBuf>,
-    /// The client identifier. Default: the server assigns one.
+    /// Client ID. Default: assigned by the broker.
     #[arg(short = 'i', long, value_name = "ID")]
     client_id: Option<String>,
-    /// The version of MQTT.
+    /// MQTT version.
     #[arg(short = 'V', long = "mqtt", value_enum, default_value_t)]
     version: Version,
-    /// The quality of service (QoS).
+    /// Quality of service (QoS).
     #[arg(short = 'q', long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=2))]
     qos: u8,
 }
@@ -158,7 +158,7 @@ impl MqttArgs {
                 ServerUrl::tcp(context.mqtt_host.clone(), context.mqtt_port)
             }
             (None, None, None) => bail!(
-                "no MQTT server is known: start one with `tessera dev`, or give --url, --username and \
+                "no broker is configured: start one with `tessera dev`, or give --url, --username and \
                  --password-file"
             ),
         };

@@ -37,23 +37,23 @@ pub(crate) trait Printed: ObjectCalls + Serialize {
 /// What can be done with each type of object.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum ObjectAction {
-    /// Lists all of them, by name.
+    /// List all of them, by name.
     List {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Shows one.
+    /// Show one.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Its name.
+        /// Name, as shown in the list.
         name: String,
     },
-    /// Deletes one.
+    /// Delete one.
     Delete {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Its name.
+        /// Name, as shown in the list.
         name: String,
         #[command(flatten)]
         wait: WaitArgs,
@@ -63,9 +63,9 @@ pub(crate) enum ObjectAction {
 /// Which object is created or replaced.
 #[derive(Debug, clap::Args)]
 pub(crate) struct SetArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// Its name: lower-case letters, digits and hyphens.
+    /// Name: lowercase letters, digits and hyphens.
     name: String,
     #[command(flatten)]
     wait: WaitArgs,
@@ -82,7 +82,8 @@ impl ObjectAction {
             Self::List { tenant } => {
                 let listing = T::list(client.api(), &tenant);
                 let found = listing.collect(OBJECTS_MAX).await;
-                let found = found.with_context(|| format!("listing each {word} of {tenant}"))?;
+                let found =
+                    found.with_context(|| format!("listing {word} resources of {tenant}"))?;
                 print(format, &found, || T::table(&found))
             }
             Self::Get { tenant, name } => {

@@ -24,11 +24,11 @@ pub(crate) struct OperationArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Shows the progress of an operation on each node.
+    /// Show the progress of an operation on each node.
     Get {
-        /// The operation's id: `op_…`.
+        /// Operation ID (`op_…`).
         operation: OperationId,
-        /// Waits until it is finished, up to an hour.
+        /// Wait until it is finished, up to an hour.
         #[arg(long)]
         wait: bool,
     },

@@ -19,32 +19,32 @@ pub(crate) struct OrganizationArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the organizations that you may see.
+    /// List organizations.
     List,
-    /// Shows one organization.
+    /// Show an organization.
     Get {
-        /// The organization's id or slug.
+        /// Organization ID or slug.
         organization: String,
     },
-    /// Creates an organization.
+    /// Create an organization.
     Create {
         /// A short name for URLs: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
         slug: String,
-        /// The full name. Default: the slug.
+        /// Display name. Default: the slug.
         #[arg(long)]
         name: Option<String>,
     },
-    /// Suspends an organization with all its tenants. Stored data is kept. Needs a platform key.
+    /// Suspend an organization with all its tenants. Stored data is kept. Requires a platform key.
     Suspend {
-        /// The organization's id or slug.
+        /// Organization ID or slug.
         organization: String,
-        /// Why. Its members see this text.
+        /// Reason, shown to its members.
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Ends an organization's suspension. Needs a platform key.
+    /// Resume a suspended organization. Requires a platform key.
     Resume {
-        /// The organization's id or slug.
+        /// Organization ID or slug.
         organization: String,
     },
 }

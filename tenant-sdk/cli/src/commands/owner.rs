@@ -21,10 +21,10 @@ pub(super) enum Owner {
 
 #[derive(Debug, clap::Args)]
 pub(super) struct OwnerArgs {
-    /// The id or slug of a tenant.
+    /// Tenant ID or slug.
     #[arg(long, global = true, conflicts_with = "organization")]
     tenant: Option<String>,
-    /// The id or slug of an organization. Without it and --tenant: the tenant, organization or platform that you belong to.
+    /// Organization ID or slug. Default without --tenant: your own tenant, organization or platform.
     #[arg(long, global = true)]
     organization: Option<String>,
 }
@@ -107,7 +107,7 @@ fn only_organization(me: &Me) -> anyhow::Result<String> {
         [only] => return Ok((*only).to_owned()),
         [] => match me.unmet_requirements.first() {
             Some(unmet) => unmet.detail.clone(),
-            None => "you are a member of no organization".to_owned(),
+            None => "you are not a member of any organization".to_owned(),
         },
         several => format!("give --organization with one of {}", several.join(", ")),
     };

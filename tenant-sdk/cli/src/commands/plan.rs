@@ -24,40 +24,40 @@ pub(crate) struct PlanArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the plans that you may see, with their quotas and prices.
+    /// List plans with their limits and prices.
     List,
-    /// Shows one plan.
+    /// Show a plan.
     Get {
-        /// The plan's slug.
+        /// Plan slug.
         plan: String,
     },
-    /// Lists the versions of a plan. Needs a platform key.
+    /// List the versions of a plan. Requires a platform key.
     Versions {
-        /// The plan's slug.
+        /// Plan slug.
         plan: String,
     },
-    /// Adds a version to a plan, or creates the plan. Its tenants keep their version. Needs a platform key.
+    /// Create a plan, or a new version of it. Existing tenants keep their version. Requires a platform key.
     #[command(after_long_help = quotas_help())]
     Set {
-        /// The plan's slug.
+        /// Plan slug.
         plan: String,
-        /// A quota and its value: a number, or unlimited.
+        /// Limit and value: a number, a size such as 100MiB, a duration such as 7d, or unlimited.
         #[arg(required_unless_present = "like", value_name = "QUOTA=VALUE", value_parser = quota_value)]
         quotas: Vec<(String, Option<u64>)>,
-        /// Takes all other quotas from this plan.
+        /// Copy all other limits from this plan.
         #[arg(long, value_name = "PLAN")]
         like: Option<String>,
     },
-    /// Adds a version with the quotas that the plan has in a new installation. Needs a platform key.
+    /// Add a version with the plan's default limits. Requires a platform key.
     Reset {
-        /// The plan's slug.
+        /// Plan slug.
         plan: BuiltIn,
     },
-    /// Moves a tenant to the newest version of its plan. Needs a platform key.
+    /// Move a tenant to the newest version of its plan. Requires a platform key.
     Move {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Another version than the newest.
+        /// Target version. Default: the latest.
         #[arg(long, value_name = "VERSION")]
         to: Option<u16>,
         #[command(flatten)]

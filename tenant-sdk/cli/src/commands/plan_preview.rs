@@ -76,7 +76,7 @@ fn warnings(preview: &PlanPreview) -> Vec<String> {
             quota.name, preview.plan
         )
     });
-    let one_way = "the tenant's present plan, or its version, is not offered: only the operator could change it back";
+    let one_way = "the tenant's current plan version is no longer offered: only the operator could change it back";
     exceeded
         .chain((!preview.reversible).then(|| one_way.to_owned()))
         .collect()

@@ -22,30 +22,29 @@ pub(crate) struct PlatformArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the data nodes, also former ones. Shows the configuration revision that each one uses, its cluster,
-    /// the fingerprints of its keys, and what is wrong with it.
+    /// List current and former nodes with their CPU, memory, disk, keys and problems.
     Nodes,
-    /// Shows the newest revision of the configuration.
+    /// Show the newest revision of the configuration.
     Revision,
-    /// Prints the metrics of the control plane in the text format of Prometheus.
+    /// Print control plane metrics in Prometheus format.
     Metrics,
-    /// Counts the secrets that may need a former server key.
+    /// Count the secrets that may need a former server key.
     ///
     /// Secrets are stored under the first key of the file server.key. After the file got a new first key, give a time at
-    /// which every control plane had read it. Once no secrets are older than that, the former keys can be removed from
-    /// the file.
+    /// which every control plane had read it. Once no secrets are older than that, the former keys can be removed from the
+    /// file.
     OlderSecrets {
-        /// Counts secrets that were created before this time, such as 2027-01-01T00:00:00Z.
+        /// Count secrets that were created before this time, such as 2027-01-01T00:00:00Z.
         #[arg(long, value_name = "TIME")]
         created_before: String,
     },
-    /// Allows nodes to accept a configuration without tenants.
+    /// Allow nodes to accept a configuration without tenants.
     ///
     /// A node that serves tenants refuses a configuration without any, because the control plane may use the wrong
-    /// database. It keeps its last configuration. Use this command only if the database is the right one: the nodes
-    /// then refuse all devices of their tenants. Stored messages and sessions are kept.
+    /// database. It keeps its last configuration. Use this command only if the database is the right one: the nodes then
+    /// refuse all devices of their tenants. Stored messages and sessions are kept.
     AllowEmpty {
-        /// Confirms the command.
+        /// Confirm the command.
         #[arg(long, required = true)]
         yes: bool,
     },

@@ -24,35 +24,35 @@ pub(crate) struct PolicyCommandArgs {
 enum Action {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates a shared policy, or replaces it whole. Without rules it allows nothing but to connect.
+    /// Create or replace a shared policy. Without rules, it only allows connecting.
     Set {
         #[command(flatten)]
         set: SetArgs,
         #[command(flatten)]
         rules: RuleArgs,
     },
-    /// Tells what `set` with these rules would do to the devices that are connected now. Nothing is changed.
+    /// Preview how new rules would affect connected devices. Changes nothing.
     Preview(PreviewArgs),
-    /// Gives a shared policy another name. The logins that use it go on using it.
+    /// Rename a shared policy. It stays attached wherever it is used.
     Rename {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Its name.
+        /// Name, as shown in the list.
         name: String,
-        /// Its new name: lower-case letters, digits and hyphens.
+        /// New name: lowercase letters, digits and hyphens.
         new_name: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Tells whether a device may do something, and by which statement. Nothing is changed.
+    /// Check whether an action is allowed, and by which statement. Changes nothing.
     Test(TestArgs),
 }
 
 #[derive(Debug, clap::Args)]
 struct PreviewArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The name of the shared policy.
+    /// Policy name.
     name: String,
     #[command(flatten)]
     rules: RuleArgs,
@@ -60,15 +60,15 @@ struct PreviewArgs {
 
 #[derive(Debug, clap::Args)]
 struct TestArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The id or user name of a credential.
+    /// Credential ID or username.
     #[arg(long, required_unless_present = "policy")]
     credential: Option<String>,
-    /// The name of a shared policy, in place of that of the credential.
+    /// Test this shared policy instead of the credential's.
     #[arg(long, value_name = "NAME")]
     policy: Option<String>,
-    /// The client identifier of the device. Default: its user name.
+    /// Client ID. Default: the username.
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
     #[command(flatten)]
@@ -79,22 +79,22 @@ struct TestArgs {
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = false)]
 struct ActionArgs {
-    /// Publishes to this topic.
+    /// Test publishing to this topic.
     #[arg(long, value_name = "TOPIC")]
     publish: Option<String>,
-    /// Publishes a retained message to this topic.
+    /// Test publishing a retained message to this topic.
     #[arg(long, value_name = "TOPIC")]
     publish_retained: Option<String>,
-    /// Leaves a will for this topic.
+    /// Test setting a will on this topic.
     #[arg(long, value_name = "TOPIC")]
     will: Option<String>,
-    /// Subscribes to this topic filter.
+    /// Test subscribing to this topic filter.
     #[arg(long, value_name = "FILTER")]
     subscribe: Option<String>,
-    /// Shares a subscription to this topic filter.
+    /// Test a shared subscription to this topic filter.
     #[arg(long, value_name = "FILTER")]
     subscribe_shared: Option<String>,
-    /// Connects.
+    /// Test connecting.
     #[arg(long)]
     connect: bool,
 }

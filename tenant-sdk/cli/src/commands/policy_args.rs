@@ -12,13 +12,11 @@ struct Rule {
 /// The options that say what a device may do.
 #[derive(Debug, clap::Args)]
 pub(crate) struct RuleArgs {
-    /// Allows publish or subscribe for a topic filter. In the filter, `{username}` and `{client_id}` are replaced
-    /// by those of the device. May be given several times. Everything that is not allowed is denied. More exact
-    /// actions are `publish_retained`, `will` and `subscribe_shared`.
+    /// Allow an action on a topic filter: `publish`, `subscribe`, `publish_retained`, `will` or `subscribe_shared`. Filters
+    /// can use `{username}` and `{client_id}`. Anything not allowed is denied. Repeatable.
     #[arg(long, value_name = "ACTION=FILTER", value_parser = rule)]
     allow: Vec<Rule>,
-    /// Denies publish or subscribe for a topic filter, even if --allow allows it. May be given several times.
-    /// `--deny connect`, without a filter, denies the connection.
+    /// Deny an action on a topic filter, overriding --allow. `--deny connect` denies connecting. Repeatable.
     #[arg(long, value_name = "ACTION=FILTER", value_parser = rule)]
     deny: Vec<Rule>,
 }
@@ -28,7 +26,7 @@ pub(crate) struct RuleArgs {
 pub(crate) struct PolicyArgs {
     #[command(flatten)]
     rules: RuleArgs,
-    /// The name of a shared policy: see `tessera policy`.
+    /// Attach a shared policy: see `tessera policy`.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["allow", "deny"])]
     policy: Option<String>,
 }
@@ -112,7 +110,7 @@ fn rule(text: &str) -> Result<Rule, String> {
             "the action must be one of {}",
             DeviceAction::ALL.map(DeviceAction::as_str).join(", ")
         )),
-        (Some(DeviceAction::Connect), Some(_)) => Err("connect has no filter".to_owned()),
+        (Some(DeviceAction::Connect), Some(_)) => Err("connect does not take a filter".to_owned()),
         (Some(DeviceAction::Connect), None) => Ok(Rule {
             action: DeviceAction::Connect,
             topic: None,

@@ -21,22 +21,22 @@ pub(crate) struct PresenceArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the clients that have connected since the event log began.
+    /// List the clients that have connected since the event log began.
     List {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Lists at most this many.
+        /// Maximum number of clients.
         #[arg(long, default_value_t = CLIENTS_MAX)]
         max: usize,
-        /// Only those that are connected; with `=false`, only the others.
+        /// Only online clients, or with `=false` offline ones.
         #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
         online: Option<bool>,
     },
-    /// Shows one client.
+    /// Show one client.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
     },
 }

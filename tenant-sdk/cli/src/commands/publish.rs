@@ -17,13 +17,13 @@ const UNACKNOWLEDGED_MAX: usize = 64;
 pub(crate) struct PublishArgs {
     #[command(flatten)]
     mqtt: MqttArgs,
-    /// Publishes a retained message. An empty message removes the retained message of the topic.
+    /// Publish a retained message. An empty message removes the retained message of the topic.
     #[arg(short, long)]
     retain: bool,
-    /// Publishes the message this many times, as fast as the server accepts it.
+    /// Publish the message this many times, as fast as the server accepts it.
     #[arg(long, value_name = "TIMES", default_value_t = 1)]
     repeat: u32,
-    /// How the result is printed.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
     /// The topic name.

@@ -30,41 +30,41 @@ pub(crate) struct QuotaArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Shows a tenant's quotas, what it uses of them, and whether each comes from its plan or from an override.
+    /// Show a tenant's limits and current usage.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Lists the quotas of which tenants use 80 percent or more. Needs a platform key.
+    /// List limits that are at least 80% used. Requires a platform key.
     Near,
-    /// Overrides quotas of the tenant's plan. Needs a platform key.
+    /// Override limits of the tenant's plan. Requires a platform key.
     #[command(after_long_help = quotas_help())]
     Set {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// A quota and its value: a number, or unlimited.
+        /// Limit and value: a number, a size such as 100MiB, a duration such as 7d, or unlimited.
         #[arg(required = true, value_name = "QUOTA=VALUE", value_parser = quota_value)]
         quotas: Vec<(String, Option<u64>)>,
-        /// The reason for the change. It is shown with the quota.
+        /// Reason, shown with the limit.
         #[arg(long)]
         reason: Option<String>,
-        /// Removes all other overrides of the tenant.
+        /// Remove all other overrides of the tenant.
         #[arg(long)]
         only: bool,
-        /// Only counts what exceeds these limits, and enforces none.
+        /// Count what exceeds these limits without enforcing them.
         #[arg(long)]
         observe: bool,
-        /// The limits of the plan apply again after this time, such as 90s, 30m, 12h or 7d.
+        /// Return to the plan's limits after this time, such as 90s, 30m, 12h or 7d.
         #[arg(long, value_name = "TIME", value_parser = seconds)]
         ends_after: Option<u64>,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Removes overrides, so that the limits of the plan apply again. Needs a platform key.
+    /// Remove overrides, so that the limits of the plan apply again. Requires a platform key.
     Reset {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The names of the quotas.
+        /// Names of the limits.
         #[arg(required = true, value_name = "QUOTA")]
         quotas: Vec<String>,
         #[command(flatten)]

@@ -30,30 +30,30 @@ pub(crate) struct RetainedArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists messages by topic, each with the beginning of its payload.
+    /// List retained messages with a preview of each payload.
     List {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         /// A topic filter. '#' leaves out topics that begin with $.
         #[arg(default_value = "#")]
         filter: String,
-        /// The most messages that are shown.
+        /// Maximum number of messages.
         #[arg(long, value_name = "COUNT", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
         limit: u32,
     },
-    /// Prints the whole payload of a message. A terminal gets invisible characters spelled out, and a pipe gets the bytes.
+    /// Print a message's payload: escaped in a terminal, raw in a pipe.
     Get(TopicArgs),
-    /// Sets the message of a topic. Subscribers get it.
+    /// Set a topic's retained message. Subscribers receive it.
     Set(SetArgs),
-    /// Removes the message of a topic. Subscribers get an empty message.
+    /// Delete a topic's retained message. Subscribers receive an empty message.
     Delete(TopicArgs),
-    /// Removes all messages that a filter matches, and tells no subscriber. Without --yes, it only counts them.
+    /// Delete all matching messages without notifying subscribers. Without --yes, only count them.
     Purge {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         /// A topic filter, for example sensors/7/#.
         filter: String,
-        /// Really removes them.
+        /// Confirm the deletion.
         #[arg(long)]
         yes: bool,
     },
@@ -61,7 +61,7 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct TopicArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
     /// The topic.
     topic: String,
@@ -74,13 +74,13 @@ struct SetArgs {
     /// The payload. If it is absent or -, it is read from standard input.
     #[arg(allow_negative_numbers = true)]
     payload: Option<String>,
-    /// Its QoS.
+    /// QoS of the message.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=2))]
     qos: u8,
-    /// It is removed after this time, such as 90s or 7d.
+    /// Expire the message after this time, such as 90s or 7d.
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     expires_in: Option<u64>,
-    /// Its Content Type, such as application/json.
+    /// Content type, such as application/json.
     #[arg(long, value_name = "TYPE")]
     content_type: Option<String>,
 }

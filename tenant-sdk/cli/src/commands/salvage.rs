@@ -14,10 +14,10 @@ pub(crate) struct SalvageArgs {
     /// The data folder of the node.
     #[arg(long, value_name = "FOLDER")]
     data_dir: PathBuf,
-    /// Confirms that the writes behind damage in the journal are given up.
+    /// Confirm that journal writes after the damage will be discarded.
     #[arg(long, required = true)]
     yes: bool,
-    /// Also gives up the sessions or the retained messages of each tenant with a row that cannot be corrected.
+    /// Also discard the sessions or retained messages of tenants with unrecoverable rows.
     #[arg(long)]
     reset_tenants: bool,
 }

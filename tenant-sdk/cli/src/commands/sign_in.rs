@@ -18,13 +18,13 @@ use crate::session_file::{NewSessionFile, Session};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SignInArgs {
-    /// Your mail address. Without it and without --link, you approve the sign-in in a browser.
+    /// Your email, to sign in with a password. Or the console's URL, to sign in with a browser, which is the default.
     #[arg(value_name = "ADDRESS", conflicts_with = "link")]
     email: Option<String>,
-    /// Only prints the page on which you approve the sign-in, and opens no browser.
+    /// Print the approval URL instead of opening a browser.
     #[arg(long, conflicts_with_all = ["email", "link"])]
     no_browser: bool,
-    /// A link that you were given, or only its token: tsl_…. A new account or a reset gets the password that you give.
+    /// An invitation, reset or sign-in link, or its token (tsl_…). Invitations and resets set the password that you enter.
     #[arg(
         long,
         value_name = "TOKEN",
@@ -35,13 +35,13 @@ pub(crate) struct SignInArgs {
     /// Your name, if the link creates your account.
     #[arg(long, requires = "link")]
     name: Option<String>,
-    /// Your password. Default: it is asked for.
+    /// Your password. Prompted for if omitted.
     #[arg(long, env = "TESSERA_USER_PASSWORD", hide_env_values = true)]
     password: Option<String>,
-    /// A file with your password in its first line. `-` reads standard input. It wins over --password.
+    /// Read your password from this file's first line, or `-` for standard input. Overrides --password.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// The code from your authenticator app, or a recovery code. Default: it is asked for, if you have a second factor.
+    /// Two-factor or recovery code. Prompted for if required.
     #[arg(long, env = "TESSERA_SECOND_FACTOR_CODE", hide_env_values = true)]
     code: Option<String>,
     #[command(flatten)]
@@ -110,7 +110,7 @@ impl SignInArgs {
         ensure!(
             self.password.is_none() && self.password_file.is_none(),
             WrongArgument(
-                "a password, also that of TESSERA_USER_PASSWORD, needs ADDRESS or --link"
+                "a password (also from TESSERA_USER_PASSWORD) requires an email ADDRESS or --link"
                     .to_owned()
             )
         );
@@ -132,7 +132,7 @@ impl SignInArgs {
         note(&format!("signed in as {}", me.user.email));
         note_unmet_requirements(me);
         if self.access.has_key() {
-            note("commands use the API key instead, as long as it is set");
+            note("an API key is set, and takes precedence over this session");
         }
         Ok(())
     }
@@ -165,7 +165,7 @@ impl SignInArgs {
 fn ask_for_code() -> anyhow::Result<Secret> {
     ensure!(
         io::stdin().is_terminal(),
-        WrongArgument("this account has a second factor: give --code".to_owned())
+        WrongArgument("this account uses two-factor authentication: pass --code".to_owned())
     );
     let mut line = String::new();
     write!(io::stderr(), "Authentication or recovery code: ")
@@ -208,7 +208,7 @@ pub(crate) struct SignOutArgs {
 impl SignOutArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let Some(session) = self.access.session_file.read()? else {
-            note("nobody is signed in");
+            note("not signed in");
             return Ok(());
         };
         let client = self.access.client_of_session(session)?;

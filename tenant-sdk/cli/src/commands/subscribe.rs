@@ -14,15 +14,13 @@ use crate::output::{Format, escape, escape_bytes, note};
 pub(crate) struct SubscribeArgs {
     #[command(flatten)]
     mqtt: MqttArgs,
-    /// Ends after this many messages.
+    /// Exit after this many messages.
     #[arg(long, value_name = "MESSAGES")]
     count: Option<u64>,
-    /// Resumes the session of the client identifier. After the command ends, the server keeps the session and its
-    /// new messages for this many seconds. Needs --client-id.
+    /// Use a persistent session that expires this many seconds after the command exits. Requires --client-id.
     #[arg(long, value_name = "SECONDS", requires = "client_id")]
     session: Option<u32>,
-    /// How messages are printed: one line each, with topic and payload or with a JSON object. Invisible characters are
-    /// spelled out in the topic, and on a terminal also in the payload.
+    /// Output format, one line per message. Invisible characters are escaped in topics, and in a terminal also in payloads.
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
     /// Topic filters, for example sensors/+/temp or '#'.

@@ -31,44 +31,44 @@ pub(crate) struct TenantArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists the tenants that you may see.
+    /// List tenants.
     List(ListArgs),
-    /// Shows one tenant.
+    /// Show a tenant.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Shows the addresses at which the tenant's devices connect.
+    /// Show the broker URLs for devices.
     Endpoints {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Prints the tenant's metrics in the text format of Prometheus. `tessera quota get` has them as a table or as JSON.
+    /// Print the tenant's metrics in Prometheus format.
     Metrics {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
     },
-    /// Creates a tenant.
+    /// Create a tenant.
     Create(CreateArgs),
-    /// Sets labels of a tenant, or removes them.
+    /// Set or remove labels.
     Label {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// A label and its value.
+        /// Labels to set.
         #[arg(value_name = "KEY=VALUE", value_parser = key_value, required_unless_present = "remove")]
         labels: Vec<(String, String)>,
-        /// A label to remove. May be given several times.
+        /// A label to remove. Repeatable.
         #[arg(long, value_name = "KEY")]
         remove: Vec<String>,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Moves a tenant to another plan. First shows its prices, and the quotas that the tenant would exceed.
+    /// Change a tenant's plan, after showing its prices and any limits that would be exceeded.
     Plan(PlanArgs),
-    /// Changes the settings of a tenant. They apply to connected devices from their next message on.
+    /// Change a tenant's settings. Applies to connected devices from their next message.
     #[command(after_long_help = settings_help())]
     Set {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         /// A setting and its new value. The value `default` resets it.
         #[arg(required = true, value_name = "SETTING=VALUE", value_parser = key_value)]
@@ -76,42 +76,42 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Disconnects the tenant's devices and refuses new connections. Stored data is kept.
+    /// Disconnect all devices and reject new connections. Data is kept.
     Suspend {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Accepts the tenant's devices again after suspend.
+    /// Resume a suspended tenant.
     Resume {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Protects a tenant against deletion: requests to delete it are refused.
+    /// Enable deletion protection.
     Protect {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Lets a tenant be deleted again after protect.
+    /// Disable deletion protection.
     Unprotect {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Deletes a tenant and all its data.
+    /// Delete a tenant and all its data.
     Delete {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Confirms the deletion.
+        /// Confirm the deletion.
         #[arg(long, required = true)]
         yes: bool,
-        /// Waits until the nodes have removed its data, up to an hour.
+        /// Wait until the nodes have removed its data, up to an hour.
         #[arg(long = "wait", conflicts_with = "no_wait")]
         until_removed: bool,
         #[command(flatten)]
@@ -121,40 +121,40 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct ListArgs {
-    /// Only those with this status.
+    /// Filter by status.
     #[arg(long, value_parser = ["active", "suspended"])]
     status: Option<String>,
-    /// Only those of this organization: its id or slug.
+    /// Filter by organization ID or slug.
     #[arg(long)]
     organization: Option<String>,
-    /// Only those whose slug contains this text.
+    /// Search in slugs.
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
-    /// Only those with this label, or with this value of it.
+    /// Filter by label, or by label and value.
     #[arg(long, value_name = "KEY[=VALUE]")]
     label: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
-    /// The short name that user names begin with: 1 to 63 of the characters a-z, 0-9 and -, beginning with a letter.
+    /// Short name that prefixes usernames: 1 to 63 lowercase letters, digits and hyphens, starting with a letter.
     slug: String,
-    /// The plan, which sets the tenant's quotas and prices. `tessera plan list` shows them.
+    /// Plan, which sets limits and prices. See `tessera plan list`.
     #[arg(long, default_value = "free")]
     plan: String,
-    /// The organization that owns the tenant: its id or slug. Default: the one that you belong to, if you are a customer.
+    /// ID or slug of the owning organization. Default for customers: their own.
     #[arg(long)]
     organization: Option<String>,
-    /// A label that you choose. May be given several times.
+    /// Label to add. Repeatable.
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
     labels: Vec<(String, String)>,
-    /// Refuses requests to delete the tenant until `tessera tenant unprotect`.
+    /// Enable deletion protection.
     #[arg(long)]
     deletion_protection: bool,
-    /// Spreads its connections, sessions and retained messages over all nodes. This cannot be changed later.
+    /// Spread its connections, sessions and retained messages over all nodes. This cannot be changed later.
     #[arg(long)]
     spread: bool,
-    /// If a tenant with this slug exists, shows it and changes nothing.
+    /// If the tenant already exists, show it instead of failing.
     #[arg(long)]
     if_missing: bool,
     #[command(flatten)]
@@ -163,14 +163,14 @@ struct CreateArgs {
 
 #[derive(Debug, clap::Args)]
 struct PlanArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// The plan's slug.
+    /// Plan slug.
     plan: String,
-    /// Shows the prices and all quotas that would be lower, and changes nothing.
+    /// Preview prices and lowered limits without changing the plan.
     #[arg(long)]
     dry_run: bool,
-    /// Does not ask at a terminal, even if there is a warning.
+    /// Skip the confirmation prompt.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -253,7 +253,9 @@ async fn endpoints(client: &Client, format: Format, tenant: &str) -> anyhow::Res
     let found = client.api().get_endpoints(tenant).await;
     let found = found.with_context(|| format!("reading the endpoints of tenant {tenant}"))?;
     if found.data.is_empty() {
-        note("there are none: the operator names them with `tessera control --device-url`");
+        note(
+            "no endpoints are configured: the operator sets them with `tessera control --device-url`",
+        );
     }
     print(format, &found, || {
         let mut table = Table::new(&["url"]);

@@ -19,15 +19,15 @@ pub(crate) struct TokenArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Prints a token that a client sends as its MQTT password. It may do what --allow says.
+    /// Create a token to use as an MQTT password, with the permissions given by --allow.
     Create {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// Who its holder is. It needs no credential.
+        /// Username for the token. No credential is required.
         username: String,
         #[command(flatten)]
         rules: RuleArgs,
-        /// How long it is valid, from 1m to 24h. Default: 15m.
+        /// Lifetime, from 1m to 24h. Default: 15m.
         #[arg(long, value_name = "TIME", value_parser = seconds)]
         expires_in: Option<u64>,
     },
@@ -43,7 +43,7 @@ impl TokenArgs {
         } = self.action;
         let policy = rules.policy().ok_or_else(|| {
             WrongArgument(
-                "say what the token may do, for example --allow 'subscribe=down/{username}/#'"
+                "specify the token's permissions, for example --allow 'subscribe=down/{username}/#'"
                     .to_owned(),
             )
         })?;
@@ -58,7 +58,7 @@ impl TokenArgs {
         };
         print_text(&(text + "\n"))?;
         note(&format!(
-            "user name {}, valid until {} UTC",
+            "username {}, valid until {} UTC",
             token.mqtt_username,
             time_text(token.expires_at)
         ));

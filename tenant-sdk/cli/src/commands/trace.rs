@@ -11,18 +11,18 @@ use crate::output::{Format, escape, json_line, note, print_text};
 pub(crate) struct TraceArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// Shows everything about the client with this identifier.
+    /// Trace this client ID.
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
-    /// Shows the messages whose topics match this topic filter.
+    /// Trace messages that match this topic filter.
     #[arg(long)]
     filter: Option<String>,
-    /// Ends after this many seconds. Default: 600, which is the most.
+    /// Exit after this many seconds. Default and maximum: 600.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: Option<u64>,
-    /// Ends after this many packets, refusals, drops and closes.
+    /// Exit after this many trace records.
     #[arg(long, value_name = "RECORDS")]
     count: Option<u64>,
 }

@@ -12,7 +12,7 @@ pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
             .ok()?
             .checked_mul(seconds)
     });
-    seconds.ok_or("must be a number and one of s, m, h, d")
+    seconds.ok_or("must be a duration such as 90s, 30m, 12h or 7d")
 }
 
 /// A time, a date, or a duration before now.

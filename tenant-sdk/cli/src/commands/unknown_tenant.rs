@@ -23,28 +23,28 @@ pub(crate) struct UnknownTenantArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists tenants that have data on nodes but are missing in the control plane's database.
+    /// List tenants that have data on nodes but are missing in the control plane's database.
     List,
-    /// Deletes the data of such a tenant. This cannot be undone.
+    /// Delete an unknown tenant's data. This cannot be undone.
     Delete {
-        /// The tenant's id: `ten_…`.
+        /// Tenant ID (`ten_…`).
         tenant: String,
-        /// Confirms the deletion.
+        /// Confirm the deletion.
         #[arg(long, required = true)]
         yes: bool,
-        /// Waits until the nodes have removed its data, up to an hour.
+        /// Wait until the nodes have removed its data, up to an hour.
         #[arg(long = "wait", conflicts_with = "no_wait")]
         until_removed: bool,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Adds such a tenant to the control plane again and keeps its data. Its devices need new credentials.
+    /// Register an unknown tenant again, keeping its data. Its devices need new credentials.
     Adopt {
-        /// The tenant's id: `ten_…`.
+        /// Tenant ID (`ten_…`).
         tenant: String,
         /// The new slug of the tenant.
         slug: String,
-        /// The plan, which sets the tenant's quotas.
+        /// The plan, which sets the tenant's limits.
         #[arg(long, default_value = "free")]
         plan: String,
         #[command(flatten)]

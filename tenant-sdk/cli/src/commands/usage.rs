@@ -20,20 +20,20 @@ pub(crate) struct UsageArgs {
     api: ApiArgs,
     #[command(flatten)]
     owner: OwnerArgs,
-    /// The beginning: a time such as 2027-01-01T12:00:00Z, a date, or a duration before now such as 7d. Default: 24 hours
-    /// before the end, or 30 days with --step 1d.
+    /// Start time: 2027-01-01T12:00:00Z, a date, or a time ago such as 7d. Default: 24 hours before the end, or 30 days
+    /// with --step 1d.
     #[arg(long, value_name = "TIME", value_parser = past_time)]
     from: Option<OffsetDateTime>,
-    /// The end, in the same forms. Default: now.
+    /// End time, in the same formats. Default: now.
     #[arg(long, value_name = "TIME", value_parser = past_time)]
     to: Option<OffsetDateTime>,
-    /// The time that one row stands for. Default: 1h, or with --from the shortest that is possible.
+    /// Interval per row. Default: 1h, or with --from the shortest available.
     #[arg(long, value_parser = ["5m", "1h", "1d"])]
     step: Option<String>,
-    /// Shows a row for each tenant, those with the most of this meter first. Default: `messages_in`.
+    /// Show one row per tenant, sorted by this meter. Default: `messages_in`.
     #[arg(long, value_name = "METER", num_args = 0..=1, default_missing_value = "messages_in")]
     by_tenant: Option<String>,
-    /// Prints CSV, with exact numbers.
+    /// Print CSV, with exact numbers.
     #[arg(long)]
     csv: bool,
 }

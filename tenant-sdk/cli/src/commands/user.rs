@@ -16,29 +16,29 @@ pub(crate) struct UserArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Invites a person to a role. The link is mailed, or shown here if the installation sends no mail.
+    /// Invite a user by email. Prints the link if email is not configured.
     Invite(InviteArgs),
 }
 
 #[derive(Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("place").required(true).args(["platform_admin", "platform_viewer", "organization"])))]
 struct InviteArgs {
-    /// The person's mail address.
+    /// Email address.
     #[arg(value_name = "ADDRESS")]
     email: String,
-    /// The person may do everything in the installation.
+    /// Grant full access to the platform.
     #[arg(long)]
     platform_admin: bool,
-    /// The person may read everything in the installation, except messages.
+    /// Grant read access to everything except messages.
     #[arg(long)]
     platform_viewer: bool,
-    /// The organization that the person joins: its id or slug.
+    /// ID or slug of the organization to join.
     #[arg(long, requires = "role")]
     organization: Option<String>,
-    /// The person's role in the organization.
+    /// Role in the organization.
     #[arg(long, conflicts_with_all = ["platform_admin", "platform_viewer"])]
     role: Option<RoleName>,
-    /// Shows the link instead of mailing it. Only the platform may ask for that.
+    /// Print the link instead of emailing it. Platform administrators only.
     #[arg(long)]
     show_link: bool,
 }

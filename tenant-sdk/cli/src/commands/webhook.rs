@@ -30,20 +30,20 @@ pub(crate) struct LoginWebhookArgs {
 enum LoginAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates a login webhook and shows its secret, or replaces one whole. Its secret stays.
+    /// Create or replace a login webhook. Its signing secret is shown once, and kept on updates.
     Set {
         #[command(flatten)]
         set: SetArgs,
-        /// Its address: https://…
+        /// HTTPS endpoint URL.
         #[arg(long)]
         url: String,
-        /// How long an answer holds that allows a login. Default: 60.
+        /// How long to cache a successful login. Default: 60.
         #[arg(long, value_name = "SECONDS")]
         cache_seconds: Option<u32>,
         #[command(flatten)]
         policy: PolicyArgs,
     },
-    /// Creates a new secret and shows it. For a while, requests are signed with both the new and the former one.
+    /// Generate a new signing secret. During the overlap, requests are signed with both secrets.
     Rotate(RotateArgs),
 }
 
@@ -59,31 +59,30 @@ pub(crate) struct EventWebhookArgs {
 enum EventAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Creates an event webhook and shows its secret, or replaces one whole. Its secret stays, and so do its headers unless
-    /// others are given.
+    /// Create or replace an event webhook. Its signing secret is shown once. Updates keep the secret, and the headers
+    /// unless you give new ones.
     Set {
         #[command(flatten)]
         set: SetArgs,
-        /// Its address: https://…
+        /// HTTPS endpoint URL.
         #[arg(long)]
         url: String,
-        /// A type of event that it gets. May be given several times. Default: all.
+        /// Event type to send. Repeatable. Default: all.
         #[arg(long = "event", value_name = "TYPE")]
         events: Vec<String>,
-        /// Whether a request has a list of events, or one event as `application/json`. Default: batch.
+        /// Send a batch of events per request, or a single event as `application/json`. Default: batch.
         #[arg(long, value_parser = ["batch", "single"])]
         format: Option<String>,
         #[command(flatten)]
         headers: HeaderArgs,
     },
-    /// Creates a new secret and shows it. For a while, requests are signed with both the new and the former one.
+    /// Generate a new signing secret. During the overlap, requests are signed with both secrets.
     Rotate(RotateArgs),
 }
 
 #[derive(Debug, clap::Args)]
 struct HeaderArgs {
-    /// A header for each request, as `NAME: VALUE`. `@FILE` reads one from each line of a file. May be given several
-    /// times. Values cannot be shown again.
+    /// Custom header as `NAME: VALUE`, or `@FILE` with one per line. Values cannot be shown again. Repeatable.
     #[arg(
         long = "header",
         value_name = "HEADER",
@@ -91,18 +90,18 @@ struct HeaderArgs {
         hide_env_values = true
     )]
     lines: Vec<String>,
-    /// Removes all headers.
+    /// Remove all headers.
     #[arg(long, conflicts_with = "lines")]
     no_headers: bool,
 }
 
 #[derive(Debug, clap::Args)]
 struct RotateArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// Its name.
+    /// Name, as shown in the list.
     name: String,
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Default: a day.
+    /// How long to also sign with the previous secret. Use 0 if it has leaked. Default: one day.
     #[arg(long, value_name = "SECONDS")]
     overlap_seconds: Option<u64>,
     #[command(flatten)]
@@ -211,9 +210,9 @@ impl HeaderArgs {
 fn note_former_secret(expires_at: Option<OffsetDateTime>) {
     match expires_at.map(time_text) {
         Some(time) => note(&format!(
-            "Requests are also signed with the former secret until {time}."
+            "Requests are also signed with the previous secret until {time}."
         )),
-        None => note("Requests are no longer signed with the former secret."),
+        None => note("Requests are no longer signed with the previous secret."),
     }
 }
 

@@ -94,7 +94,7 @@ impl Entry {
                 return Err(Violation::new(
                     "/policy_name",
                     "one_of_two",
-                    "stands in place of `policy`: give one of the two",
+                    "cannot be combined with `policy`",
                 ));
             }
             policy::check(
@@ -156,7 +156,7 @@ fn from_rows(rows: &[Record]) -> anyhow::Result<CredentialFile> {
         let (location, username) = (row.location, row.get("username").unwrap_or_default());
         let first = *first_rows.entry(username).or_insert(location);
         let why = match read_row(row) {
-            Ok(_) if first != location => format!("the user name is already in {first}"),
+            Ok(_) if first != location => format!("the username is already in {first}"),
             Ok(entry) => match entry.check() {
                 Ok(()) => {
                     file.entries.push(entry);

@@ -131,7 +131,7 @@ pub(super) fn print_result(
         table
     });
     note(&format!("{outcome}, refused: {count}"));
-    ensure!(count == 0, "the entries that are listed above are refused");
+    ensure!(count == 0, "the entries listed above were rejected");
     printed
 }
 

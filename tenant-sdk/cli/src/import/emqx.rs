@@ -43,11 +43,10 @@ const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 #[derive(Debug, clap::Args)]
 #[group(id = "emqx")]
 pub(super) struct Options {
-    /// The name of a shared policy for users that are no superusers. Without it, they may do everything in the
-    /// tenant.
+    /// Shared policy for all but superusers. Default: full access to the tenant.
     #[arg(long, value_name = "NAME")]
     policy: Option<String>,
-    /// Imports only the users of this namespace; `global` is for those without one. Needed if the file has several.
+    /// Import only the users of this namespace; `global` is for those without one. Needed if the file has several.
     #[arg(long, value_name = "NAME")]
     namespace: Option<String>,
     #[command(flatten)]
@@ -113,7 +112,7 @@ fn read_records(
     options: &Options,
     rights: &Rights,
 ) -> anyhow::Result<Found> {
-    ensure!(!records.is_empty(), "the file names no user");
+    ensure!(!records.is_empty(), "the file contains no users");
     let mut found = Found::default();
     found
         .remarks

@@ -147,11 +147,11 @@ impl fmt::Debug for Password {
 pub(super) fn read_username(name: &str) -> Result<DeviceUsername, String> {
     if name.contains(char::REPLACEMENT_CHARACTER) {
         return Err(format!(
-            "the user name {name:?} is not in UTF-8: save the file as UTF-8"
+            "the username {name:?} is not in UTF-8: save the file as UTF-8"
         ));
     }
     name.parse()
-        .map_err(|error| format!("the user name {name:?} {error}"))
+        .map_err(|error| format!("the username {name:?} {error}"))
 }
 
 /// Leaves one login for each user name. The last one in the file counts, as it does for the other broker.

@@ -25,7 +25,7 @@ pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
     if found.devices.is_empty() && found.remarks.is_empty() {
         found
             .remarks
-            .push(Remark::loss(Location::WholeFile, "it names no user"));
+            .push(Remark::loss(Location::WholeFile, "it contains no users"));
     }
     let Some(acl) = acl else { return found };
     let remarks = &mut found.acl_remarks;

@@ -21,29 +21,29 @@ type ReadFile<'a> = &'a mut dyn FnMut(&Path) -> anyhow::Result<String>;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct RequestArgs {
-    /// A parameter, or a member of the body. The API document gives its type.
+    /// A parameter or body field, typed as in the API reference.
     ///
-    /// `labels.stage=live` names a member of a member, and `statements.0.effect=allow` one of an array's first item. Repeat a
-    /// name to fill an array. `NAME:=JSON` gives JSON, such as `null` or `[]`. `NAME@=FILE` gives the text of a file, or of
-    /// standard input for `-`.
+    /// Use `labels.stage=live` for a nested field, and `statements.0.effect=allow` for a field of an array item. Repeat a
+    /// name to build an array. `NAME:=JSON` passes JSON, such as `null` or `[]`. `NAME@=FILE` reads a file, or standard
+    /// input for `-`.
     #[arg(value_name = "NAME=VALUE")]
     values: Vec<String>,
-    /// A file with the body as JSON, or `-` for standard input. Members that are named too replace those in it.
+    /// JSON file with the request body, or `-` for standard input. Fields given as arguments take precedence.
     #[arg(long, value_name = "FILE")]
     body: Option<PathBuf>,
-    /// Writes only if the resource still has this `revision` or `ETag`. `*` always matches.
+    /// Write only if the resource still has this `revision` or `ETag`. `*` always matches.
     #[arg(long, value_name = "REVISION")]
     if_match: Option<String>,
     /// With `*`, a PUT only creates: it fails if the resource exists.
     #[arg(long, value_name = "*")]
     if_none_match: Option<String>,
-    /// With the same key, the same POST can be repeated for 24 hours and has one effect. Default: a random one.
+    /// Key that makes a POST safe to retry for 24 hours. Default: random.
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
-    /// Begins a stream after the item with this `cursor`.
+    /// Resume a stream after this `cursor`.
     #[arg(long, value_name = "CURSOR")]
     pub(super) last_event_id: Option<String>,
-    /// Returns when the change is stored, without waiting until all nodes apply it.
+    /// Do not wait for the change to take effect.
     #[arg(long)]
     no_wait: bool,
 }
@@ -152,7 +152,7 @@ impl RequestArgs {
     fn body(&self, members: Value, read: ReadFile<'_>) -> anyhow::Result<Value> {
         let mut body = match &self.body {
             Some(file) => serde_json::from_str(&read(file)?).map_err(|error| {
-                WrongArgument(format!("{} is no JSON: {error}", file.display()))
+                WrongArgument(format!("{} is not valid JSON: {error}", file.display()))
             })?,
             None => Value::Object(Map::new()),
         };
@@ -169,8 +169,9 @@ fn split<'a>(argument: &'a str, read: ReadFile<'_>) -> anyhow::Result<(&'a str, 
         WrongArgument("each argument after the operation must have the form NAME=VALUE".to_owned())
     })?;
     if let Some(name) = name.strip_suffix(':') {
-        let json = serde_json::from_str(value)
-            .map_err(|error| WrongArgument(format!("the value of `{name}` is no JSON: {error}")))?;
+        let json = serde_json::from_str(value).map_err(|error| {
+            WrongArgument(format!("the value of `{name}` is not valid JSON: {error}"))
+        })?;
         return Ok((name, Given::Json(json)));
     }
     if let Some(name) = name.strip_suffix('@') {
@@ -280,7 +281,7 @@ fn typed(given: Given, schema: &Schema) -> Result<Value, String> {
         Kind::Boolean => (Value::is_boolean, "must be true or false."),
         Kind::Array | Kind::Object => (
             |_| false,
-            "has parts: name one after a dot, or give JSON after `:=`.",
+            "is an object: name a field after a dot, or pass JSON after `:=`.",
         ),
     };
     let json = serde_json::from_str::<Value>(&text).ok();

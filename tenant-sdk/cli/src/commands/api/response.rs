@@ -81,7 +81,7 @@ async fn print_all_pages(
     let mut request = first.clone();
     loop {
         let Some(Value::Object(page)) = request.call(client)?.await? else {
-            bail!("the response is no page of a list");
+            bail!("unexpected response: not a list");
         };
         let cursor = page
             .get("next_cursor")

@@ -8,7 +8,7 @@ use serde_json::Value;
 /// The API document. It is parsed when it is first used.
 pub(super) static DOCUMENT: LazyLock<Value> = LazyLock::new(|| {
     let text = include_str!("../../../../../openapi/tessera.v1.json");
-    // Tests fail if it is no JSON.
+    // Tests fail if it is not valid JSON.
     serde_json::from_str(text).unwrap_or_default()
 });
 

@@ -166,12 +166,12 @@ fn a_wrong_argument_is_named_and_nothing_is_sent() {
             "create_tenant deletion_protection=yes",
             "must be true or false",
         ),
-        ("create_tenant labels=a", "`labels` has parts"),
+        ("create_tenant labels=a", "`labels` is an object"),
         (
             "create_tenant labels:={",
-            "the value of `labels` is no JSON",
+            "the value of `labels` is not valid JSON",
         ),
-        ("create_tenant --body {", "{ is no JSON"),
+        ("create_tenant --body {", "{ is not valid JSON"),
         (
             "put_policy statements.99999999999.effect=allow",
             "in place of `99999999999`, at most 0",

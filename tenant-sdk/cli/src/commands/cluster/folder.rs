@@ -15,25 +15,25 @@ const MINUTES_MAX: u64 = 365 * 24 * 60;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum FolderAction {
-    /// Prints a token with which new nodes can join. Needs --data-dir.
+    /// Create a join token for new nodes. Requires --data-dir.
     ///
-    /// Whoever has the token can read all data of the cluster until it expires. Put it into a file for `tessera node
+    /// Anyone with the token can read all cluster data until it expires. Save it to a file for `tessera node
     /// --join-token-file`.
     Token {
-        /// How long it is valid.
+        /// Lifetime of the token.
         #[arg(long, value_name = "MINUTES", default_value_t = MINUTES_DEFAULT,
               value_parser = clap::value_parser!(u64).range(1..=MINUTES_MAX))]
         minutes: u64,
     },
-    /// Lets a stopped node go on with ranges whose other voters are gone for ever. Needs --data-dir.
+    /// Recover a stopped node after a permanent loss of quorum. Requires --data-dir.
     ///
-    /// What only the lost nodes had is lost. They are removed and cannot come back: stop those that still run before.
+    /// Data held only by the lost nodes is lost. They are removed and cannot rejoin: stop any that still run first.
     Recover {
-        /// A node that is gone; may be given several times. Then repeat the command on each node that is left. Default: all
-        /// other nodes, if this one has all data.
+        /// A lost node. Repeatable. Run the same command on each remaining node. Default: all other nodes, if this one has
+        /// all data.
         #[arg(long, value_name = "NODE")]
         lost: Vec<u64>,
-        /// Confirms the command.
+        /// Confirm the command.
         #[arg(long, required = true)]
         yes: bool,
     },
@@ -41,8 +41,8 @@ pub(super) enum FolderAction {
 
 impl FolderAction {
     pub(super) async fn run(self, data_dir: Option<PathBuf>) -> anyhow::Result<()> {
-        let data_dir = data_dir
-            .context("this command works on the machine of a member: give its --data-dir")?;
+        let data_dir =
+            data_dir.context("run this command on a cluster node, with its --data-dir")?;
         let text = match self {
             Self::Token { minutes } => {
                 join_token(&data_dir, Duration::from_mins(minutes))?.to_string()
@@ -70,7 +70,7 @@ fn report(recovered: &Recovered, removed: &[NodeId]) -> Vec<String> {
         ranges.len()
     )];
     let removed = removed.iter();
-    lines.extend(removed.map(|node| format!("Node {node} is removed for ever.")));
+    lines.extend(removed.map(|node| format!("Node {node} is permanently removed.")));
     for (missing, what) in [
         (Missing::Nothing, "nothing is lost"),
         (

@@ -31,7 +31,7 @@ fn resolved(host: &str, found: io::Result<Vec<SocketAddr>>) -> Outcome<Vec<Socke
     let problem = |why: String| {
         Problem::new(
             format!("{host} has no address{why}"),
-            "a name that the DNS of this network knows",
+            "a host name that resolves",
             "check the spelling of the name, and the DNS server of this machine",
         )
     };
@@ -85,7 +85,7 @@ pub(super) async fn compare_clocks(api: &Result<Client, Error>) -> Outcome<()> {
         Problem::new(
             format!("the API does not say what time it is: {error}"),
             "an API that answers",
-            "check the address of the API",
+            "check the API URL",
         )
     })?;
     compare(
@@ -99,7 +99,7 @@ fn compare(date: &str, now: OffsetDateTime) -> Outcome<()> {
         Problem::new(
             format!("the API answers with the date {date:?}"),
             "a date",
-            "check the address of the API",
+            "check the API URL",
         )
     })?;
     let difference = (now - server).unsigned_abs();

@@ -44,7 +44,7 @@ fn refused(who: &str, reason: ReasonCode, text: Option<String>) -> Problem {
     ]) {
         (
             "a credential that exists, with its current secret, of a tenant that is not suspended and has not banned it",
-            "check user name (TENANT.USER) and password; `tessera credential list TENANT` lists the credentials, \
+            "check the username (TENANT.USER) and password; `tessera credential list TENANT` lists the credentials, \
              and `tessera credential rotate TENANT USER` makes a new secret",
         )
     } else if is_one_of(&[
@@ -63,7 +63,7 @@ fn refused(who: &str, reason: ReasonCode, text: Option<String>) -> Problem {
     ]) {
         (
             "a server that is ready",
-            "try again in a minute, then look into the server's log",
+            "try again in a minute, then check the server log",
         )
     } else {
         ("an accepted connection", "change what the reason names")
@@ -144,8 +144,8 @@ fn allowed(action: &str, topic: &str, outcome: Result<(), RequestError>) -> Outc
         )),
         Err(error) => Err(Problem::new(
             error.to_string(),
-            "an answer of the server",
-            "check the topic, and look into the server's log",
+            "a response from the server",
+            "check the topic, and check the server log",
         )),
     }
 }
@@ -169,7 +169,7 @@ async fn receive(mut connected: Connected, mark: &str, start: Instant) -> Outcom
             TIME_LIMIT.as_secs()
         ),
         "every subscriber to get it",
-        "look into the server's log",
+        "check the server log",
     ))
 }
 

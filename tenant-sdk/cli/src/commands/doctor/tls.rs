@@ -58,11 +58,11 @@ fn no_handshake(server: &ServerUrl, error: &io::Error) -> Problem {
         return Problem::new(
             format!("the server refuses the TLS handshake: {alert:?}"),
             expected,
-            "look into the server's log",
+            "check the server log",
         );
     }
     if error.kind() == io::ErrorKind::TimedOut {
-        let found = "the port accepts connections, but the TLS handshake has no end";
+        let found = "the port accepts connections, but the TLS handshake timed out";
         return Problem::new(found, expected, "check that the port is the one for TLS");
     }
     let plain = server.to_string().replacen("s://", "://", 1);
@@ -207,11 +207,7 @@ fn server_name(host: &str) -> Result<ServerName<'static>, Problem> {
 
 fn internal(error: &rustls::Error) -> Problem {
     let expected = "TLS to be available on this machine";
-    Problem::new(
-        error.to_string(),
-        expected,
-        "report this as an error of Tessera",
-    )
+    Problem::new(error.to_string(), expected, "report this as a bug")
 }
 
 fn accept_all() -> Result<ClientConfig, rustls::Error> {

@@ -81,12 +81,12 @@ impl Login {
         let name = self.clientid.as_ref().unwrap_or(&self.login);
         if self.clientid.is_some() || self.r#type.as_deref() == Some("clientid") {
             return Err(format!(
-                "{name:?} logs in by its client identifier, and Tessera needs a user name"
+                "{name:?} logs in by its client ID, and Tessera needs a username"
             ));
         }
         let username = read_username(name)?;
         let hash = read_hash(&self.password).ok_or_else(|| {
-            format!("the password of {name:?} is no hash of md5, sha, sha256 or sha512")
+            format!("the password of {name:?} is not an md5, sha, sha256 or sha512 hash")
         })?;
         Ok(Device {
             location,

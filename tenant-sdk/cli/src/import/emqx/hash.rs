@@ -12,7 +12,7 @@ pub(super) struct HashingArgs {
     /// recognised.
     #[arg(long, value_enum, default_value_t = Algorithm::Sha256)]
     algorithm: Algorithm,
-    /// Where the salt stands: `password_hash_algorithm.salt_position` in its configuration.
+    /// Salt position: `password_hash_algorithm.salt_position` in the EMQX configuration.
     #[arg(long, value_enum, default_value_t = SaltPosition::Any)]
     salt_position: SaltPosition,
     /// For pbkdf2: `password_hash_algorithm.iterations` in its configuration.
@@ -37,11 +37,11 @@ enum Algorithm {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum SaltPosition {
-    /// Each of the others is tried at a login.
+    /// Try each position at login.
     Any,
     Prefix,
     Suffix,
-    /// There is no salt.
+    /// No salt.
     Disable,
 }
 

@@ -142,8 +142,8 @@ fn a_file_of_another_kind_is_refused() {
     for (text, says) in [
         ("", "header"),
         ("a,b,c\n1,2,3", "user_id"),
-        ("user_id,password\n", "names no user"),
-        ("[]", "names no user"),
+        ("user_id,password\n", "contains no users"),
+        ("[]", "contains no users"),
         ("{\"data\":[]}", "list of objects"),
         ("[1]", "list of objects"),
     ] {
@@ -218,7 +218,7 @@ fn the_export_of_version_4_is_read() {
             .iter()
             .all(|one| matches(one, "secret") && !matches(one, "other"))
     );
-    let expected = ["is no hash", "by its client identifier", "without --policy"];
+    let expected = ["is not an md5", "by its client ID", "without --policy"];
     assert_eq!(found.remarks.len(), expected.len(), "{:?}", found.remarks);
     for (remark, says) in found.remarks.iter().zip(expected) {
         assert!(remark.is_loss && remark.text.contains(says), "{remark:?}");

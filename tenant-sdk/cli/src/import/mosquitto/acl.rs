@@ -186,7 +186,7 @@ impl Rule {
         let converted = convert(topic, is_pattern);
         let mut filter = converted.filter;
         let is_usable = is_filter(&filter);
-        let fault = converted.widened.unwrap_or("this is no topic filter");
+        let fault = converted.widened.unwrap_or("not a valid topic filter");
         match effect {
             _ if is_usable && converted.widened.is_none() => {}
             Effect::Allow => {

@@ -333,5 +333,5 @@ fn a_widened_deny_also_holds_for_a_name_with_several_levels() {
 #[test]
 fn an_empty_password_file_is_no_success() {
     let found = read(b"# users\n", None);
-    assert!(found.remarks[0].is_loss && found.remarks[0].text.contains("names no user"));
+    assert!(found.remarks[0].is_loss && found.remarks[0].text.contains("contains no users"));
 }

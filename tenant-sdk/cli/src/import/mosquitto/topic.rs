@@ -62,7 +62,7 @@ fn fault(level: &str, is_last: bool, is_pattern: bool) -> Option<&'static str> {
     } else if level.contains(char::REPLACEMENT_CHARACTER) {
         Some("the topic is not in UTF-8")
     } else if level.contains('\0') {
-        Some("a topic holds no NUL")
+        Some("a topic cannot contain NUL")
     } else if is_pattern && level != "%c" && level.contains("%c") {
         Some("`%c` must be a whole level of the topic")
     } else if !is_wildcard && level.contains(['+', '#']) {
