@@ -45,6 +45,7 @@ mod sign_in;
 mod standalone;
 mod stored;
 mod tenants;
+mod terminal;
 mod tokens;
 mod usage;
 mod why;

@@ -8,7 +8,6 @@ use anyhow::{Context as _, bail};
 use tessera_api_types::Secret;
 use tessera_sdk::rest::{Client, RetryPolicy};
 
-use crate::exit::WrongArgument;
 use crate::output::Format;
 use crate::session_file::{Session, SessionFile};
 use crate::trust::{TrustArgs, host_of, warn_of_plain_text};
@@ -28,8 +27,8 @@ pub(crate) struct ApiArgs {
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccessArgs {
     /// URL of the console or the API.
-    #[arg(long, global = true, value_name = "URL", env = "TESSERA_API_URL")]
-    api_url: Option<String>,
+    #[arg(long, global = true, value_name = "URL", env = "TESSERA_API_URL", value_parser = crate::api_url::parse)]
+    pub(crate) api_url: Option<String>,
     /// API key.
     #[arg(
         long,
@@ -119,20 +118,21 @@ impl AccessArgs {
     }
 
     /// A client with the platform key of `tessera dev`, unless a key is given. It ignores the user's session.
-    pub(crate) fn client_of_dev(&self) -> anyhow::Result<Client> {
+    /// `None`: the installation is another one.
+    pub(crate) fn client_of_dev(&self) -> anyhow::Result<Option<Client>> {
         let context = self.context.read()?;
         let context =
             context.filter(|context| self.api_url.as_ref().is_none_or(|url| is_of(url, context)));
-        let elsewhere =
-            "give the ADDRESS of a user: only an installation of `tessera dev` has a default one";
-        let context = context.ok_or_else(|| WrongArgument(elsewhere.to_owned()))?;
+        let Some(context) = context else {
+            return Ok(None);
+        };
         let (url, caller) = resolve(
             self.api_url.clone(),
             self.api_key.clone(),
             Some(&context),
             None,
         )?;
-        self.build(&url, caller, Some(&context))
+        self.build(&url, caller, Some(&context)).map(Some)
     }
 
     /// A client for operations that are open to everybody. It has the user's session, if there is one.

@@ -30,6 +30,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::access::ApiArgs;
+use crate::commands::units::amount_cell;
 use crate::output::{Format, Table, note, print};
 
 use all::AllArgs;
@@ -235,7 +236,8 @@ fn print_tenants(format: Format, mut tenants: Vec<Summary>) -> anyhow::Result<()
             "queued",
             "retained",
             "bytes",
-        ]);
+        ])
+        .with_optional(&["id", "credentials"]);
         for tenant in &tenants {
             let since_1970 = Duration::from_secs(tenant.data.taken_at_ms / 1_000);
             let taken_at = OffsetDateTime::UNIX_EPOCH
@@ -248,7 +250,7 @@ fn print_tenants(format: Format, mut tenants: Vec<Summary>) -> anyhow::Result<()
                 tenant.data.sessions.to_string(),
                 tenant.data.queued_messages.to_string(),
                 tenant.data.retained_messages.to_string(),
-                tenant.data.bytes.to_string(),
+                amount_cell(tenant.data.bytes, "bytes"),
             ]);
         }
         table

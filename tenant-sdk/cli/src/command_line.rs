@@ -50,10 +50,8 @@ use crate::import::ImportArgs;
 #[command(
     name = "tessera",
     version = crate::VERSION,
-    arg_required_else_help = true,
-    max_term_width = 100
+    arg_required_else_help = true
 )]
-#[command(after_help = crate::exit::CODES_HELP)]
 pub(crate) struct CommandLine {
     #[command(subcommand)]
     command: Command,
@@ -85,6 +83,7 @@ enum Command {
     /// Authenticate devices with your own HTTP service.
     LoginWebhook(Box<LoginWebhookArgs>),
     /// Send tenant events to your HTTP endpoint.
+    #[command(visible_alias = "webhook", alias = "webhooks")]
     EventWebhook(Box<EventWebhookArgs>),
     /// Inspect and disconnect MQTT clients.
     Client(ClientArgs),
@@ -109,6 +108,7 @@ enum Command {
     /// Trace a client or topic filter live.
     Trace(Box<TraceArgs>),
     /// View and override tenant limits.
+    #[command(visible_alias = "limits", alias = "limit")]
     Quota(QuotaArgs),
     /// Show usage over time or by tenant.
     Usage(Box<UsageArgs>),
@@ -255,7 +255,8 @@ impl CommandLine {
 
 fn print_completion(shell: clap_complete::Shell) -> anyhow::Result<()> {
     let mut script = Vec::new();
-    let mut command = CommandLine::command().mut_subcommand("api", with_operations);
+    let mut command =
+        crate::help::arranged(CommandLine::command()).mut_subcommand("api", with_operations);
     clap_complete::generate(shell, &mut command, "tessera", &mut script);
     Ok(std::io::stdout().lock().write_all(&script)?)
 }
@@ -277,6 +278,9 @@ fn block_on(
     runtime.enable_all().build()?.block_on(work)
 }
 
+#[cfg(feature = "server")]
+#[cfg(test)]
+mod help_pages;
 #[cfg(feature = "server")]
 #[cfg(test)]
 mod reference;

@@ -42,16 +42,18 @@ pub(crate) mod subscribe;
 pub(crate) mod tenant;
 pub(crate) mod token;
 pub(crate) mod trace;
-mod units;
+pub(crate) mod units;
 pub(crate) mod unknown_tenant;
 pub(crate) mod usage;
 pub(crate) mod user;
 pub(crate) mod webhook;
+mod webhook_deliveries;
 
 use tessera_api_types::Applied;
 use tessera_sdk::rest::Wait;
 
 use crate::output::note;
+use crate::terminal::error_columns;
 
 /// The option that says whether a command waits for the nodes.
 #[derive(Debug, Clone, Copy, clap::Args)]
@@ -74,6 +76,10 @@ impl WaitArgs {
 /// Prints how many nodes have applied a change.
 fn note_applied(what: &str, applied: Option<Applied>) {
     match applied {
+        // People need to hear of nodes only if one lags.
+        Some(Applied { nodes, of }) if nodes == of && of > 0 && error_columns().is_some() => {
+            note(what)
+        }
         Some(Applied { nodes, of }) => note(&format!("{what}: applied on {nodes} of {of} nodes")),
         None => note(&format!("{what}: committed")),
     }

@@ -3,10 +3,12 @@
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
+use tessera_api_types::Problem;
 use tessera_sdk::mqtt::{ConnectError, ReasonCode, RequestError};
 use tessera_sdk::rest;
 
 use crate::output::{escape, escape_lines, note};
+use crate::terminal::{COLUMNS_DEFAULT, error_columns, fit};
 
 /// The text about exit codes in `--help`.
 pub(crate) const CODES_HELP: &str = "Exit codes: 0 success, 1 other error, 2 wrong arguments, \
@@ -57,14 +59,74 @@ pub(crate) fn report(outcome: anyhow::Result<()>, line_breaks: LineBreaks) -> Ex
         // In `tessera sub | head`, `head` closes the pipe when it has enough lines. That is no error.
         return ExitCode::SUCCESS;
     }
+    let text = match (error_columns(), line_breaks) {
+        (Some(columns), LineBreaks::Foreign) => fit(&message_for_people(&error), columns),
+        (None, _) | (_, LineBreaks::Own) => message(&error, line_breaks),
+    };
     // If standard error is closed, the message cannot be shown.
-    writeln!(io::stderr(), "{}", message(&error, line_breaks)).unwrap_or_default();
+    writeln!(io::stderr(), "{text}").unwrap_or_default();
     if is_connection_refused(&error) {
         note(
             "could not connect: check the host and port. For a local server, is `tessera dev` running?",
         );
     }
     ExitCode::from(code_of(&error) as u8)
+}
+
+/// Prints the help, the version or what is wrong with the arguments, and returns the exit code.
+pub(crate) fn report_usage(error: &clap::Error) -> ExitCode {
+    // The parser wraps neither its errors nor the line of usage, but only it prints in bold.
+    let text = error.to_string();
+    let columns = if error.use_stderr() {
+        error_columns().unwrap_or(usize::MAX)
+    } else {
+        COLUMNS_DEFAULT
+    };
+    let fitted = fit(&text, columns);
+    let printed = match (fitted == text, error.use_stderr()) {
+        (true, _) => error.print(),
+        (false, true) => io::stderr().write_all(fitted.as_bytes()),
+        (false, false) => io::stdout().write_all(fitted.as_bytes()),
+    };
+    printed.unwrap_or_default();
+    if error.use_stderr() {
+        ExitCode::from(Code::WrongArgument as u8)
+    } else {
+        ExitCode::SUCCESS
+    }
+}
+
+fn message_for_people(error: &anyhow::Error) -> String {
+    let causes = error.chain().map(|cause| {
+        let problem = cause
+            .downcast_ref::<rest::Error>()
+            .and_then(rest::Error::problem);
+        problem.map_or_else(|| cause.to_string(), problem_for_people)
+    });
+    escape(&format!(
+        "tessera: {}",
+        causes.collect::<Vec<_>>().join(": ")
+    ))
+}
+
+/// Says each fault once. The request's id helps only if the fault is the server's.
+fn problem_for_people(problem: &Problem) -> String {
+    let mut text = problem.detail.clone();
+    for field in problem
+        .errors
+        .iter()
+        .filter(|field| !problem.detail.contains(&field.detail))
+    {
+        text += &format!(
+            "; {}: {}",
+            field.pointer.trim_start_matches('/'),
+            field.detail
+        );
+    }
+    if problem.status >= 500 {
+        text += &format!(" (request {})", problem.request_id);
+    }
+    text
 }
 
 fn message(error: &anyhow::Error, line_breaks: LineBreaks) -> String {
@@ -160,6 +222,19 @@ mod tests {
         assert_eq!(foreign, r"tessera: connecting: a\u{1b}[2J\nb");
         let own = message(&error, LineBreaks::Own);
         assert_eq!(own, "tessera: connecting: a\\u{1b}[2J\nb");
+    }
+
+    #[test]
+    fn people_read_each_fault_once_and_a_request_id_only_for_faults_of_the_server() {
+        for (status, end) in [(422, ""), (500, " (request r1)")] {
+            let problem = serde_json::json!({
+                "type": "", "title": "", "status": status, "detail": "plan: is not offered", "instance": "",
+                "code": "validation_failed", "request_id": "r1",
+                "errors": [{"pointer": "/plan", "code": "x", "detail": "is not offered"}],
+            });
+            let text = problem_for_people(&serde_json::from_value(problem).unwrap());
+            assert_eq!(text, format!("plan: is not offered{end}"));
+        }
     }
 
     #[test]

@@ -3,10 +3,10 @@
 //!
 //! # Contents
 //! - `command_line`: commands and options. `early_options`: options that stand before the command. `exit`: exit
-//!   codes and error messages.
+//!   codes and error messages. `help`: groups and examples. `default_tenant`: lines that leave the tenant out.
 //! - `access`: which API and key a command uses. `session_file`: the session of a user who has no key. `trust`: which
-//!   certificates it trusts.
-//! - `input`: text files. `output`: tables for people, JSON for programs.
+//!   certificates it trusts. `api_url`: addresses as people type them.
+//! - `input`: text files. `output`: tables for people, JSON for programs. `terminal`: text that fits its width.
 //! - `commands`: the client commands: those that call the REST API, and `pub` and `sub`. `commands::api` calls any
 //!   operation, so others exist only for what people type often.
 //! - `import`: takes over the logins of a spreadsheet or of another MQTT server.
@@ -16,34 +16,53 @@
 //!
 //! # Invariants
 //! - Results go to standard output, everything else to standard error.
+//! - Only a terminal gets wrapped lines, fewer columns and rounded amounts. Scripts rely on what a pipe gets.
 //! - Environment variables are read by the command line's parser only.
 //! - Every secret that an option takes can also be given by an environment variable.
 
 mod access;
+mod api_url;
 mod backup;
 mod command_line;
 mod commands;
+mod default_tenant;
 mod early_options;
 mod exit;
+mod help;
 mod import;
 mod input;
 mod output;
 mod session_file;
+mod terminal;
 mod trust;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, Parser as _};
+use clap::{CommandFactory as _, FromArgMatches as _};
 
 /// The version, and the commit if the program was built from a clone.
 const VERSION: &str = env!("TESSERA_VERSION");
 
 /// Runs the command that the arguments of this process name, and returns its exit code.
 pub fn run() -> ExitCode {
-    // The parser itself ends the process after `--help` and `--version`, and with code 2 after a wrong argument.
-    let command = command_line::CommandLine::command();
+    match parse() {
+        Ok(line) => {
+            let line_breaks = line.line_breaks_of_errors();
+            exit::report(line.run(), line_breaks)
+        }
+        Err(error) => exit::report_usage(&error),
+    }
+}
+
+fn parse() -> Result<command_line::CommandLine, clap::Error> {
+    let root = || help::arranged(command_line::CommandLine::command());
+    let command = root();
     let arguments = early_options::move_behind_command(&command, std::env::args_os());
-    let line = command_line::CommandLine::parse_from(arguments);
-    let line_breaks = line.line_breaks_of_errors();
-    exit::report(line.run(), line_breaks)
+    let mut parsed = command.try_get_matches_from(&arguments);
+    if default_tenant::may_be_missing(&parsed)
+        && let Some(completed) = default_tenant::complete(&root(), &arguments)
+    {
+        parsed = Ok(completed);
+    }
+    command_line::CommandLine::from_arg_matches(&parsed?)
 }

@@ -3,15 +3,16 @@
 //! Devices, servers and files choose much of what is printed. So all text for people passes through [`escape`]: it
 //! can neither steer a terminal nor begin a line of its own.
 
+mod table;
+
 use std::io::{self, Write as _};
-use std::iter::repeat_n;
 
 use serde::Serialize;
 pub(crate) use tessera_tenancy::names::escape;
 use tessera_tenancy::names::is_invisible;
 
-/// Spaces between the columns of a table.
-const COLUMN_GAP: usize = 2;
+pub(crate) use self::table::Table;
+use crate::terminal::{error_columns, fit, output_columns};
 
 /// How results are printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -21,84 +22,6 @@ pub(crate) enum Format {
     Table,
     /// JSON, as the API returns it.
     Json,
-}
-
-/// A table with headings.
-#[derive(Debug)]
-pub(crate) struct Table {
-    headings: &'static [&'static str],
-    /// The columns from this one on are aligned to the right.
-    first_number: usize,
-    rows: Vec<Row>,
-}
-
-#[derive(Debug)]
-struct Row {
-    cells: Vec<String>,
-    /// Lines below it, which belong to no column.
-    details: Vec<String>,
-}
-
-impl Table {
-    pub(crate) const fn new(headings: &'static [&'static str]) -> Self {
-        Self {
-            headings,
-            first_number: headings.len(),
-            rows: Vec::new(),
-        }
-    }
-
-    /// Aligns this column and those after it to the right.
-    pub(crate) const fn with_numbers_from(mut self, column: usize) -> Self {
-        self.first_number = column;
-        self
-    }
-
-    pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
-        debug_assert_eq!(N, self.headings.len());
-        self.rows.push(Row {
-            cells: cells.map(|cell| escape(&cell)).into(),
-            details: Vec::new(),
-        });
-    }
-
-    /// Adds indented lines below the last row.
-    pub(crate) fn details(&mut self, lines: &[String]) {
-        if let Some(row) = self.rows.last_mut() {
-            row.details.extend(lines.iter().map(|line| escape(line)));
-        }
-    }
-
-    pub(crate) fn text(&self) -> String {
-        let width = |at: usize| {
-            let cells = self.rows.iter().map(|row| row.cells[at].chars().count());
-            cells.chain([self.headings[at].len()]).max().unwrap_or(0)
-        };
-        let widths: Vec<usize> = (0..self.headings.len()).map(width).collect();
-        let headings = Row {
-            cells: self
-                .headings
-                .iter()
-                .map(|heading| heading.to_uppercase())
-                .collect(),
-            details: Vec::new(),
-        };
-        let mut text = String::new();
-        for row in std::iter::once(&headings).chain(&self.rows) {
-            let start = text.len();
-            for (at, (cell, width)) in row.cells.iter().zip(&widths).enumerate() {
-                let padding = width - cell.chars().count();
-                let before = if at < self.first_number { 0 } else { padding };
-                text.extend(repeat_n(' ', before));
-                text.push_str(cell);
-                text.extend(repeat_n(' ', padding - before + COLUMN_GAP));
-            }
-            text.truncate(start + text[start..].trim_end().len());
-            text.push('\n');
-            text.extend(row.details.iter().map(|line| format!("    {line}\n")));
-        }
-        text
-    }
 }
 
 /// The case of an enum, as the API spells it.
@@ -156,10 +79,21 @@ pub(crate) fn print_text(text: &str) -> anyhow::Result<()> {
         .write_all(escape_lines(text).as_bytes())?)
 }
 
+/// Prints sentences, which a terminal gets wrapped.
+pub(crate) fn print_prose(text: &str) -> anyhow::Result<()> {
+    print_text(&fit(text, output_columns().unwrap_or(usize::MAX)))
+}
+
+/// Whether a person reads the result. A pipe gets exact numbers, and columns that never change.
+pub(crate) fn for_terminal() -> bool {
+    output_columns().is_some()
+}
+
 /// Prints a line for people to standard error.
 pub(crate) fn note(line: &str) {
+    let line = fit(&escape(line), error_columns().unwrap_or(usize::MAX));
     // If standard error is closed, the line is lost.
-    writeln!(io::stderr(), "{}", escape(line)).unwrap_or_default();
+    writeln!(io::stderr(), "{line}").unwrap_or_default();
 }
 
 /// [`escape`] for a text whose line breaks are its own.

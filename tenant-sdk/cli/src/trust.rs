@@ -73,7 +73,7 @@ fn is_name_of_dev(host: &str) -> bool {
     is_this_machine(host) || host.ends_with(".localhost")
 }
 
-fn is_this_machine(host: &str) -> bool {
+pub(crate) fn is_this_machine(host: &str) -> bool {
     let address = host.parse::<IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }

@@ -32,7 +32,7 @@ fn the_page_has_all_commands() {
 fn reference() -> String {
     let (api, mqtt) = (options::<ApiArgs>(), options::<MqttArgs>());
     let common = [api.as_slice(), mqtt.as_slice()].concat();
-    let mut root = CommandLine::command();
+    let mut root = crate::help::arranged(CommandLine::command());
     // This gives each command the options of the commands above it.
     root.build();
     let commands: String = subcommands(&root)

@@ -20,8 +20,10 @@ pub(crate) use self::response::print_download;
 use self::response::print_stream;
 use crate::access::AccessArgs;
 use crate::exit::WrongArgument;
+use crate::help::{with_examples, with_global_options_last};
 use crate::input::read_text;
-use crate::output::print_text;
+use crate::output::print_prose;
+use crate::terminal::COLUMNS_DEFAULT;
 
 /// The first line of the help.
 pub(crate) const ABOUT: &str = "Call any REST API operation, or list them all";
@@ -57,11 +59,15 @@ impl ApiCallArgs {
         let Some(name) = &self.operation else {
             let text = if self.help {
                 let command = Self::augment_args(Command::new("tessera api"));
-                command.about(ABOUT).render_long_help().to_string()
+                with_examples(with_global_options_last(command), "api")
+                    .about(ABOUT)
+                    .max_term_width(COLUMNS_DEFAULT)
+                    .render_long_help()
+                    .to_string()
             } else {
                 help::of_all()
             };
-            return print_text(&text);
+            return print_prose(&text);
         };
         let operation = match self.output {
             Format::Json => Operation::named(name)?,
@@ -70,7 +76,7 @@ impl ApiCallArgs {
                 .ok_or_else(|| WrongArgument(format!("{name} has no CSV form")))?,
         };
         if self.help {
-            return print_text(&help::of(operation));
+            return print_prose(&help::of(operation));
         }
         let request = self.request.build(operation, &mut file_reader())?;
         let client = if operation.is_public() {

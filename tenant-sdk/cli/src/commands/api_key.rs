@@ -190,7 +190,8 @@ impl Keys {
 }
 
 fn table(keys: &[ApiKeyDetails]) -> Table {
-    let mut table = Table::new(&["name", "role", "begins with", "id", "last used", "expires"]);
+    let mut table = Table::new(&["name", "role", "begins with", "id", "last used", "expires"])
+        .with_optional(&["begins with", "last used", "expires"]);
     let time = |time: Option<OffsetDateTime>| time.map_or_else(|| "never".to_owned(), time_text);
     for key in keys {
         table.row([

@@ -125,7 +125,8 @@ impl AuditArgs {
 }
 
 fn table(entries: &[AuditEntry]) -> Table {
-    let mut table = Table::new(&["time (utc)", "actor", "operation", "tenant", "resource"]);
+    let mut table = Table::new(&["time (utc)", "actor", "operation", "tenant", "resource"])
+        .with_optional(&["tenant"]);
     for entry in entries {
         table.row([
             time_text(entry.time),

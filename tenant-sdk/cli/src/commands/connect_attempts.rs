@@ -30,7 +30,8 @@ impl ConnectAttemptsArgs {
 }
 
 fn table(attempts: &[ConnectAttempt]) -> Table {
-    let mut table = Table::new(&["last", "count", "address", "username", "why"]);
+    let mut table = Table::new(&["last", "count", "address", "username", "why"])
+        .with_optional(&["count", "address"]);
     for attempt in attempts {
         let at = attempt.last_at;
         table.row([

@@ -6,7 +6,7 @@ use tessera_api_types::{
 };
 use tessera_sdk::rest::untyped::is_safe_credential_segment;
 use tessera_sdk::rest::{Api, Client, Error, Versioned};
-use tessera_tenancy::ObjectName;
+use tessera_tenancy::{KeyId, ObjectName};
 
 use super::client::time_text;
 use super::login_args::{LoginArgs, SecretFormArgs};
@@ -84,6 +84,9 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
+    /// Revoke one secret, and disconnect the devices that use it.
+    #[command(alias = "revoke-secret")]
+    Revoke(RevokeArgs),
     /// Delete a credential and disconnect its devices. Their published messages are kept.
     Delete {
         /// Tenant ID or slug.
@@ -173,6 +176,37 @@ struct LabelArgs {
     remove: Vec<String>,
 }
 
+#[derive(Debug, clap::Args)]
+struct RevokeArgs {
+    /// Tenant ID or slug.
+    tenant: String,
+    /// Credential ID or username.
+    credential: String,
+    /// Key ID of the secret. `tessera credential get` lists them, newest first.
+    #[arg(value_parser = key_id)]
+    key_id: KeyId,
+    #[command(flatten)]
+    wait: WaitArgs,
+}
+
+/// A whole secret is refused here, before it gets into a URL and the logs of a proxy.
+fn key_id(text: &str) -> Result<KeyId, &'static str> {
+    text.parse().map_err(
+        |_| "must be 8 letters and digits, as `tessera credential get` shows under SECRETS",
+    )
+}
+
+impl RevokeArgs {
+    async fn run(self, api: Api<'_>) -> anyhow::Result<()> {
+        let (credential, key_id) = (&self.credential, self.key_id.as_str());
+        let call = api.revoke_credential_secret_by_query(&self.tenant, credential, key_id);
+        let done = call.wait(self.wait.wait()).await;
+        let done = done.with_context(|| format!("revoking a secret of {credential}"))?;
+        note_applied("revoked", done.map(|accepted| accepted.applied));
+        Ok(())
+    }
+}
+
 impl CredentialArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
@@ -216,6 +250,7 @@ impl CredentialArgs {
                 let made = made.with_context(|| format!("rotating credential {credential}"))?;
                 show_secret(format, "rotated", &made)
             }
+            Action::Revoke(revoke) => revoke.run(api).await,
             Action::Delete {
                 tenant,
                 credential,
@@ -408,7 +443,8 @@ fn table(credentials: &[CredentialDetails]) -> Table {
         "id",
         "last used",
         "labels",
-    ]);
+    ])
+    .with_optional(&["id", "mqtt user name", "labels", "last used"]);
     for credential in credentials {
         let policy_name = credential.policy_name.as_ref().map(ObjectName::as_str);
         let labels = credential.labels.iter();

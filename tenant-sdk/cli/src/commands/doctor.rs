@@ -27,7 +27,7 @@ pub(crate) struct DoctorArgs {
     #[arg(long)]
     topic: Option<String>,
     /// URL of the console or the API, to check this machine's clock against.
-    #[arg(long, value_name = "URL", env = "TESSERA_API_URL")]
+    #[arg(long, value_name = "URL", env = "TESSERA_API_URL", value_parser = crate::api_url::parse)]
     api_url: Option<String>,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t)]

@@ -5,7 +5,7 @@ use tessera_api_types::{DeliveryExplanation, DeliveryQuestion};
 
 use super::units::time_text;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, escape, json_text, print_text, word};
+use crate::output::{Format, Table, escape, json_text, print_prose, print_text, word};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ExplainArgs {
@@ -43,10 +43,10 @@ impl ExplainArgs {
         let (client, tenant) = (self.api.client()?, self.tenant);
         let explained = client.api().explain_delivery(&tenant, &question).await;
         let explained = explained.with_context(|| format!("explaining a message of {tenant}"))?;
-        print_text(&match self.api.output {
-            Format::Table => text(&explained),
-            Format::Json => json_text(&explained)? + "\n",
-        })
+        match self.api.output {
+            Format::Table => print_prose(&text(&explained)),
+            Format::Json => print_text(&(json_text(&explained)? + "\n")),
+        }
     }
 }
 

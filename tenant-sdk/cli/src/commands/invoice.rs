@@ -125,7 +125,9 @@ fn sums(invoices: &[Invoice]) -> Table {
     let headings = &[
         "month", "payer", "status", "currency", "base", "usage", "waived", "total", "forecast",
     ];
-    let mut table = Table::new(headings).with_numbers_from(4);
+    let mut table = Table::new(headings)
+        .with_numbers_from(4)
+        .with_optional(&["waived", "base", "usage"]);
     for invoice in invoices {
         let deleted = || invoice.organization.map(|id| id.to_string());
         table.row([
@@ -148,7 +150,8 @@ fn lines(invoice: &Invoice) -> Table {
     let mut table = Table::new(&[
         "tenant", "plan", "item", "used", "included", "price", "charge",
     ])
-    .with_numbers_from(3);
+    .with_numbers_from(3)
+    .with_optional(&["plan", "included"]);
     let lines = invoice.lines.as_deref().unwrap_or_default();
     let divided: HashSet<_> = lines
         .windows(2)

@@ -220,7 +220,7 @@ impl Printed for CertificateAuthority {
     const WORD: &'static str = "certificate authority";
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "policy", "id"]);
+        let mut table = Table::new(&["name", "policy", "id"]).with_optional(&["id"]);
         for authority in objects {
             let policy = policy_text(authority.policy.as_ref(), authority.policy_name.as_deref());
             let info = &authority.info;

@@ -152,7 +152,8 @@ pub(super) fn show_invitation(format: Format, invitation: &Invitation) -> anyhow
 }
 
 fn members(members: &[Member]) -> Table {
-    let mut table = Table::new(&["address", "name", "role", "since", "id"]);
+    let mut table =
+        Table::new(&["address", "name", "role", "since", "id"]).with_optional(&["id", "since"]);
     for member in members {
         let remark = if member.email_verified {
             ""

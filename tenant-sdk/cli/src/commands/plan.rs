@@ -7,6 +7,7 @@ use tessera_tenancy::LIMITS;
 
 use super::plan_prices::{note_prices_of, note_version_prices};
 use super::quota::{UNLIMITED, quota_value, quotas_help, show};
+use super::units::{amount_cell, unit_cell};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, print};
@@ -170,12 +171,12 @@ fn table(plans: &[PlanVersion]) -> Table {
 
 fn add_rows(table: &mut Table, first: &str, limits: &[PlanLimit]) {
     for row in limits {
-        let limit = row.limit.map(|limit| limit.to_string());
+        let limit = row.limit.map(|limit| amount_cell(limit, &row.unit));
         table.row([
             first.to_owned(),
             row.name.clone(),
             limit.unwrap_or_else(|| UNLIMITED.to_owned()),
-            row.unit.clone(),
+            unit_cell(&row.unit),
         ]);
     }
 }

@@ -7,9 +7,9 @@ use tessera_api_types::{ErrorCode, PlanPreview};
 use tessera_sdk::rest::Client;
 
 use super::plan_prices::note_prices;
-use super::quota::UNLIMITED;
-use super::units::count_text;
-use crate::output::{Format, Table, note, print};
+use super::quota::{UNLIMITED, unit_of};
+use super::units::{amount_cell, count_text};
+use crate::output::{Format, Table, for_terminal, note, print};
 
 /// Prints all that the change would mean.
 pub(super) async fn show(
@@ -86,12 +86,19 @@ fn table(preview: &PlanPreview) -> Table {
     let mut table =
         Table::new(&["lowered quota", "limit", "new limit", "usage", "peak"]).with_numbers_from(1);
     for quota in &preview.lowered_quotas {
+        let text = |amount: u64| {
+            if for_terminal() {
+                amount_cell(amount, unit_of(&quota.name))
+            } else {
+                count_text(amount)
+            }
+        };
         table.row([
             quota.name.clone(),
-            quota.limit.map_or_else(|| UNLIMITED.to_owned(), count_text),
-            count_text(quota.new_limit),
-            quota.usage.map(count_text).unwrap_or_default(),
-            quota.peak.map(count_text).unwrap_or_default(),
+            quota.limit.map_or_else(|| UNLIMITED.to_owned(), text),
+            text(quota.new_limit),
+            quota.usage.map(text).unwrap_or_default(),
+            quota.peak.map(text).unwrap_or_default(),
         ]);
     }
     table

@@ -1,13 +1,14 @@
 //! `tessera platform` and `tessera whoami`
 
 use anyhow::Context as _;
-use tessera_api_types::{ConfigStatus, Me, NodeStatus, WhoamiDetails};
+use tessera_api_types::{ConfigStatus, Me, NodeStatus, ResourceUsage, WhoamiDetails};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::owner::{Identity, note_unmet_requirements};
+use super::units::{bytes_text, time_text};
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
+use crate::output::{Format, Table, for_terminal, note, print, print_text, word, yes_or_no};
 
 /// The most nodes that are listed.
 const NODES_MAX: usize = 10_000;
@@ -111,6 +112,9 @@ fn nodes(nodes: &[NodeStatus]) -> Table {
     let mut table = Table::new(&[
         "node",
         "live",
+        "cpu",
+        "memory",
+        "disk",
         "revision",
         "last seen",
         "cluster",
@@ -118,14 +122,23 @@ fn nodes(nodes: &[NodeStatus]) -> Table {
         "server key",
         "push key",
         "problem",
-    ]);
+    ])
+    .with_optional(&["cluster", "push key", "server key", "last seen", "revision"])
+    .with_terminal_only(&["cpu", "memory", "disk"]);
     for node in nodes {
         let revision = node.applied_revision.map(|revision| revision.to_string());
         table.row([
             node.id.clone(),
             yes_or_no(node.live),
+            share_text(node.resources.and_then(|all| all.cpu_millicores)),
+            size_text(node.resources.and_then(|all| all.memory_bytes)),
+            size_text(node.resources.and_then(|all| all.disk_bytes)),
             revision.unwrap_or_default(),
-            node.last_seen_at.to_string(),
+            if for_terminal() {
+                time_text(node.last_seen_at) + " UTC"
+            } else {
+                node.last_seen_at.to_string()
+            },
             node.cluster.clone().unwrap_or_default(),
             yes_or_no(node.gone),
             node.server_key_fingerprints.join(","),
@@ -134,6 +147,19 @@ fn nodes(nodes: &[NodeStatus]) -> Table {
         ]);
     }
     table
+}
+
+fn share_text(usage: Option<ResourceUsage>) -> String {
+    let percent = usage.and_then(|usage| usage.used.saturating_mul(100).checked_div(usage.total));
+    percent
+        .map(|percent| format!("{percent}%"))
+        .unwrap_or_default()
+}
+
+fn size_text(usage: Option<ResourceUsage>) -> String {
+    let used = usage.map(|usage| bytes_text(usage.used));
+    used.map(|used| format!("{used} ({})", share_text(usage)))
+        .unwrap_or_default()
 }
 
 #[derive(Debug, clap::Args)]

@@ -219,7 +219,7 @@ impl Printed for SharedPolicy {
     const WORD: &'static str = "policy";
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "policy", "id"]);
+        let mut table = Table::new(&["name", "policy", "id"]).with_optional(&["id"]);
         for policy in objects {
             let rules = statements_text(&policy.statements);
             table.row([

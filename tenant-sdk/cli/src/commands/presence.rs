@@ -77,7 +77,8 @@ fn table(clients: &[ClientPresence]) -> Table {
         "username",
         "address",
         "cause",
-    ]);
+    ])
+    .with_optional(&["address", "username"]);
     for client in clients {
         table.row([
             client.client_id.clone(),

@@ -10,7 +10,7 @@ use tessera_sdk::rest::Client;
 use tessera_tenancy::{LIMITS, LimitRow};
 use time::format_description::well_known::Rfc3339;
 
-use super::units::seconds;
+use super::units::{amount_cell, bytes, seconds, unit_cell};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print};
@@ -138,7 +138,7 @@ async fn near(client: &Client, format: Format) -> anyhow::Result<()> {
             table.row([
                 near.tenant.to_string(),
                 near.name.clone(),
-                near.usage.to_string(),
+                amount_cell(near.usage, unit_of(&near.name)),
                 near.percent.to_string(),
             ]);
         }
@@ -147,8 +147,8 @@ async fn near(client: &Client, format: Format) -> anyhow::Result<()> {
 }
 
 pub(super) fn quotas_help() -> String {
-    let row = |row: &LimitRow| format!("  {}: {}", row.name, row.doc);
-    format!("Quotas:\n{}", LIMITS.each_ref().map(row).join("\n"))
+    let row = |row: &LimitRow| format!("  {}\n          {}", row.name, row.doc);
+    format!("Limits:\n{}", LIMITS.each_ref().map(row).join("\n"))
 }
 
 /// A change of a tenant's overrides.
@@ -223,7 +223,8 @@ fn show_only(
             "usage",
             "peak",
             "exceeded",
-        ]);
+        ])
+        .with_optional(&["plan's limit", "peak", "source"]);
         for quota in quotas.data.iter().filter(|quota| is_shown(quota)) {
             table.row(row(quota, quotas.plan.as_str()));
         }
@@ -232,8 +233,14 @@ fn show_only(
 }
 
 fn row(quota: &QuotaDetails, plan: &str) -> [String; 8] {
-    let figure = |figure: Option<u64>| figure.map(|n| n.to_string()).unwrap_or_default();
-    let value = |limit: Option<u64>| limit.map_or_else(|| UNLIMITED.to_owned(), |n| n.to_string());
+    let figure = |figure: Option<u64>| {
+        figure
+            .map(|n| amount_cell(n, &quota.unit))
+            .unwrap_or_default()
+    };
+    let value = |limit: Option<u64>| {
+        limit.map_or_else(|| UNLIMITED.to_owned(), |n| amount_cell(n, &quota.unit))
+    };
     let mut source = match quota.source {
         QuotaSource::Plan => format!("plan {plan}"),
         QuotaSource::Override => quota.reason.as_ref().map_or_else(
@@ -250,12 +257,15 @@ fn row(quota: &QuotaDetails, plan: &str) -> [String; 8] {
     [
         quota.name.clone(),
         value(quota.limit),
-        quota.unit.clone(),
+        unit_cell(&quota.unit),
         source,
         value(quota.plan_limit),
         figure(quota.usage),
         figure(quota.peak),
-        figure(quota.exceeded),
+        quota
+            .exceeded
+            .map(|n| amount_cell(n, "times"))
+            .unwrap_or_default(),
     ]
 }
 
@@ -266,10 +276,23 @@ pub(super) fn quota_value(text: &str) -> Result<(String, Option<u64>), String> {
     if value == UNLIMITED {
         return Ok((name.to_owned(), None));
     }
-    let limit = value
-        .parse()
-        .map_err(|_| format!("{value:?} is neither a number nor {UNLIMITED}"))?;
+    let (with_unit, example) = match unit_of(name) {
+        "bytes" | "bytes per second" => (bytes(value), ", a size such as 512KiB or 100MiB,"),
+        "seconds" => (seconds(value).ok(), ", a duration such as 90s or 7d,"),
+        _ => (None, ""),
+    };
+    let limit = value.parse().ok().or(with_unit);
+    let limit =
+        limit.ok_or_else(|| format!("{value:?} must be a whole number{example} or {UNLIMITED}"))?;
     Ok((name.to_owned(), Some(limit)))
+}
+
+/// Empty for a limit that only a newer server knows.
+pub(super) fn unit_of(name: &str) -> &'static str {
+    LIMITS
+        .iter()
+        .find(|row| row.name == name)
+        .map_or("", |row| row.unit)
 }
 
 #[cfg(test)]
@@ -286,7 +309,19 @@ mod tests {
             quota_value("connections=unlimited"),
             Ok(("connections".into(), None))
         );
+        for (text, limit) in [
+            ("session_bytes=100MiB", 100 << 20),
+            ("session_bytes=2 GiB", 2 << 30),
+            ("keep_alive_max_seconds=2m", 120),
+        ] {
+            assert_eq!(quota_value(text).unwrap().1, Some(limit));
+        }
         for bad in [
+            "connections=1m",
+            "connections=1KiB",
+            "session_bytes=1MB",
+            "session_bytes=1.000KiB",
+            "session_bytes=99999999TiB",
             "connections",
             "connections=",
             "connections=-1",

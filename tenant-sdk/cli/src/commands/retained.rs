@@ -16,6 +16,7 @@ use super::units::{count_text, seconds, time_text};
 use crate::access::ApiArgs;
 use crate::exit::WrongArgument;
 use crate::output::{Format, Table, escape_bytes, note, print, print_text};
+use crate::terminal::output_columns;
 
 /// The bytes of a payload that a table shows.
 const PREVIEW_BYTES_MAX: usize = 40;
@@ -216,7 +217,8 @@ fn print_list(
 }
 
 fn table(messages: &[StoredMessage]) -> Table {
-    let mut table = Table::new(&["topic", "qos", "bytes", "stored (utc)", "payload"]);
+    let mut table = Table::new(&["topic", "qos", "bytes", "stored (utc)", "payload"])
+        .with_optional(&["qos", "stored (utc)"]);
     for message in messages {
         table.row([
             message.topic.clone(),
@@ -240,7 +242,12 @@ fn preview(message: &StoredMessage) -> String {
         len -= 1;
     }
     let rest = if message.size > len as u64 { "…" } else { "" };
-    escape_bytes(&bytes[..len]) + rest
+    let text = escape_bytes(&bytes[..len]);
+    // Escapes make binary data several times as long.
+    if output_columns().is_some() && text.len() > PREVIEW_BYTES_MAX {
+        return format!("{}…", &text[..text.floor_char_boundary(PREVIEW_BYTES_MAX)]);
+    }
+    text + rest
 }
 
 fn print_message(format: Format, mut message: StoredMessage, payload: &[u8]) -> anyhow::Result<()> {

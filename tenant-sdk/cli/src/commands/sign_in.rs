@@ -12,6 +12,7 @@ use super::browser_sign_in;
 use super::login_args::secret_in;
 use super::owner::note_unmet_requirements;
 use crate::access::AccessArgs;
+use crate::api_url;
 use crate::exit::WrongArgument;
 use crate::output::note;
 use crate::session_file::{NewSessionFile, Session};
@@ -75,7 +76,10 @@ impl Proof {
 }
 
 impl SignInArgs {
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
+    pub(crate) async fn run(mut self) -> anyhow::Result<()> {
+        if let Some(url) = self.email.take_if(|address| api_url::is_url(address)) {
+            self.access.api_url = Some(api_url::from_typed(&url));
+        }
         let client = self.access.client_without_key()?;
         if self.email.is_none() && self.link.is_none() {
             return self.through_browser(&client).await;

@@ -384,7 +384,8 @@ fn table(tenants: &[TenantDetails]) -> Table {
         "id",
         "protected",
         "spread",
-    ]);
+    ])
+    .with_optional(&["id", "spread", "settings", "labels"]);
     for tenant in tenants {
         let cause = tenant
             .suspended_for

@@ -3,6 +3,24 @@
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime, UtcOffset};
 
+use crate::output::for_terminal;
+
+/// The units of sizes, the largest first.
+const BYTE_UNITS: [(&str, u64); 4] = [
+    ("TiB", 1 << 40),
+    ("GiB", 1 << 30),
+    ("MiB", 1 << 20),
+    ("KiB", 1 << 10),
+];
+
+/// A size such as `100MiB`. `MB` is refused, because people mean two different sizes by it.
+pub(super) fn bytes(text: &str) -> Option<u64> {
+    BYTE_UNITS.iter().find_map(|(unit, size)| {
+        let count: u64 = text.strip_suffix(*unit)?.trim_end().parse().ok()?;
+        count.checked_mul(*size)
+    })
+}
+
 /// A duration such as `90s` or `7d`.
 pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
     let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
@@ -53,16 +71,35 @@ pub(super) fn count_text(count: u64) -> String {
 }
 
 pub(super) fn bytes_text(bytes: u64) -> String {
-    scaled(
-        bytes,
-        "B",
-        &[
-            ("TiB", 1 << 40),
-            ("GiB", 1 << 30),
-            ("MiB", 1 << 20),
-            ("KiB", 1 << 10),
-        ],
-    )
+    scaled(bytes, "B", &BYTE_UNITS)
+}
+
+/// An amount in a unit of the registry, such as `bytes per second`. A pipe gets its digits.
+pub(crate) fn amount_cell(amount: u64, unit: &str) -> String {
+    if for_terminal() {
+        amount_text(amount, unit)
+    } else {
+        amount.to_string()
+    }
+}
+
+/// The cell beside an [`amount_cell`]. In a terminal, that one has the unit already.
+pub(super) fn unit_cell(unit: &str) -> String {
+    if for_terminal() { "" } else { unit }.to_owned()
+}
+
+fn amount_text(amount: u64, unit: &str) -> String {
+    let (what, period) = match unit.split_once(" per ") {
+        Some((what, "second")) => (what, "/s"),
+        Some((what, "minute")) => (what, "/min"),
+        Some(_) | None => (unit, ""),
+    };
+    let text = match what {
+        "bytes" => bytes_text(amount),
+        "seconds" => duration_text(amount),
+        _ => count_text(amount),
+    };
+    text.replace(".0 ", " ") + period
 }
 
 pub(super) fn duration_text(seconds: u64) -> String {
@@ -118,6 +155,19 @@ mod tests {
             "18446744073709551615s",
         ] {
             assert_eq!(read(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn limits_are_shown_in_their_units() {
+        for (amount, unit, text) in [
+            (104_857_600, "bytes", "100 MiB"),
+            (1_536, "bytes per second", "1.5 KiB/s"),
+            (604_800, "seconds", "7 d"),
+            (60, "connections per minute", "60/min"),
+            (10_000, "sessions", "10,000"),
+        ] {
+            assert_eq!(amount_text(amount, unit), text);
         }
     }
 

@@ -138,7 +138,8 @@ fn table(usage: &[Usage], is_by_tenant: bool) -> Table {
             "stored",
         ]
     })
-    .with_numbers_from(1);
+    .with_numbers_from(1)
+    .with_optional(&["connected", "stored", "bytes out", "bytes in"]);
     let (mut sums, mut peaks) = Figures::default();
     for one in usage
         .iter()

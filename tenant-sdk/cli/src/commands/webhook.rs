@@ -13,6 +13,7 @@ use super::WaitArgs;
 use super::client::time_text;
 use super::objects::{ObjectAction, Printed, SetArgs, show_written};
 use super::policy_args::{PolicyArgs, policy_text};
+use super::webhook_deliveries::DeliveryArgs;
 use crate::access::ApiArgs;
 use crate::exit::WrongArgument;
 use crate::input::read_text;
@@ -78,6 +79,10 @@ enum EventAction {
     },
     /// Generate a new signing secret. During the overlap, requests are signed with both secrets.
     Rotate(RotateArgs),
+    /// List the last 20 deliveries. `-o json` adds their requests.
+    Deliveries(DeliveryArgs),
+    /// Send a test event. Exits with 0 only if the endpoint accepts it.
+    Test(DeliveryArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -149,6 +154,8 @@ impl EventWebhookArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             EventAction::Object(action) => action.run::<EventWebhook>(&client, format).await,
+            EventAction::Deliveries(webhook) => webhook.list(&client, format).await,
+            EventAction::Test(webhook) => webhook.test(&client, format).await,
             EventAction::Set {
                 set,
                 url,
@@ -255,7 +262,8 @@ impl Printed for EventWebhook {
     }
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "url", "events", "format", "headers"]);
+        let mut table = Table::new(&["name", "url", "events", "format", "headers"])
+            .with_optional(&["format", "headers"]);
         for webhook in objects {
             let events = match webhook.events.as_slice() {
                 [] => "all".to_owned(),

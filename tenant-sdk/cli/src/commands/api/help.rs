@@ -10,9 +10,8 @@ use serde_json::Value;
 use super::document::{Location, Operation};
 use super::request::{BODY_PREFIX, IF_MATCH, IF_NONE_MATCH, WAIT};
 use super::schema::{Kind, Schema};
+use crate::terminal::COLUMNS_DEFAULT;
 
-/// The width of the help.
-const COLUMNS_MAX: usize = 100;
 /// How deep members of members are listed. It also ends a schema that contains itself.
 const DEPTH_MAX: usize = 4;
 /// Objects with more members than this, all of one form, are listed as one line with their names. Quotas are such.
@@ -327,11 +326,33 @@ fn wrapped(text: &str, indent: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         match lines.last_mut() {
-            Some(line) if line.len() + 1 + word.len() <= COLUMNS_MAX => {
+            Some(line) if line.len() + 1 + word.len() <= COLUMNS_DEFAULT => {
                 *line += &format!(" {word}");
             }
             Some(_) | None => lines.push(format!("{indent}{word}")),
         }
     }
     lines.into_iter().map(|line| line + "\n").collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::terminal::{fit, width};
+
+    #[test]
+    fn the_help_of_every_operation_fits_80_columns() {
+        let pages: String = Operation::all()
+            .map(of)
+            .chain([of_all()])
+            .map(|page| fit(&page, 80))
+            .collect();
+        // A value in an example, such as a hash, stays whole so that it can be copied.
+        let is_one_value = |line: &str| line.contains('"') && !line.trim().contains(' ');
+        let wide: Vec<_> = pages
+            .lines()
+            .filter(|line| width(line) > 80 && !is_one_value(line))
+            .collect();
+        assert!(wide.is_empty(), "{wide:#?}");
+    }
 }

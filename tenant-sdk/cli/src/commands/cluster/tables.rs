@@ -4,12 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState, TenantPlacement};
 
+use crate::commands::units::amount_cell;
 use crate::output::Table;
 
 pub(super) fn members(cluster: &Cluster) -> Table {
     let mut table = Table::new(&[
         "node", "address", "state", "version", "roles", "devices", "ranges", "votes", "leads",
         "behind", "bytes", "disk", "zone", "tenant",
+    ])
+    .with_optional(&[
+        "votes", "leads", "ranges", "roles", "bytes", "version", "behind", "tenant", "zone",
     ]);
     for member in &cluster.members {
         let node = &member.node;
@@ -36,7 +40,7 @@ pub(super) fn members(cluster: &Cluster) -> Table {
             votes.count().to_string(),
             leads.count().to_string(),
             member.entries_behind.to_string(),
-            member.bytes.to_string(),
+            amount_cell(member.bytes, "bytes"),
             member.disk.clone(),
             member.zone.clone().unwrap_or_default(),
             member.dedicated_to.clone().unwrap_or_default(),
@@ -48,7 +52,8 @@ pub(super) fn members(cluster: &Cluster) -> Table {
 pub(super) fn ranges(ranges: &[ClusterRange]) -> Table {
     let mut table = Table::new(&[
         "range", "store", "from", "bytes", "state", "leader", "voters", "learners",
-    ]);
+    ])
+    .with_optional(&["from", "learners", "voters"]);
     for range in ranges {
         table.row([
             range.id.clone(),
@@ -56,7 +61,7 @@ pub(super) fn ranges(ranges: &[ClusterRange]) -> Table {
             range.first_key.clone(),
             range
                 .bytes
-                .map(|bytes| bytes.to_string())
+                .map(|bytes| amount_cell(bytes, "bytes"))
                 .unwrap_or_default(),
             if range.is_placed { "placed" } else { "moving" }.to_owned(),
             range.leader.clone().unwrap_or_default(),
@@ -80,7 +85,8 @@ pub(super) fn placement(placement: &TenantPlacement) -> Table {
         "queued bytes",
         "retained bytes",
         "zone",
-    ]);
+    ])
+    .with_optional(&["leads", "stores", "address", "zone", "retained bytes"]);
     for one in &placement.nodes {
         let ranges = || placement.ranges.iter();
         let own = ranges()
@@ -101,8 +107,8 @@ pub(super) fn placement(placement: &TenantPlacement) -> Table {
             one.connections.to_string(),
             one.received_per_second.to_string(),
             one.delivered_per_second.to_string(),
-            one.queued_bytes.to_string(),
-            one.retained_bytes.to_string(),
+            amount_cell(one.queued_bytes, "bytes"),
+            amount_cell(one.retained_bytes, "bytes"),
             one.zone.clone().unwrap_or_default(),
         ]);
     }

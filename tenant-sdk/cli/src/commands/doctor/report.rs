@@ -3,7 +3,7 @@
 use serde::Serialize;
 use tessera_sdk::mqtt::ServerUrl;
 
-use crate::output::{Format, Table, escape, print_text};
+use crate::output::{Format, Table, escape, print_prose};
 
 /// What is wrong, in three plain sentences.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -92,7 +92,7 @@ impl Report {
     pub(super) fn print(&self, format: Format) -> anyhow::Result<()> {
         match format {
             Format::Json => crate::output::print(format, self, || Table::new(&[])),
-            Format::Table => print_text(&self.text()),
+            Format::Table => print_prose(&self.text()),
         }
     }
 
