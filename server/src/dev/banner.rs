@@ -1,4 +1,6 @@
 //! The text that `tessera dev` prints when everything runs: addresses, and example commands to copy.
+//!
+//! A terminal gets a summary that fits one screen, and the whole text goes to a file.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -9,6 +11,9 @@ use tessera_tenancy::LimitCode;
 use super::seed::ORGANIZATION;
 use super::seed::user::Users;
 use tessera_api_types::context::{Context, Login, OtherPorts, TenantContext};
+
+/// The file in the data folder that has the whole text, if a terminal got the summary.
+pub(crate) const GUIDE_FILE: &str = "getting-started.txt";
 
 /// The values that the banner shows.
 #[derive(Debug)]
@@ -33,6 +38,53 @@ impl Banner<'_> {
         // Writing to a `String` cannot fail.
         self.write(&mut text).unwrap_or_default();
         text
+    }
+
+    /// Fits 80 columns and 24 rows. The link is never broken, so that it can be clicked.
+    pub(crate) fn summary(&self) -> String {
+        let Context {
+            api_url,
+            mqtt_host,
+            mqtt_port,
+            ..
+        } = self.context;
+        let (tessera, option) = (self.tessera, self.context_option);
+        let kept = if self.is_ephemeral {
+            " (removed on exit)"
+        } else {
+            ""
+        };
+        let mut lines = vec![
+            format!(
+                "Tessera {} is ready in {} (development mode, not for production)\n",
+                env!("CARGO_PKG_VERSION"),
+                seconds(self.total)
+            ),
+            format!("  Console   {api_url}/console/"),
+            format!("  API       {api_url}/v1"),
+            format!("  MQTT      mqtt://{mqtt_host}:{mqtt_port}"),
+        ];
+        if let Some(login) = self
+            .context
+            .tenant(None)
+            .and_then(|tenant| tenant.credentials.first())
+        {
+            lines.push(format!("  Username  {}", login.username));
+            lines.push(format!("  Password  {}", login.password.expose()));
+        }
+        lines.extend([
+            format!("  Data      {}{kept}\n", self.data.display()),
+            "API keys, TLS and WebSocket ports, and commands to try:".to_owned(),
+            format!(
+                "  cat {}\n",
+                shell_word(&self.data.join(GUIDE_FILE).display().to_string())
+            ),
+            "Open the console with this one-time link, valid for an hour:\n".to_owned(),
+            format!("  {}\n", self.users.console_link),
+            "Press Ctrl-C to stop. For a new link, run:".to_owned(),
+            format!("  {tessera} console{option}"),
+        ]);
+        lines.join("\n")
     }
 
     fn write(&self, out: &mut String) -> std::fmt::Result {
@@ -316,6 +368,26 @@ mod tests {
                 "{line}\nis not in\n{text}"
             );
         }
+    }
+
+    #[test]
+    fn the_summary_fits_one_screen_and_leads_to_the_console() {
+        let users = crate::dev::seed::user::example();
+        let text = Banner {
+            context: &tessera_api_types::context::example(),
+            users: &users,
+            data: Path::new("/tmp/tessera-dev-0123456789"),
+            tessera: "target/release/tessera",
+            context_option: " --context /tmp/tessera-dev-0123456789/dev.json",
+            steps: &[],
+            total: Duration::from_secs(100),
+            is_ephemeral: true,
+        }
+        .summary();
+        // The command above it, the second row of a real link and the cursor need a row each.
+        assert!(text.lines().count() <= 24 - 3, "{text}");
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+        assert!(text.contains("/console/link#token=") && text.contains(GUIDE_FILE));
     }
 
     #[test]

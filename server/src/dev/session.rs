@@ -5,7 +5,7 @@
 mod nodes;
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
+use std::io::{IsTerminal as _, Write as _};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
-use super::banner::{Banner, path_from, shell_word};
+use super::banner::{Banner, GUIDE_FILE, path_from, shell_word};
 use super::certificates::{self, CertificateFiles};
 use super::child::Program;
 use super::demo;
@@ -27,6 +27,7 @@ use super::keys::{self, Keys};
 use super::launch::{Launch, Ports};
 use super::ports::ChosenPorts;
 use super::postgres;
+use super::private_file;
 use super::process::{ProcessFile, Role};
 use super::ready::{Pids, Ready, ReadyFile};
 use super::seed::user::{Users, ensure_users};
@@ -397,9 +398,13 @@ impl<'a> Session<'a> {
             total,
             is_ephemeral: self.args.ephemeral,
         };
+        let (mut out, mut text) = (std::io::stdout().lock(), banner.text());
+        let guide = self.folder.path(GUIDE_FILE);
+        if out.is_terminal() && private_file::replace(&guide, text.as_bytes()).is_ok() {
+            text = banner.summary();
+        }
         // `dev` continues if standard output is closed.
-        let mut out = std::io::stdout().lock();
-        writeln!(out, "{}", banner.text())
+        writeln!(out, "{text}")
             .and_then(|()| out.flush())
             .unwrap_or_default();
     }
