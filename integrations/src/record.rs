@@ -1,6 +1,12 @@
 //! A message on its way to a target.
 
-use tessera_sdk::mqtt::Message;
+use tessera_sdk::mqtt::{ForwardedProperties, ForwardedProperty, Message};
+use tessera_tenancy::integration::Stamp;
+
+use crate::system::{now_ms, random};
+
+/// User properties that a node accepts in one message.
+pub(crate) const USER_PROPERTIES_MAX: usize = 128;
 
 /// A message, with what the broker knows about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,4 +20,93 @@ pub(crate) struct Record {
     /// The publisher's user name.
     pub(crate) username: Option<String>,
     pub(crate) message: Message,
+}
+
+impl Record {
+    /// Takes the broker's stamp off a message. `id_prefix` names the integration.
+    pub(crate) fn stamped(id_prefix: &str, mut message: Message) -> Self {
+        let Some(stamp) = take_stamp(&mut message) else {
+            return Self::unstamped(id_prefix, message);
+        };
+        Self {
+            id: [id_prefix, &stamp.id].concat(),
+            time_ms: stamp.time_ms,
+            client_id: stamp.client_id,
+            username: stamp.username,
+            message,
+        }
+    }
+
+    /// For a message of another broker, which gets a new id at each delivery.
+    pub(crate) fn unstamped(id_prefix: &str, message: Message) -> Self {
+        let time_ms = now_ms();
+        Self {
+            id: format!("{id_prefix}{time_ms:x}-{:x}", random()),
+            time_ms,
+            client_id: None,
+            username: None,
+            message,
+        }
+    }
+}
+
+pub(crate) fn take_stamp(message: &mut Message) -> Option<Stamp> {
+    take_last_property(message, Stamp::PROPERTY, |text| text.parse().ok())
+}
+
+/// Removes and reads the last property, if it has this name. An earlier one of that name is the publisher's, and stays.
+pub(crate) fn take_last_property<T>(
+    message: &mut Message,
+    name: &str,
+    parse: impl FnOnce(&str) -> Option<T>,
+) -> Option<T> {
+    let (others, ForwardedProperty::User(found, text)) =
+        message.properties.iter().enumerate().last()?
+    else {
+        return None;
+    };
+    let value = (found == name).then(|| parse(text))??;
+    message.properties = match others {
+        0 => ForwardedProperties::EMPTY,
+        _ => ForwardedProperties::from_properties(message.properties.iter().take(others)).ok()?,
+    };
+    Some(value)
+}
+
+/// The names and values of a message's user properties.
+pub(crate) fn user_properties(message: &Message) -> impl Iterator<Item = (&str, &str)> {
+    message.properties.iter().filter_map(|property| {
+        let ForwardedProperty::User(name, value) = property else {
+            return None;
+        };
+        Some((name, value))
+    })
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    pub(crate) fn message_with(properties: &[(&str, &str)]) -> Message {
+        let mut message = Message::new("a/b".try_into().unwrap(), "21.5");
+        let properties = properties
+            .iter()
+            .map(|(name, value)| ForwardedProperty::User(name, value));
+        message.properties = ForwardedProperties::from_properties(properties).unwrap();
+        message
+    }
+
+    #[test]
+    fn only_the_last_stamp_is_the_brokers() {
+        let forged = (Stamp::PROPERTY, "9 9 3 evephone");
+        let message = message_with(&[forged, (Stamp::PROPERTY, "1f-2 7 3 annpump")]);
+        let expected = Record {
+            id: "x-1f-2".to_owned(),
+            time_ms: 7,
+            client_id: Some("pump".to_owned()),
+            username: Some("ann".to_owned()),
+            message: message_with(&[forged]),
+        };
+        assert_eq!(Record::stamped("x-", message), expected);
+    }
 }

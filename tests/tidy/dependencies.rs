@@ -75,9 +75,12 @@ const HOMES: [(&str, &[&str]); 13] = [
     ("sqlx", &["store"]),
     ("tokio-postgres", &["integrations"]),
     ("rskafka", &["integrations"]),
-    ("axum", &["api", "console", "http-server", "node"]),
+    (
+        "axum",
+        &["api", "console", "http-server", "integrations", "node"],
+    ),
     ("governor", &["limits"]),
-    ("prometheus", &["api", "node"]),
+    ("prometheus", &["api", "integrations", "node"]),
     (
         "tokio-rustls",
         &[

@@ -1,0 +1,175 @@
+//! Keeps the messages that a target has refused, in the queue of a session of their own.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_api_types::worker::{Assignment, DeadLetterNote};
+use tessera_sdk::mqtt::{
+    Client, Connected, ForwardedProperties, ForwardedProperty, Message, Qos, ReasonCode,
+    ReceiveBudget, SubscriptionOptions,
+};
+use tessera_tenancy::integration::{dead_letter_client_id, dead_letter_topic};
+use tokio::time::timeout;
+
+use super::session::{Session, Subscriptions};
+use crate::broker::{Broker, Nodes, Purpose, is_fault_of_message};
+use crate::metrics::Outcome;
+use crate::record::{Record, USER_PROPERTIES_MAX, take_last_property, take_stamp};
+use crate::status::for_tenant;
+
+/// A large message may wait a minute for its turn at a node.
+const STORE_TIMEOUT: Duration = Duration::from_secs(90);
+
+pub(super) struct DeadLetters {
+    topic: String,
+    /// Most integrations never need it, so it is created for the first dead letter.
+    session: Session,
+    has_session: bool,
+    publisher: Broker,
+    connection: Option<Client>,
+}
+
+impl DeadLetters {
+    pub(super) fn new(nodes: &Arc<Nodes>, assignment: &Assignment) -> Self {
+        let publisher = Broker::own(nodes, assignment, Purpose::PublishingDeadLetters);
+        let topic = dead_letter_topic(assignment.integration);
+        let session = Session {
+            broker: publisher.with_client_id(dead_letter_client_id(assignment.integration)),
+            subscriptions: Subscriptions {
+                wanted: vec![topic.clone()],
+                unwanted: Vec::new(),
+                options: SubscriptionOptions::new(Qos::AtLeastOnce),
+            },
+        };
+        Self {
+            topic,
+            session,
+            has_session: false,
+            publisher,
+            connection: None,
+        }
+    }
+
+    /// Returns when the broker has the dead letter, or can never take it. After an error, try again.
+    pub(super) async fn store(&mut self, record: &Record, error: &str) -> Result<Outcome, String> {
+        let Some(letter) = wrap(&self.topic, record, error) else {
+            return Ok(Outcome::Dropped);
+        };
+        self.ensure_session().await?;
+        let client = match self.connection.take() {
+            Some(client) if client.closed().is_none() => client,
+            Some(_) | None => self.publisher.connect_publisher().await?.client,
+        };
+        match timeout(STORE_TIMEOUT, client.publish(letter)).await {
+            Ok(Ok(ReasonCode::NoMatchingSubscribers)) | Err(_) => {
+                self.has_session = false;
+                Err("a dead letter could not be stored yet".to_owned())
+            }
+            Ok(Ok(_)) => {
+                self.connection = Some(client);
+                Ok(Outcome::DeadLetter)
+            }
+            Ok(Err(error)) if is_fault_of_message(&error) => Ok(Outcome::Dropped),
+            Ok(Err(error)) => Err(self.publisher.explain("a dead letter", &error)),
+        }
+    }
+
+    /// Connects to their queue.
+    pub(super) async fn open(&mut self, budget: &ReceiveBudget) -> Result<Connected, String> {
+        // Later, this would take the session over from the connection that is returned.
+        self.ensure_session().await?;
+        self.session.open(budget).await
+    }
+
+    pub(super) fn disconnect(&mut self) {
+        self.connection = None;
+    }
+
+    async fn ensure_session(&mut self) -> Result<(), String> {
+        if !self.has_session {
+            self.session.prepare().await?;
+            self.has_session = true;
+        }
+        Ok(())
+    }
+}
+
+/// The dead letter of a record. It never expires. `None`: its note is too long for a property.
+fn wrap(topic: &str, record: &Record, error: &str) -> Option<Message> {
+    let original = &record.message;
+    let note = DeadLetterNote {
+        id: record.id.clone(),
+        time_ms: record.time_ms,
+        topic: original.topic.as_str().to_owned(),
+        qos: original.qos.as_u8(),
+        retain: original.retain,
+        client_id: record.client_id.clone(),
+        username: record.username.clone(),
+        error: for_tenant(error),
+    };
+    let note = escape_for_mqtt(&serde_json::to_string(&note).ok()?);
+    // Only a message of another broker can have too many.
+    let mut user_properties = 0;
+    let kept = original.properties.iter().filter(|property| {
+        let is_user = matches!(property, ForwardedProperty::User(..));
+        user_properties += usize::from(is_user);
+        !is_user || user_properties <= USER_PROPERTIES_MAX
+    });
+    let properties = kept.chain([ForwardedProperty::User(DeadLetterNote::PROPERTY, &note)]);
+    let mut letter = Message::new(topic.try_into().ok()?, original.payload.clone());
+    letter.qos = Qos::AtLeastOnce;
+    letter.properties = ForwardedProperties::from_properties(properties).ok()?;
+    Some(letter)
+}
+
+/// The record that a dead letter was made of. `None`: the message is no dead letter.
+pub(super) fn restore(mut message: Message) -> Option<Record> {
+    take_stamp(&mut message);
+    let note: DeadLetterNote =
+        take_last_property(&mut message, DeadLetterNote::PROPERTY, |text| {
+            serde_json::from_str(text).ok()
+        })?;
+    message.topic = note.topic.as_str().try_into().ok()?;
+    message.qos = note.qos.try_into().ok()?;
+    message.retain = note.retain;
+    Some(Record {
+        id: note.id,
+        time_ms: note.time_ms,
+        client_id: note.client_id,
+        username: note.username,
+        message,
+    })
+}
+
+/// JSON may contain control characters and non-characters that a broker refuses. The latter begin at U+FDD0.
+fn escape_for_mqtt(json: &str) -> String {
+    let mut escaped = String::with_capacity(json.len());
+    for character in json.chars() {
+        if character.is_control() || character >= '\u{fdd0}' {
+            let mut units = [0; 2];
+            let units = character.encode_utf16(&mut units).iter();
+            escaped.extend(units.map(|unit| format!("\\u{unit:04x}")));
+        } else {
+            escaped.push(character);
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::record::tests::message_with;
+
+    #[test]
+    fn a_dead_letter_gives_back_its_record_whatever_the_texts_are() {
+        let mut record = Record::unstamped("x-", message_with(&[(DeadLetterNote::PROPERTY, "{}")]));
+        record.message.retain = true;
+        record.client_id = Some("\u{7f}\u{1ffff}ä\"".to_owned());
+        let letter = wrap("dead", &record, &"\u{ffff}\0".repeat(50_000)).unwrap();
+        assert!(!letter.has_disallowed_characters() && !letter.retain);
+        assert!(letter.body_bytes() < 8 << 10);
+        assert_eq!(restore(letter), Some(record));
+        assert_eq!(restore(message_with(&[])), None);
+    }
+}
