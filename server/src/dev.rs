@@ -12,7 +12,7 @@
 //!
 //! # Invariants
 //! - Only one `dev` uses a data folder: it holds the folder's lock while it runs.
-//! - Child processes end soon after `dev` ends. Node and control plane end when their standard input closes, and
+//! - Child processes end soon after `dev` ends. Nodes, control plane and worker end when their standard input closes, and
 //!   PostgreSQL gets a signal from the kernel. If processes still run after a `dev` was killed, the next start finds
 //!   them by process id, start time and arguments, and ends them.
 //! - Everything runs on the main thread: the kernel ends a child when the thread that started it ends.
@@ -96,7 +96,7 @@ pub struct DevArgs {
     /// of them is killed. Default: as many as at the last start, or 1.
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: Option<u8>,
-    /// Simulate about 30 devices in the tenant `demo`. Also adds prices to the plan `dev` and enables the event log.
+    /// Simulate about 30 devices in the tenant `demo`. Also adds an integration and prices, and enables the event log.
     #[arg(long)]
     demo: bool,
     /// How often nodes report what tenants have used: every 1 to 60 seconds. Outside of `tessera dev`, the default is 60.

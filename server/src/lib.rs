@@ -3,6 +3,7 @@
 //! # Contents
 //! - [`NodeArgs`]: `tessera node`, a data node. `node_file` is its configuration file.
 //! - [`ControlArgs`]: `tessera control`, a control plane.
+//! - [`IntegrateArgs`]: `tessera integrate`, an integration worker.
 //! - [`DevArgs`]: `tessera dev`, a complete installation on one machine.
 //! - `process`: signals and limits of a server's process. `log` and `traces`: what it reports about itself.
 //!
@@ -14,6 +15,7 @@
 
 mod control;
 mod dev;
+mod integrate;
 mod log;
 mod node;
 mod node_file;
@@ -24,4 +26,5 @@ mod traces;
 
 pub use control::ControlArgs;
 pub use dev::DevArgs;
+pub use integrate::IntegrateArgs;
 pub use node::NodeArgs;

@@ -14,11 +14,14 @@ use tracing_subscriber::{EnvFilter, Layer, Registry};
 pub(crate) const LOG_DEFAULT: &str = "info,openraft=warn";
 /// Libraries that log only if a filter asks for them, each with the directive that silences it. Tessera logs their lasting
 /// failures itself, once.
-const NOISY: [(&str, &str); 2] = [
+const NOISY: [(&str, &str); 4] = [
     // It logs an error for each call to a node that has stopped, and for each planned change of leader.
     ("openraft", "openraft=off"),
     // It warns of each connection that it loses.
     ("sqlx", "sqlx_core::pool=off"),
+    // These two log what the servers of tenants say.
+    ("rskafka", "rskafka=off"),
+    ("tokio_postgres", "tokio_postgres=off"),
 ];
 const LEVELS: &str = "off, error, warn, info, debug and trace";
 /// How the modules that log begin. Any other single word in a filter is taken for a misspelled level.

@@ -1,4 +1,4 @@
-//! What `tessera node` and `tessera control` have in common: log and traces, the end of the process, key files.
+//! What the servers have in common: log and traces, the end of the process, key files.
 
 use std::future::Future;
 use std::os::unix::net::UnixDatagram;
@@ -17,7 +17,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use crate::log::{self, LOG_DEFAULT, LogFormat};
 use crate::traces::Traces;
 
-/// Options that node and control plane share.
+/// Options that the servers share.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ProcessArgs {
     /// Stops when standard input closes. That happens when the process that started this one ends.

@@ -1,4 +1,4 @@
-//! Makes `docs/configuration.md` and the package's configuration files from the options of the two servers.
+//! Makes `docs/configuration.md` and the package's configuration files from the options of the servers.
 
 use std::any::TypeId;
 use std::path::Path;
@@ -6,6 +6,7 @@ use std::path::Path;
 use clap::{Arg, ArgAction, Args, Command};
 
 use crate::control::ControlArgs;
+use crate::integrate::IntegrateArgs;
 use crate::node::{FILE_HELP, NodeArgs};
 use crate::node_file::NodeFile;
 
@@ -38,6 +39,7 @@ const NOT_FOR_CONTROL: [&str; 5] = [
     "smtp-url",
     "exit-with-parent",
 ];
+const NOT_FOR_INTEGRATE: [&str; 2] = ["key-file", "exit-with-parent"];
 
 const NODE_FILE_BEGIN: &str = "\
 # The configuration of tessera-node.service. Restart the service after a change.
@@ -56,6 +58,11 @@ DATABASE_URL="postgres:///tessera?host=/run/postgresql&user=tessera-control"
 # Any of the options below.
 OPTIONS=""
 "#;
+const INTEGRATE_FILE_BEGIN: &str = r#"# The configuration of tessera-integrate.service. Restart the service after a change.
+
+# Any of the options below.
+OPTIONS=""
+"#;
 
 #[test]
 fn the_page_has_all_options() {
@@ -63,10 +70,11 @@ fn the_page_has_all_options() {
     let page = std::fs::read_to_string(root().join(path)).unwrap();
     let (written, _) = page.split_once(MARK).unwrap();
     let (node, control) = (table::<NodeArgs>(), table::<ControlArgs>());
+    let integrate = table::<IntegrateArgs>();
     let (about, example) = FILE_HELP.split_once("\n\n").unwrap();
     let made = format!(
         "{written}{MARK}: {BLESS} -->\n\n## tessera node\n\n{node}\n{about}\n\n```toml\n{example}\n```\n\n\
-         ## tessera control\n\n{control}"
+         ## tessera control\n\n{control}\n## tessera integrate\n\n{integrate}"
     );
     check(path, &made);
 }
@@ -81,6 +89,11 @@ fn the_package_has_all_options_in_its_files() {
             comment("#     ", &with_default(&option))
         )
     };
+    let of_worker = options::<IntegrateArgs>(&NOT_FOR_INTEGRATE)
+        .into_iter()
+        .map(entry);
+    let made = format!("{INTEGRATE_FILE_BEGIN}{}", of_worker.collect::<String>());
+    check("infra/packages/config/integrate.env", &made);
     let options = options::<ControlArgs>(&NOT_FOR_CONTROL)
         .into_iter()
         .map(entry);

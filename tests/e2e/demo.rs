@@ -118,6 +118,10 @@ async fn check_fleet(sandbox: &Sandbox) {
             "get_receivers tenant=demo topic=devices/pump-01/telemetry",
             &["$share/backend/"],
         ),
+        (
+            "get_integration_status tenant=demo integration=telemetry-bridge",
+            &["active", "last_delivered_at"],
+        ),
         ("get_tenant_invoice tenant=demo month=current", &["EUR"]),
     ] {
         until_listed(sandbox, operation, parts).await;

@@ -27,6 +27,7 @@ mod full_disk;
 mod http_messages;
 mod import;
 mod installation;
+mod integrations;
 mod isolation;
 mod lifecycle;
 mod limits;

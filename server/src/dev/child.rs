@@ -30,7 +30,7 @@ pub(crate) struct Program {
 
 #[derive(Debug)]
 pub(crate) enum Kind {
-    /// This program with the command `node` or `control`. It ends when its standard input closes.
+    /// This program with the command `node`, `control` or `integrate`. It ends when its standard input closes.
     Own(OwnProgram),
     /// The private PostgreSQL server.
     Postgres(Box<Cluster>),

@@ -2,6 +2,7 @@
 //!
 //! - [`fleet`]: which devices there are, and what they send when. It does no I/O.
 //! - [`setup`]: their credentials, and what else the tenant gets through the API.
+//! - [`integration`]: forwards their telemetry.
 //! - [`connection`]: runs one device over MQTT.
 //!
 //! The devices are ordinary clients. One that is banned or deleted goes on trying, as a real one would. The next start creates
@@ -9,15 +10,15 @@
 
 mod connection;
 mod fleet;
+mod integration;
 mod setup;
-
-use std::path::Path;
 
 use anyhow::Context as _;
 use tessera_api_types::context::Context;
 use tessera_sdk::rest::Client;
 use tokio::task::JoinSet;
 
+use super::folder::DataFolder;
 use super::say;
 use super::seed::until_applied;
 use connection::Simulation;
@@ -27,11 +28,12 @@ use setup::{Secrets, Setup};
 pub(super) async fn start(
     platform: &Client,
     context: &Context,
-    secrets_file: &Path,
+    folder: &DataFolder,
 ) -> anyhow::Result<JoinSet<()>> {
     let tenant = &context.tenant(None).context("there is no tenant")?.slug;
     let ports: Vec<_> = context.mqtt_ports().collect();
     let mut setup = Setup::new(platform, tenant);
+    let secrets_file = &folder.key("demo.json");
     let mut secrets = Secrets::read(secrets_file);
     // The user may have changed the tenant so that a step is refused. The rest of the fleet is still worth running.
     let report = |outcome: anyhow::Result<()>| {
@@ -42,6 +44,9 @@ pub(super) async fn start(
     secrets
         .write(secrets_file)
         .with_context(|| format!("writing {}", secrets_file.display()))?;
+    let url_file = folder.path("demo-integration.url");
+    let created = integration::ensure(platform, context, tenant, &url_file).await;
+    report(created.context("creating the integration"));
     until_applied(platform, setup.revision, ports.len()).await?;
 
     let simulations = fleet::devices()

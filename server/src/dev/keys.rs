@@ -23,6 +23,8 @@ pub(crate) struct Keys {
     pub(crate) push_key_file: PathBuf,
     /// The key with which the secrets of devices are hashed.
     pub(crate) server_key_file: PathBuf,
+    /// The key with which the integration worker fetches its work.
+    pub(crate) integration_key_file: PathBuf,
     /// The API key of the platform administrator.
     pub(crate) platform_key_file: PathBuf,
     pub(crate) platform_key: GeneratedSecret,
@@ -37,6 +39,8 @@ pub(crate) fn ensure(folder: &DataFolder) -> io::Result<Keys> {
     ensure_file::<KEY_LEN>(&push_key_file, hex)?;
     let server_key_file = folder.key("server.key");
     ensure_file::<KEY_LEN>(&server_key_file, hex)?;
+    let integration_key_file = folder.key("integration.key");
+    ensure_file::<KEY_LEN>(&integration_key_file, hex)?;
     let postgres_password = ensure_file::<PASSWORD_LEN>(&folder.key("postgres.key"), hex)?;
     let platform_key_file = folder.key("platform.key");
     let text = ensure_file::<SECRET_LEN>(&platform_key_file, new_api_key)?;
@@ -45,6 +49,7 @@ pub(crate) fn ensure(folder: &DataFolder) -> io::Result<Keys> {
     Ok(Keys {
         push_key_file,
         server_key_file,
+        integration_key_file,
         platform_key_file,
         platform_key,
         postgres_password,
@@ -103,6 +108,7 @@ mod tests {
         for file in [
             &first.push_key_file,
             &first.server_key_file,
+            &first.integration_key_file,
             &first.platform_key_file,
         ] {
             assert_eq!(

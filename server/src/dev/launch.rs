@@ -24,6 +24,7 @@ pub(crate) struct Ports {
     pub(crate) api: u16,
     pub(crate) api_tls: u16,
     pub(crate) admin: u16,
+    pub(crate) worker_admin: u16,
     /// Where the other nodes reach the first one, if there are any.
     pub(crate) cluster: Option<u16>,
 }
@@ -92,7 +93,8 @@ impl Launch<'_> {
     }
 
     fn any_node(&self, role: Role, mqtt: u16, admin: u16, probe: Client) -> OwnProgram {
-        let mut own = self.own("node", &self.folder.path(role.to_string()), probe);
+        let mut own = self.own("node", probe);
+        own.option("--data-dir", self.folder.path(role.to_string()));
         own.option("--push-key-file", &self.keys.push_key_file);
         own.option("--server-key-file", &self.keys.server_key_file);
         own.option("--mqtt-listen", local(mqtt).to_string());
@@ -120,8 +122,10 @@ impl Launch<'_> {
         smtp_url: Option<&str>,
         probe: Client,
     ) -> Program {
+        let mut own = self.own("control", probe);
         // The control plane stores nothing on disk. It only reads its keys there.
-        let mut own = self.own("control", &self.folder.path("keys"), probe);
+        own.option("--data-dir", self.folder.path("keys"));
+        own.option("--integration-key-file", &self.keys.integration_key_file);
         own.option("--listen", local(self.ports.api).to_string());
         own.option("--tls-listen", local(self.ports.api_tls).to_string());
         own.option("--tls-certificate-file", &self.certificates.node);
@@ -147,6 +151,17 @@ impl Launch<'_> {
         self.program(Role::Control, own)
     }
 
+    pub(crate) fn worker(&self, further_mqtt_ports: &[u16], probe: Client) -> Program {
+        let mut own = self.own("integrate", probe);
+        own.option("--key-file", &self.keys.integration_key_file);
+        own.option("--control-url", self.ports.api_url());
+        own.option("--admin-listen", local(self.ports.worker_admin).to_string());
+        for port in std::iter::once(&self.ports.mqtt).chain(further_mqtt_ports) {
+            own.option("--mqtt-url", format!("mqtt://{}", local(*port)));
+        }
+        self.program(Role::Worker, own)
+    }
+
     pub(crate) fn postgres(folder: &DataFolder, cluster: Cluster) -> Program {
         Program {
             role: Role::Postgres,
@@ -155,16 +170,15 @@ impl Launch<'_> {
         }
     }
 
-    fn own(&self, command: &str, data_dir: &Path, probe: Client) -> OwnProgram {
+    fn own(&self, command: &str, probe: Client) -> OwnProgram {
         let mut own = OwnProgram {
             executable: self.executable.to_owned(),
             arguments: vec![command.into()],
             environment: Vec::new(),
             probe,
         };
-        own.option("--data-dir", data_dir);
         own.flag("--exit-with-parent");
-        // A developer's webhooks and identity provider run on this machine.
+        // A developer's webhooks, targets and identity provider run on this machine.
         for loopback in ["127.0.0.0/8", "::1/128"] {
             own.option("--egress-allow", loopback);
         }
@@ -190,7 +204,7 @@ const fn between_nodes(number: u8, port: u16) -> SocketAddr {
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(127, 0, 0, last)), port)
 }
 
-/// The address of a node's operator port.
+/// The address of the operator's port of a node or worker.
 pub(crate) fn admin_url(port: u16) -> String {
     format!("http://{}", local(port))
 }
@@ -203,7 +217,7 @@ const fn local(port: u16) -> SocketAddr {
 mod tests {
     use super::*;
     use crate::dev::{certificates, keys};
-    use crate::{ControlArgs, NodeArgs};
+    use crate::{ControlArgs, IntegrateArgs, NodeArgs};
     use clap::Parser as _;
     use std::ffi::OsString;
 
@@ -211,6 +225,7 @@ mod tests {
     enum CommandLine {
         Node(Box<NodeArgs>),
         Control(Box<ControlArgs>),
+        Integrate(Box<IntegrateArgs>),
     }
 
     #[test]
@@ -232,6 +247,7 @@ mod tests {
                 api: 7880,
                 api_tls: 7443,
                 admin: 7881,
+                worker_admin: 7883,
                 cluster: Some(7882),
             },
         };
@@ -245,6 +261,7 @@ mod tests {
         };
         for program in [
             launch.node(probe.clone()),
+            launch.worker(&[1884], probe.clone()),
             launch.further_node(2, further, probe.clone()),
             launch.control(&url, Some("smtp://u:hunter2@localhost"), probe),
         ] {

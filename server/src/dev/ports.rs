@@ -69,6 +69,8 @@ impl ChosenPorts {
         let admin = self.last_or_any(state.admin_port, mqtt)?;
         state.admin_port = Some(admin);
         self.choose_for_nodes(args.nodes, state, mqtt)?;
+        let worker_admin = self.last_or_any(state.worker_admin_port, mqtt)?;
+        state.worker_admin_port = Some(worker_admin);
         Ok(Ports {
             mqtt,
             mqtts,
@@ -77,6 +79,7 @@ impl ChosenPorts {
             api,
             api_tls,
             admin,
+            worker_admin,
             cluster: state.cluster_port,
         })
     }
@@ -218,7 +221,7 @@ mod tests {
             .choose_all(&args(other_mqtt, other_api), &mut state)
             .unwrap();
         let (first, second) = (numbers(&first), numbers(&second));
-        assert_eq!((first.len(), second.len()), (16, 16));
+        assert_eq!((first.len(), second.len()), (17, 17));
         assert!(first.is_disjoint(&second), "{first:?} {second:?}");
         assert!(first.iter().all(|port| *port < 32_768), "{first:?}");
     }

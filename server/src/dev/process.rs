@@ -26,6 +26,8 @@ pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Role {
+    /// The integration worker.
+    Worker,
     /// A node that has joined the first one. The second node has number 2.
     FurtherNode(u8),
     /// The first node.
@@ -42,7 +44,7 @@ impl Role {
     /// The signal that stops the process cleanly. For PostgreSQL, SIGINT means a fast shutdown.
     pub(crate) const fn stop_signal(self) -> Signal {
         match self {
-            Self::FurtherNode(_) | Self::Node | Self::Control => Signal::TERM,
+            Self::Worker | Self::FurtherNode(_) | Self::Node | Self::Control => Signal::TERM,
             Self::Postgres => Signal::INT,
         }
     }
@@ -50,7 +52,7 @@ impl Role {
     /// The signal that ends the process at once. With SIGQUIT, PostgreSQL also ends its child processes.
     pub(crate) const fn kill_signal(self) -> Signal {
         match self {
-            Self::FurtherNode(_) | Self::Node | Self::Control => Signal::KILL,
+            Self::Worker | Self::FurtherNode(_) | Self::Node | Self::Control => Signal::KILL,
             Self::Postgres => Signal::QUIT,
         }
     }
@@ -60,6 +62,7 @@ impl Role {
 impl fmt::Display for Role {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Worker => f.write_str("worker"),
             Self::FurtherNode(number) => write!(f, "node-{number}"),
             Self::Node => f.write_str("node"),
             Self::Control => f.write_str("control"),

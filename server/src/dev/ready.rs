@@ -45,6 +45,8 @@ pub(crate) struct Ready {
     http_urls: Vec<String>,
     node_pids: Vec<u32>,
     control_pid: u32,
+    /// The integration worker.
+    worker_pid: u32,
     /// `None` with `--database-url`.
     postgres_pid: Option<u32>,
 }
@@ -55,6 +57,7 @@ pub(crate) struct Pids {
     /// The first node first.
     pub(crate) nodes: Vec<u32>,
     pub(crate) control: u32,
+    pub(crate) worker: u32,
     pub(crate) postgres: Option<u32>,
 }
 
@@ -88,6 +91,7 @@ impl Ready {
             http_urls: ws_ports.into_iter().map(|port| url("http", port)).collect(),
             node_pids: pids.nodes,
             control_pid: pids.control,
+            worker_pid: pids.worker,
             postgres_pid: pids.postgres,
         })
     }
@@ -143,6 +147,7 @@ mod tests {
         let pids = Pids {
             nodes: vec![3],
             control: 2,
+            worker: 4,
             postgres: None,
         };
         file.write(
@@ -187,6 +192,7 @@ mod tests {
             "http_urls": ["http://127.0.0.1:8083"],
             "node_pids": [3],
             "control_pid": 2,
+            "worker_pid": 4,
             "postgres_pid": null,
         });
         assert_eq!(json, expected);

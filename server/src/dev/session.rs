@@ -1,6 +1,6 @@
-//! One run of `dev`. It ends remaining processes of an earlier start, chooses ports, starts PostgreSQL, control plane and
-//! node, creates the first data, and prints the banner. Then it restarts processes that end, until a signal stops it. At
-//! the end it stops node, control plane and PostgreSQL, in this order.
+//! One run of `dev`. It ends remaining processes of an earlier start, chooses ports, starts PostgreSQL, control plane, node
+//! and worker, creates the first data, and prints the banner. Then it restarts processes that end, until a signal stops it. At
+//! the end it stops worker, node, control plane and PostgreSQL, in this order.
 
 mod nodes;
 
@@ -24,7 +24,7 @@ use super::child::Program;
 use super::demo;
 use super::folder::DataFolder;
 use super::keys::{self, Keys};
-use super::launch::{Launch, Ports};
+use super::launch::{Launch, Ports, admin_url};
 use super::ports::ChosenPorts;
 use super::postgres;
 use super::private_file;
@@ -136,13 +136,13 @@ impl<'a> Session<'a> {
             say("stopping");
         }
         let mut how = Stop::Gracefully;
-        // Nodes stop together: the last ones of a cluster could not finish anything without the others.
-        for (role, node) in &self.tasks {
-            if role.is_node() {
-                node.stop.send_replace(how);
+        while let Some((role, Supervised { stop, mut task })) = self.tasks.pop_first() {
+            // Nodes stop together: the last ones of a cluster could not finish anything without the others.
+            for (other, node) in &self.tasks {
+                if role.is_node() && other.is_node() {
+                    node.stop.send_replace(how);
+                }
             }
-        }
-        while let Some((_, Supervised { stop, mut task })) = self.tasks.pop_first() {
             stop.send_replace(how);
             let ended = loop {
                 tokio::select! {
@@ -189,6 +189,8 @@ impl<'a> Session<'a> {
         }
         self.start_control(ports, &database_url, control.clone())
             .await?;
+        // It becomes ready during the next steps.
+        self.start_worker(ports)?;
         self.until_ready(Role::Node).await?;
         self.join_nodes(ports).await?;
         let what = match self.state.further_nodes.len() {
@@ -197,6 +199,7 @@ impl<'a> Session<'a> {
         };
         self.step(&what, started);
         let (context, users) = self.seed(ports, &platform).await?;
+        self.until_ready(Role::Worker).await?;
         if self.args.demo {
             self.start_demo(&platform, &context).await?;
         }
@@ -261,6 +264,13 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
+    fn start_worker(&mut self, ports: Ports) -> anyhow::Result<()> {
+        let probe = probe(&admin_url(ports.worker_admin))?;
+        let program = self.launch(ports).worker(&self.further_mqtt_ports(), probe);
+        self.supervise(program);
+        Ok(())
+    }
+
     async fn seed(&mut self, ports: Ports, platform: &Client) -> anyhow::Result<(Context, Users)> {
         let start_time = Instant::now();
         let mut context = Context {
@@ -300,8 +310,7 @@ impl<'a> Session<'a> {
 
     async fn start_demo(&mut self, platform: &Client, context: &Context) -> anyhow::Result<()> {
         let start_time = Instant::now();
-        let secrets = self.folder.key("demo.json");
-        self.demo_devices = demo::start(platform, context, &secrets)
+        self.demo_devices = demo::start(platform, context, &self.folder)
             .await
             .context("starting the demo")?;
         let what = format!("{} simulated devices and backends", self.demo_devices.len());
@@ -368,6 +377,7 @@ impl<'a> Session<'a> {
         Some(Pids {
             nodes: self.node_roles().map(pid).collect::<Option<_>>()?,
             control: pid(Role::Control)?,
+            worker: pid(Role::Worker)?,
             postgres,
         })
     }

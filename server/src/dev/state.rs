@@ -32,6 +32,7 @@ pub(crate) struct State {
     pub(crate) api_port: Option<u16>,
     pub(crate) api_tls_port: Option<u16>,
     pub(crate) admin_port: Option<u16>,
+    pub(crate) worker_admin_port: Option<u16>,
     /// The port of the first node for the others. `None`: there has always been one node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cluster_port: Option<u16>,

@@ -182,6 +182,9 @@ enum Command {
     /// Run a control plane.
     #[cfg(feature = "server")]
     Control(Box<tessera_server::ControlArgs>),
+    /// Run an integration worker.
+    #[cfg(feature = "server")]
+    Integrate(Box<tessera_server::IntegrateArgs>),
 }
 
 impl CommandLine {
@@ -189,7 +192,7 @@ impl CommandLine {
         #[cfg(feature = "server")]
         if matches!(
             self.command,
-            Command::Dev(_) | Command::Node(_) | Command::Control(_)
+            Command::Dev(_) | Command::Node(_) | Command::Control(_) | Command::Integrate(_)
         ) {
             return LineBreaks::Own;
         }
@@ -249,6 +252,8 @@ impl CommandLine {
             Command::Node(args) => on_all_cores(args.run(crate::VERSION)),
             #[cfg(feature = "server")]
             Command::Control(args) => on_all_cores(args.run(crate::VERSION)),
+            #[cfg(feature = "server")]
+            Command::Integrate(args) => on_all_cores(args.run(crate::VERSION)),
         }
     }
 }

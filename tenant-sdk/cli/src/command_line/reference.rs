@@ -12,7 +12,7 @@ const BLESS: &str = "TESSERA_BLESS=1 cargo test -p tessera-cli --lib reference";
 /// On the page, what follows this text is generated.
 const MARK: &str = "<!-- The rest is made from the commands";
 /// The commands whose options `docs/configuration.md` has.
-const SERVERS: [&str; 2] = ["node", "control"];
+const SERVERS: [&str; 3] = ["node", "control", "integrate"];
 
 #[test]
 fn the_page_has_all_commands() {

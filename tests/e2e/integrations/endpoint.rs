@@ -1,0 +1,98 @@
+//! An HTTP endpoint on loopback that takes batches.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, Ordering};
+
+use tessera_api_types::{IntegrationBatch, IntegrationMessage};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use crate::dev::TIMEOUT;
+
+pub(super) const POISON: &str = "poison";
+
+pub(super) struct Endpoint {
+    pub(super) url: String,
+    poison_status: Arc<AtomicU16>,
+    accepted: mpsc::UnboundedReceiver<IntegrationMessage>,
+}
+
+impl Endpoint {
+    pub(super) async fn start() -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        let (sender, accepted) = mpsc::unbounded_channel();
+        let poison_status = Arc::new(AtomicU16::new(422));
+        let status = Arc::clone(&poison_status);
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                tokio::spawn(serve(stream, Arc::clone(&status), sender.clone()));
+            }
+        });
+        Self {
+            url,
+            poison_status,
+            accepted,
+        }
+    }
+
+    /// Sets the status for batches in which a payload is [`POISON`].
+    pub(super) fn answer_poison_with(&self, status: u16) {
+        self.poison_status.store(status, Ordering::SeqCst);
+    }
+
+    pub(super) async fn next(&mut self) -> IntegrationMessage {
+        timeout(TIMEOUT, self.accepted.recv())
+            .await
+            .unwrap()
+            .unwrap()
+    }
+
+    pub(super) async fn payloads(&mut self, count: usize) -> Vec<String> {
+        let mut payloads = Vec::new();
+        while payloads.len() < count {
+            payloads.push(self.next().await.payload.unwrap());
+        }
+        payloads
+    }
+}
+
+async fn serve(
+    stream: TcpStream,
+    poison_status: Arc<AtomicU16>,
+    accepted: mpsc::UnboundedSender<IntegrationMessage>,
+) -> Option<()> {
+    let mut stream = BufReader::new(stream);
+    loop {
+        let batch: IntegrationBatch =
+            serde_json::from_slice(&read_body(&mut stream).await?).ok()?;
+        let is_poison = |message: &IntegrationMessage| message.payload.as_deref() == Some(POISON);
+        let status = match batch.messages.iter().any(is_poison) {
+            true => poison_status.load(Ordering::SeqCst),
+            false => 200,
+        };
+        if status == 200 {
+            for message in batch.messages {
+                accepted.send(message).ok()?;
+            }
+        }
+        let response = format!("HTTP/1.1 {status} Status\r\ncontent-length: 0\r\n\r\n");
+        stream.write_all(response.as_bytes()).await.ok()?;
+    }
+}
+
+async fn read_body(stream: &mut BufReader<TcpStream>) -> Option<Vec<u8>> {
+    let mut body = Vec::new();
+    loop {
+        let line = (&mut *stream).lines().next_line().await.ok()??;
+        if line.is_empty() {
+            stream.read_exact(&mut body).await.ok()?;
+            return Some(body);
+        }
+        if let Some(length) = line.strip_prefix("content-length: ") {
+            body.resize(length.parse().ok()?, 0);
+        }
+    }
+}
