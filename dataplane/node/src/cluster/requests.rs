@@ -26,8 +26,14 @@ use super::tenant_placement::{COUNTED_FOR, TenantPlacement, TenantReport};
 /// How long a member has for its report.
 const REPORT_MAX: Duration = Duration::from_millis(1_500);
 
+/// How long an order waits before it is sent again. The link reconnects sooner.
+const REPEAT_PAUSE: Duration = Duration::from_millis(250);
+
+/// How long a rotation of the key waits for an earlier one.
+const ROTATION_WAIT_MAX: Duration = Duration::from_secs(3);
+
 /// A request to a member. JSON, so that later versions can add to it. No `Debug`: it may hold a key.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum MemberRequest {
     /// From an operator.
@@ -233,7 +239,7 @@ impl OperatorRequests {
             .find(|node| Some(node.to_string()) == range.leader);
         // The new leader must know first, or it might hand the range back.
         for node in [leader, former.ok_or(Refused::NoLeader)?] {
-            self.send_to(node, MemberRequest::ChooseLeader { shard, leader })
+            self.order(node, MemberRequest::ChooseLeader { shard, leader })
                 .await?;
         }
         Ok(())
@@ -266,17 +272,16 @@ impl OperatorRequests {
             .filter(|first| **first != self.link.node())
         {
             return self
-                .send_to(*first, MemberRequest::Operator(ClusterRequest::RotateKey))
-                .await
-                .map(drop);
+                .order(*first, MemberRequest::Operator(ClusterRequest::RotateKey))
+                .await;
         }
-        let replacing = self.replacing_key.try_acquire();
+        let replacing = timeout(ROTATION_WAIT_MAX, self.replacing_key.acquire()).await;
         let _replacing =
             replacing.map_err(|_taken| Refused::failed("the key is being replaced already"))?;
         let key = ClusterKey::generate().map_err(Refused::failed)?.to_pem();
         for step in KeyStep::ALL {
             let take = |node| {
-                self.send_to(
+                self.order(
                     node,
                     MemberRequest::KeyStep {
                         step,
@@ -285,7 +290,7 @@ impl OperatorRequests {
                 )
             };
             let taken = join_all(self.nodes().into_iter().map(take)).await;
-            taken.into_iter().try_for_each(|taken| taken.map(drop))?;
+            taken.into_iter().collect::<Result<(), Refused>>()?;
         }
         Ok(())
     }
@@ -299,6 +304,13 @@ impl OperatorRequests {
             keys.ok_or_else(|| Refused::failed("it has missed a step towards the new key"))?;
         self.folder.write_keys(&keys).map_err(Refused::failed)?;
         self.link.set_keys(keys).map_err(Refused::failed)
+    }
+
+    /// Sends a request that may be carried out twice.
+    async fn order(self: &Arc<Self>, node: NodeId, order: MemberRequest) -> Result<(), Refused> {
+        repeat_if_lost(|| self.send_to(node, order.clone()))
+            .await
+            .map(drop)
     }
 
     async fn send_to(
@@ -327,5 +339,39 @@ impl OperatorRequests {
 
     fn nodes(&self) -> Vec<NodeId> {
         present(&self.members()).map(|member| member.node).collect()
+    }
+}
+
+/// A healthy member loses a call too: some seconds after a rotation of the key, it closes all connections once.
+async fn repeat_if_lost<Sent>(mut send: impl FnMut() -> Sent) -> Result<Value, Refused>
+where
+    Sent: Future<Output = Result<Value, Refused>>,
+{
+    let outcome = send().await;
+    if !matches!(outcome, Err(Refused::NoAnswer(_))) {
+        return outcome;
+    }
+    tokio::time::sleep(REPEAT_PAUSE).await;
+    send().await
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::ready;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_lost_order_is_repeated_once_and_a_refused_one_is_not() {
+        let lost = || Err(Refused::NoAnswer(NodeId(1)));
+        for (outcomes, succeeds) in [
+            (vec![lost(), Ok(Value::Null)], true),
+            (vec![lost(), lost()], false),
+            (vec![Err(Refused::NoLeader)], false),
+        ] {
+            let mut outcomes = outcomes.into_iter();
+            let outcome = repeat_if_lost(|| ready(outcomes.next().unwrap())).await;
+            assert_eq!((outcome.is_ok(), outcomes.len()), (succeeds, 0));
+        }
     }
 }
