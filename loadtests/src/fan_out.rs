@@ -94,6 +94,7 @@ pub(crate) async fn run(options: &FanOutOptions) -> anyhow::Result<FanOut> {
         waited: Duration::ZERO,
         now_ms: 0,
         writer: PrincipalId::from_bytes([1; 16]),
+        stamp: None,
         bounds: BOUNDS,
         origin: None,
         targets: targets.into(),

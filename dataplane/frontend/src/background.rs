@@ -2,10 +2,11 @@
 //! not used. All of it runs in bounded steps.
 //!
 //! `remove_ended` removes the routes and rows of ended sessions. `ended` builds the event that reports such an end.
-//! `remove_purged` removes the retained messages of purged credentials.
+//! `remove_purged` removes the retained messages of purged credentials, and `remove_integrations` the sessions of deleted integrations.
 
 pub(crate) mod ended;
 mod remove_ended;
+pub(crate) mod remove_integrations;
 pub(crate) mod remove_purged;
 
 use std::time::Duration;

@@ -24,6 +24,7 @@ mod forward;
 mod full_queue;
 mod inbox_delivery;
 mod inbox_session;
+mod integration;
 mod interleave;
 mod large_packets;
 mod look_ahead;

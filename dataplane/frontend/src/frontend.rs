@@ -20,7 +20,7 @@ use tessera_tenancy::{ServerKey, TenantId, TenantStatus};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::background::{Background, remove_purged};
+use crate::background::{Background, remove_integrations, remove_purged};
 use crate::clock::{Clock, Environment};
 use crate::cluster;
 use crate::connected::credential_uses::CredentialUses;
@@ -41,6 +41,7 @@ use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
 use crate::state::FrontendState;
 use crate::state::due_purges::DuePurges;
+use crate::state::stamps::Stamper;
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
 use crate::tenant::connection_limits;
@@ -104,6 +105,9 @@ impl Frontend {
         state.tasks.spawn(watch_delays(Arc::clone(&state)));
         state.tasks.spawn(will::publish_due(Arc::clone(&state)));
         state.tasks.spawn(readers::run(Arc::clone(&state)));
+        state
+            .tasks
+            .spawn(remove_integrations::run(Arc::clone(&state)));
         state.tasks.spawn(remove_purged::run(Arc::clone(&state)));
         state
             .tasks
@@ -284,6 +288,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
             services.login,
         )),
         due_purges: DuePurges::default(),
+        stamper: Stamper::new(),
         config: services.config,
         limits,
         dist,
@@ -408,6 +413,9 @@ impl Listener for ConfigListener {
             }
             ConfigChange::CredentialRemoved { tenant, id } => {
                 connections.end_credential(tenant, id);
+                for partition in tenant.partitions() {
+                    state.inbox.recheck_integrations(partition, 0);
+                }
                 if state
                     .config
                     .message_writer(tenant, id)

@@ -3,6 +3,7 @@
 mod bans;
 pub(crate) mod config_lag;
 pub(crate) mod due_purges;
+pub(crate) mod stamps;
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -59,6 +60,7 @@ pub(crate) struct FrontendState {
     pub(crate) login: Arc<Login>,
     pub(crate) publisher_rights: PublisherRights,
     pub(crate) due_purges: due_purges::DuePurges,
+    pub(crate) stamper: stamps::Stamper,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
     pub(crate) level: KnownLevel,

@@ -15,6 +15,8 @@ pub(crate) enum ConnectionKind {
     Device,
     /// HTTP requests. Such a connection needs a free place, but keeps no device out.
     Http,
+    /// An integration. It needs no place, and is not counted.
+    Integration,
 }
 
 #[derive(Debug, Default)]
@@ -34,6 +36,7 @@ impl Connections {
         decide(match kind {
             ConnectionKind::Device => used.devices,
             ConnectionKind::Http => used.all,
+            ConnectionKind::Integration => return Ok(()),
         })?;
         used.all += 1;
         used.devices += u64::from(kind == ConnectionKind::Device);
@@ -51,6 +54,9 @@ impl Connections {
     }
 
     pub(crate) fn give_back(&self, kind: ConnectionKind) {
+        if kind == ConnectionKind::Integration {
+            return;
+        }
         let mut used = self.used.lock();
         debug_assert!(used.all > 0, "a permit is given back once");
         used.all = used.all.saturating_sub(1);

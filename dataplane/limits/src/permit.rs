@@ -31,6 +31,12 @@ impl TenantLimits {
         self.permit(ConnectionKind::Http)
     }
 
+    /// The permit of an integration's connection. It is refused only if the tenant is suspended or removed.
+    pub fn connect_integration(self: &Arc<Self>) -> Result<ConnectionPermit, Refusal> {
+        self.take_over()?;
+        self.permit(ConnectionKind::Integration)
+    }
+
     fn permit(self: &Arc<Self>, kind: ConnectionKind) -> Result<ConnectionPermit, Refusal> {
         self.count_connection(kind)?;
         let tenant = Arc::clone(self);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
+use tessera_tenancy::integration::{manager_of, named_by, owner_of};
 use tessera_tenancy::{
     Action, CertificateFingerprint, CredentialId, CredentialRecord, DeviceUsername, KeyId,
     ObjectId, PasswordHash, Policy, PrincipalId, TenantId,
@@ -19,6 +20,8 @@ pub struct Identity {
     pub username: DeviceUsername,
     /// What it has shown.
     pub proof: Proof,
+    /// Its credential is managed by an integration.
+    pub is_integration: bool,
     /// What its token says besides. Boxed, as most devices have none.
     pub token: Option<Box<TokenTerms>>,
 }
@@ -67,10 +70,19 @@ impl LoggedIn {
             username, token, ..
         } = &*self.identity;
         let allows = |policy: &Policy| policy.allows(action, username, client_id, topics);
-        allows(&self.policy) && token.as_ref().is_none_or(|token| allows(&token.policy))
+        allows(&self.policy)
+            && token.as_ref().is_none_or(|token| allows(&token.policy))
+            && owner_of(topics).is_none_or(|owner| Some(owner) == self.integration())
     }
 
-    /// Whether it may do everything, whatever the topic.
+    /// The integration that it acts for.
+    pub fn integration(&self) -> Option<ObjectId> {
+        self.identity
+            .is_integration
+            .then(|| named_by(&self.policy))?
+    }
+
+    /// Whether it may do everything with every topic that is not reserved for an integration.
     pub fn may_do_all(&self) -> bool {
         self.policy == Policy::AllowAll && self.identity.token.is_none()
     }
@@ -105,6 +117,7 @@ impl Identity {
             principal: credential.into(),
             username: record.username.clone(),
             proof,
+            is_integration: manager_of(record).is_some(),
             token: None,
         }
     }
@@ -121,6 +134,7 @@ impl Identity {
             principal: PrincipalId::of_object(object, &username),
             username,
             proof: Proof::Object(object),
+            is_integration: false,
             token,
         }
     }

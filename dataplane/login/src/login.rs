@@ -236,6 +236,7 @@ impl Login {
             principal: PrincipalId::API,
             username: API_USERNAME.parse().or(Err(RefusedCause::UnknownUser))?,
             proof: Proof::Api,
+            is_integration: false,
             token: None,
         };
         self.admit(LoggedIn {

@@ -58,6 +58,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::ConnectedCredentials { .. }
             | NodeRequestKind::Client { .. }
             | NodeRequestKind::Stored { .. }
+            | NodeRequestKind::Backlog { .. }
             | NodeRequestKind::Serves
             | NodeRequestKind::KeepsSessions
             | NodeRequestKind::Diagnosis { .. }

@@ -62,6 +62,7 @@ pub struct Outbound {
     loans: Loans,
     kept: Kept,
     closed: bool,
+    sends_expired: bool,
 }
 
 impl Outbound {
@@ -79,6 +80,7 @@ impl Outbound {
             loans: Loans::default(),
             kept: Kept::default(),
             closed: false,
+            sends_expired: false,
         }
     }
 
@@ -287,6 +289,16 @@ impl Outbound {
     /// The client's protocol version.
     pub const fn version(&self) -> ProtocolVersion {
         self.version
+    }
+
+    /// The client's Maximum Packet Size.
+    pub const fn packet_bytes_max(&self) -> u32 {
+        self.packet_bytes_max
+    }
+
+    /// From now on expired messages are sent too. For a caller that must know of each dropped message, and so drops them itself.
+    pub const fn send_expired(&mut self) {
+        self.sends_expired = true;
     }
 
     /// The limits that hold now.

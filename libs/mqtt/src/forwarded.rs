@@ -48,6 +48,18 @@ impl ForwardedProperties {
         Ok(Self(bytes))
     }
 
+    /// The same properties, and one more user property after them.
+    ///
+    /// # Errors
+    /// A text is not a valid MQTT string.
+    pub fn with_user_property(&self, name: &str, value: &str) -> Result<Self, PropertyError> {
+        // The identifier and two lengths take five bytes.
+        let mut bytes = BytesMut::with_capacity(self.0.len() + name.len() + value.len() + 5);
+        bytes.extend_from_slice(&self.0);
+        put_pair(&mut bytes, name, value)?;
+        Ok(Self(bytes.freeze()))
+    }
+
     /// The properties in their order.
     pub fn iter(&self) -> ForwardedPropertiesIter<'_> {
         ForwardedPropertiesIter { rest: &self.0 }

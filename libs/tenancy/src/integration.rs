@@ -43,7 +43,7 @@ pub fn username(name: &ObjectName) -> DeviceUsername {
     DeviceUsername::with_prefix(NAME_PREFIX, name)
 }
 
-/// The client identifier of a consumer. `index` is below [`CONSUMERS_MAX`].
+/// The client identifier of a consumer. Indexes from [`CONSUMERS_MAX`] on are for its further connections.
 pub fn consumer_client_id(id: ObjectId, index: u8) -> String {
     format!("{NAME_PREFIX}{id}-{index}")
 }
@@ -51,6 +51,11 @@ pub fn consumer_client_id(id: ObjectId, index: u8) -> String {
 /// The client identifier of the session that stores the dead letters.
 pub fn dead_letter_client_id(id: ObjectId) -> String {
     format!("{NAME_PREFIX}{id}-dead-letters")
+}
+
+/// Whether this is the [`dead_letter_client_id`] of some integration.
+pub fn is_dead_letter_client(client_id: &[u8]) -> bool {
+    client_id.ends_with(b"-dead-letters") && owner_of(client_id).is_some()
 }
 
 /// The topic of the dead letters. Its first level begins with `$`, so only a filter that names that level matches it.
@@ -73,9 +78,14 @@ fn id_at_start(text: &[u8]) -> Option<ObjectId> {
     str::from_utf8(text.get(..ID_LEN)?).ok()?.parse().ok()
 }
 
-/// The integration that manages a credential. Its [`policy`] names it.
+/// The integration that manages a credential.
 pub fn manager_of(record: &CredentialRecord) -> Option<ObjectId> {
-    let (true, Policy::Statements(statements)) = (record.integration, &record.policy) else {
+    record.integration.then(|| named_by(&record.policy))?
+}
+
+/// The integration for which [`policy`] has made this one. It means something only for a managed credential.
+pub fn named_by(policy: &Policy) -> Option<ObjectId> {
+    let Policy::Statements(statements) = policy else {
         return None;
     };
     owner_of(statements.as_slice().first()?.topics.first()?.as_bytes())
@@ -195,7 +205,8 @@ pub struct Backlog {
     pub bytes: u64,
     /// When the oldest one was stored, in Unix milliseconds.
     pub oldest_ms: Option<u64>,
-    /// Messages that were dropped since the integration was created.
+    /// Messages that were dropped since the integration was created. It falls if a consumer still delivers such a message,
+    /// which it had in flight.
     pub dropped: u64,
     /// Messages in the queue of dead letters.
     pub dead_letters: u64,

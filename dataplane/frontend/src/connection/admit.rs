@@ -12,7 +12,10 @@ use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId, is_http_client};
 use super::Connection;
 use super::completions::detail_of;
 use crate::tenant::Tenant;
-use crate::tenant::connection_limits::{is_allowed, without_large_messages};
+use crate::tenant::connection_limits::{for_integration, is_allowed, without_large_messages};
+
+/// An integration adds its own to those of a message: the note on a dead letter, or a count of hops.
+const EXTRA_USER_PROPERTIES: usize = 2;
 
 /// Counts a connection for the limit of its credential until the connection index has it.
 #[derive(Debug)]
@@ -26,11 +29,12 @@ impl Connection {
     pub(super) fn admit(
         &self,
         limits: &TenantLimits,
+        identity: &Identity,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let allowed = limits.settings().protocol_versions;
         let is_inner = self.peer.http().is_some();
-        if !is_inner && !is_allowed(request.connect.version, allowed) {
+        if !is_inner && !identity.is_integration && !is_allowed(request.connect.version, allowed) {
             let text = "the tenant does not allow this version of MQTT";
             let violation = Violation::new(ReasonCode::UnsupportedProtocolVersion, text);
             return Err(Refusal::from(
@@ -49,11 +53,16 @@ impl Connection {
     pub(super) fn take_limits(
         &mut self,
         tenant: &Tenant,
+        identity: &Identity,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let mut limits = tenant.connection_limits.current(&tenant.limits);
         if !self.state.level.allows(ClusterLevel::LARGE_MESSAGES) {
             limits = without_large_messages(limits);
+        }
+        if identity.is_integration {
+            limits = Arc::new(for_integration(&limits));
+            self.decoder.limits_mut().user_properties_max += EXTRA_USER_PROPERTIES;
         }
         // A decoder with limits of its own takes more memory.
         if limits.packet_bytes_max != self.state.decode_limits.packet_bytes_max {
@@ -82,6 +91,7 @@ impl Connection {
             .permit_of(limits.tenant(), client, is_own);
         let permit = match previous {
             Some(permit) => permit.take_over(),
+            None if identity.is_integration => limits.connect_integration(),
             None if is_http_client(client.as_bytes()) => limits.try_connect_for_http(),
             None => limits.try_connect(),
         };
@@ -92,11 +102,16 @@ impl Connection {
     pub(super) fn count_for_credential<'a>(
         &self,
         tenant: &'a Tenant,
-        principal: PrincipalId,
+        identity: &Identity,
         client: &ClientId,
     ) -> Result<Option<Connecting<'a>>, Refusal> {
         const LIMIT: LimitCode = LimitCode::CredentialConnectionsMax;
-        let Some(max) = tenant.limits.limit(LIMIT) else {
+        let principal = identity.principal;
+        let Some(max) = tenant
+            .limits
+            .limit(LIMIT)
+            .filter(|_| !identity.is_integration)
+        else {
             return Ok(None);
         };
         let (max, connections) = (

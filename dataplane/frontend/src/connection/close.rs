@@ -78,9 +78,7 @@ impl Connection {
                 .response_locks
                 .unlock_all(session.outbox.id());
         }
-        let is_stored = session.inbox.has_queue() && !session.is_inner();
-        session.tenant.stored_online.add(-i64::from(is_stored));
-        session.tenant.counts.note_disconnected();
+        session.count_disconnected();
         let connections = &self.state.connections;
         connections.remove(session.tenant.id, &session.outbox);
         let identity = &session.device.identity;

@@ -27,6 +27,7 @@ use super::connect_rate::TEMPORARY;
 use super::events::SentNames;
 use super::forward::Served;
 use super::inbox_session::InboxSession;
+use super::integration::check_connect;
 use super::rate::{PendingCharges, RateLimit};
 use super::replay::Replay;
 use super::rights::end_reason;
@@ -203,7 +204,7 @@ impl Connection {
         let date_ms = self.state.environment.date_ms();
         self.state.credential_uses.note(&device.identity, date_ms);
         let (identity, client_id) = (Arc::clone(&device.identity), request.client_id.clone());
-        let opened = match self.tenant_of(&identity, &request).await {
+        let opened = match self.tenant_of(&device, &request).await {
             Err(refusal) => Err(refusal),
             Ok(tenant) => {
                 let opened = self
@@ -226,9 +227,10 @@ impl Connection {
     /// The tenant of a device that has logged in, if it takes a new connection now.
     async fn tenant_of(
         &mut self,
-        identity: &Identity,
+        device: &LoggedIn,
         request: &ConnectRequest,
     ) -> Result<Arc<Tenant>, Refusal> {
+        let identity: &Identity = &device.identity;
         let limits = self
             .state
             .limits
@@ -242,7 +244,9 @@ impl Connection {
         let (client, address) = (request.client_id.as_ref(), self.peer.address.ip());
         // Bans come first, so that a banned client does not use up the tenant's rate of connections.
         let allowed = self.state.check_bans(identity, client, address);
-        let admitted = match allowed.and_then(|()| self.admit(&limits, request)) {
+        let allowed = allowed.and_then(|()| check_connect(&self.state, device, request));
+        let admitted = match allowed.and_then(|()| self.admit(&limits, identity, request)) {
+            Ok(()) if identity.is_integration => Ok(()),
             Ok(()) => {
                 self.charge_connect(&limits, identity.principal, client)
                     .await
@@ -294,12 +298,11 @@ impl Connection {
         arrived_ms: u64,
         is_attached: &AtomicBool,
     ) -> Result<(), Refusal> {
-        let principal = device.identity.principal;
         let assigned = request.client_id.is_none();
         let client = Arc::new(self.client_of(&request)?);
-        self.take_limits(tenant, &request)?;
+        self.take_limits(tenant, &device.identity, &request)?;
         self.check_will(&device, &client)?;
-        let _connecting = self.count_for_credential(tenant, principal, &client)?;
+        let _connecting = self.count_for_credential(tenant, &device.identity, &client)?;
         let permit = self.permit(&tenant.limits, &device.identity, &client)?;
         let recipient = Recipient {
             connection: self.state.connection_id(),
@@ -442,15 +445,19 @@ impl Connection {
         session
             .outbox
             .with(|outbound, out| outbound.resume(sent, &released, out));
+        if session.is_integration() {
+            self.state.inbox.begin_settling(&attached);
+            session
+                .outbox
+                .with(|outbound, _out| outbound.send_expired());
+        }
         session.outbox.open();
         self.state.wheel.watch(&session.outbox);
         self.register(&session);
-        let is_stored = session.inbox.has_queue() && !session.is_inner();
-        session.tenant.stored_online.add(i64::from(is_stored));
-        session.tenant.counts.note_connected();
+        session.count_connected();
         self.state
             .observe(&session.tenant.limits, LimitCode::Connections);
-        if is_stored && !session_present {
+        if session.counts_as_stored() && !session_present {
             self.state
                 .observe(&session.tenant.limits, LimitCode::Sessions);
         }

@@ -170,7 +170,10 @@ impl Session {
     ) -> bool {
         let is_taken = match self.denied(state, fetched) {
             Ok(denied) if self.are_denials_final(state, &denied) => {
-                self.deliver_allowed(state, fetched, &denied, read_at)
+                let stamped = self
+                    .is_integration()
+                    .then(|| self.stamp_fetched(state, fetched, &denied));
+                self.deliver_allowed(state, stamped.as_ref().unwrap_or(fetched), &denied, read_at)
             }
             Ok(_) => {
                 self.confirm_denials(state, fetched);

@@ -26,7 +26,7 @@ impl Connection {
         client: &ClientId,
     ) -> AttachLog {
         let bounds = self.state.log_bounds(&tenant.limits);
-        match bounds.filter(|_| !is_http_client(client.as_bytes())) {
+        match bounds.filter(|_| !is_http_client(client.as_bytes()) && !identity.is_integration) {
             None => AttachLog::Nothing,
             Some(bounds) => AttachLog::Connection(Box::new(NewConnection {
                 device: self.logged_device(identity),
@@ -105,7 +105,7 @@ impl Session {
 
     fn report(&self, state: &FrontendState, event: impl FnOnce() -> ClientEvent) {
         let client = self.outbox.client().as_bytes();
-        if !is_http_client(client) {
+        if !is_http_client(client) && !self.is_integration() {
             let event = || event_of(String::from_utf8_lossy(client).into_owned(), event());
             let events = &self.tenant.counts.events;
             events.report(|| state.environment.date_ms(), event);

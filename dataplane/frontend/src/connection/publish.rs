@@ -82,7 +82,7 @@ impl Connection {
         }
         // Some receivers may have such a message. A refusal would end what keeps them from getting it twice.
         let repeated = session.inbox.repeated_qos2(&self.state, publish);
-        let can_refuse = can_refuse && repeated.is_none();
+        let can_refuse = can_refuse && repeated.is_none() && !session.is_integration();
         let (limits, now) = (&session.tenant.limits, (self.state.clock, self.now));
         let bytes = publish.message.body_bytes();
         let is_http =
@@ -171,10 +171,7 @@ impl Connection {
         fan_out.can_wait = true;
         fan_out.is_room_checked = charges.has_stored();
         fan_out.has_pending_predecessor = *waiting_bytes > 0;
-        let publisher = Origin {
-            client: outbox.client(),
-            principal: device.identity.principal,
-        };
+        let publisher = Origin::of(outbox.client(), &device.identity);
         let targets = known_targets(target_cache, tenant, &publish.message, publisher);
         // MQTT 3 would for ever repeat a message that is larger than a queue, so that one is dropped and counted.
         let refusable = !is_v3_repeat || can_ever_queue(&tenant.limits, &publish.message);
@@ -216,10 +213,7 @@ impl Connection {
     /// How many receivers a message has, if they are found without a long search.
     pub(super) fn known_receiver_count(&mut self, message: &Message) -> Option<usize> {
         let session = self.session.as_deref_mut()?;
-        let publisher = Origin {
-            client: session.outbox.client(),
-            principal: session.device.identity.principal,
-        };
+        let publisher = Origin::of(session.outbox.client(), &session.device.identity);
         let targets = known_targets(
             &mut session.target_cache,
             &session.tenant,
@@ -282,10 +276,7 @@ impl Connection {
     async fn find_targets(&mut self, message: &Message) -> Result<Arc<Targets>, End> {
         let session = self.session.as_deref_mut().ok_or(End::Lost)?;
         let (cache, tenant) = (&mut session.target_cache, &session.tenant);
-        let publisher = || Origin {
-            client: session.outbox.client(),
-            principal: session.device.identity.principal,
-        };
+        let publisher = || Origin::of(session.outbox.client(), &session.device.identity);
         if let Some(targets) = known_targets(cache, tenant, message, publisher()) {
             return Ok(targets);
         }

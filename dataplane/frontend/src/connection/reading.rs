@@ -26,6 +26,9 @@ impl Session {
     /// Whether the client may have this subscription. `wide` comes from [`Self::wide_subscriptions`].
     pub(super) fn may_subscribe(&self, filter: &FilterSpec, wide: WideSubscriptions) -> bool {
         let topics = filter.filter.as_bytes();
+        if !self.respects_integrations(filter) {
+            return false;
+        }
         match (filter.is_shared(), wide) {
             // A message that one member must not get would be lost for its whole group.
             (true, _) => self.may_read(Action::SubscribeShared, topics),
@@ -53,7 +56,8 @@ impl Session {
         from: usize,
         wide: WideSubscriptions,
     ) -> Option<FilterSpec> {
-        if self.device.may_do_all() {
+        // An integration gives up its former filters itself, after it has subscribed to the new ones.
+        if self.device.may_do_all() || self.is_integration() {
             return None;
         }
         let mut filters = self.subscriptions.filters_from(from).take(JUDGED_PER_TURN);
@@ -121,7 +125,10 @@ impl Session {
             filters.any(|spec| spec.filter.as_bytes() == topic)
         };
         let may = |action| self.may_read(action, topic);
-        (may(Action::Subscribe) || (queued.is_shared && may(Action::SubscribeShared)))
+        // An integration still gets what was queued for its former filters.
+        (self.is_integration()
+            || may(Action::Subscribe)
+            || (queued.is_shared && may(Action::SubscribeShared)))
             && (!queued.message.has_disallowed_characters() || subscribes_exactly())
     }
 

@@ -353,6 +353,7 @@ impl Session {
             now_ms: state.environment.now_ms(),
             message,
             writer: retained.writer,
+            stamp: None,
             bounds: bounds_for_retained(queue_bounds(&self.tenant.limits, true)),
             origin: None,
             targets: InsertTargets::from([Target {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use tessera_login::{Login, RefusedCause};
 use tessera_mqtt::Message;
 use tessera_tenancy::Action;
+use tessera_tenancy::integration::owner_of;
 
 use super::session::{CachedDecision, Session};
 use crate::outbox::{EndReason, Outbox};
@@ -17,7 +18,7 @@ impl Session {
     /// The policy is evaluated only if the topic or the policy has changed since the last call.
     pub(super) fn may_publish(&mut self, message: &Message) -> bool {
         if self.device.may_do_all() {
-            return true;
+            return owner_of(message.topic.as_bytes()).is_none();
         }
         let topic = &message.topic;
         let action = if message.retain {

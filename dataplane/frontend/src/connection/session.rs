@@ -74,6 +74,36 @@ impl Session {
         tessera_tenancy::is_http_client(self.outbox.client().as_bytes())
     }
 
+    /// Whether it has logged in with the managed credential of an integration.
+    pub(super) fn is_integration(&self) -> bool {
+        self.device.identity.is_integration
+    }
+
+    /// Whether it is among the tenant's stored sessions of devices.
+    pub(super) fn counts_as_stored(&self) -> bool {
+        self.inbox.has_queue() && !self.is_inner() && !self.is_integration()
+    }
+
+    /// Adds the connection to its tenant's figures and meters, unless it belongs to an integration.
+    pub(super) fn count_connected(&self) {
+        if !self.is_integration() {
+            self.tenant
+                .stored_online
+                .add(i64::from(self.counts_as_stored()));
+            self.tenant.counts.note_connected();
+        }
+    }
+
+    /// Takes it out of them.
+    pub(super) fn count_disconnected(&self) {
+        if !self.is_integration() {
+            self.tenant
+                .stored_online
+                .add(-i64::from(self.counts_as_stored()));
+            self.tenant.counts.note_disconnected();
+        }
+    }
+
     /// Says whether the client is read from. While it is not, its keep alive time does not run.
     pub(crate) fn run_keep_alive(&self, state: &FrontendState, runs: bool) {
         let (keep_alive, now) = (self.outbox.keep_alive(), state.wheel.tick());

@@ -36,7 +36,7 @@ impl Session {
     }
 
     /// Whether an earlier connection may have sent this QoS 2 message. Then its handshake must be finished.
-    fn may_be_in_handshake(&self, queued: &Queued) -> bool {
+    pub(super) fn may_be_in_handshake(&self, queued: &Queued) -> bool {
         queued.qos == Qos::ExactlyOnce && queued.sequence < self.inbox.resumed_below
     }
 

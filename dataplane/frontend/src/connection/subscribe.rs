@@ -207,10 +207,17 @@ impl Session {
         let added = self.add_transient(state, &new).await;
         results.note_refusals(added, &positions, &self.tenant.limits)?;
         let (positions, new): (Vec<usize>, Vec<_>) = accepted.for_inbox.into_iter().unzip();
-        let added = self.add_stored(state, &new, Storing::New).await;
+        let storing = match self.is_integration() {
+            true => Storing::Granted,
+            false => Storing::New,
+        };
+        let added = self.add_stored(state, &new, storing).await;
         results.note_refusals(added, &positions, &self.tenant.limits)?;
         for (entry, outcome) in request.entries.iter().zip(&results.outcomes) {
-            if let (Ok(filter), Ok(_granted)) = (&entry.target, outcome) {
+            // Retained messages have no stamps, so an integration gets none.
+            if let (Ok(filter), Ok(_granted)) = (&entry.target, outcome)
+                && !self.is_integration()
+            {
                 let handling = entry.options.retain_handling;
                 // `remove`: if a packet names a filter twice, only the first one is new.
                 if sends_retained(handling, accepted.new.remove(filter), filter.is_shared()) {
@@ -251,7 +258,10 @@ impl Session {
         let is_known = known.contains(filter) || accepted.new.contains(filter);
         let (limits, limit) = (&self.tenant.limits, LimitCode::ClientSubscriptionsMax);
         let count = (known.len() + accepted.new.len()) as u64;
-        if !is_known && count >= limits.read(|values, _| values.at_most(limit)) {
+        if !is_known
+            && !self.is_integration()
+            && count >= limits.read(|values, _| values.at_most(limit))
+        {
             return Ok(results.refuse(limits, limit));
         }
         let location = self.location_of(state, filter)?;

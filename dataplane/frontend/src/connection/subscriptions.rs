@@ -40,7 +40,7 @@ pub(super) type Refusals = Vec<Option<LimitCode>>;
 pub(super) enum Storing {
     /// The client asks for them.
     New,
-    /// It has them in the memory of this node.
+    /// No limit refuses them: the client has them in the memory of this node, or it is an integration.
     Granted,
 }
 
@@ -303,7 +303,7 @@ impl Session {
     fn may_keep(&self, filter: &FilterSpec) -> bool {
         // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
         let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
-        !is_dead && self.may_subscribe(filter, self.wide_subscriptions())
+        !is_dead && (self.is_integration() || self.may_subscribe(filter, self.wide_subscriptions()))
     }
 
     /// Takes over the policy and the setting under which other nodes may have granted the stored subscriptions.

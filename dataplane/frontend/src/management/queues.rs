@@ -1,8 +1,8 @@
-//! Lists and drops the queued messages of a client, on behalf of the REST API.
+//! Lists and drops the queued messages of a client, and sums up those of an integration, on behalf of the REST API.
 
 use tessera_mqtt::ClientId;
 use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{ClusterLevel, NodeResponse, ObjectId, TenantId};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
@@ -11,6 +11,23 @@ use crate::frontend::Frontend;
 use crate::outbox::ListedClient;
 
 impl Frontend {
+    pub(super) async fn backlog(
+        &self,
+        tenant: TenantId,
+        integration: ObjectId,
+    ) -> Result<NodeResponse, RequestError> {
+        let state = &self.state;
+        if !state.level.allows(ClusterLevel::INTEGRATIONS) {
+            return Ok(NodeResponse::Unavailable);
+        }
+        let mut backlog = state.inbox.integration(tenant, integration).await?.backlog;
+        let ahead_ms = state.environment.date_ahead_ms();
+        backlog.oldest_ms = backlog
+            .oldest_ms
+            .map(|at_ms| at_ms.saturating_add_signed(ahead_ms));
+        Ok(NodeResponse::Backlog(backlog))
+    }
+
     pub(super) async fn list_queue(
         &self,
         tenant: TenantId,

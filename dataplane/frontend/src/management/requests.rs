@@ -1,6 +1,7 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
 use tessera_mqtt::ClientId;
+use tessera_tenancy::integration::owner_of;
 use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{
     ClientPage, ClientRequest, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
@@ -47,6 +48,7 @@ impl Frontend {
                 let response = self.handle_stored_request(tenant, request).await?;
                 Ok(NodeResponse::Stored { response })
             }
+            NodeRequestKind::Backlog { integration } => self.backlog(tenant, integration).await,
             NodeRequestKind::Diagnosis { request } => self.diagnose(tenant, request).await,
             NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
@@ -102,6 +104,14 @@ impl Frontend {
                 let page = self.client(tenant, client).await?;
                 return Ok(NodeResponse::Clients(page));
             }
+            ClientRequest::DeleteSession
+            | ClientRequest::Subscribe { .. }
+            | ClientRequest::Unsubscribe { .. }
+                if owner_of(client.as_bytes()).is_some() =>
+            {
+                let reason = "the session belongs to an integration".to_owned();
+                return Ok(NodeResponse::Refused { reason });
+            }
             ClientRequest::Disconnect => self.disconnect(tenant, &client).await,
             ClientRequest::DeleteSession => self.delete_session(tenant, &client).await?,
             ClientRequest::Subscriptions { after, limit } => {
@@ -139,6 +149,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
             ..
         }
         | NodeRequestKind::Stored { .. }
+        | NodeRequestKind::Backlog { .. }
         | NodeRequestKind::Serves
         | NodeRequestKind::KeepsSessions => NodeResponse::Absent,
         NodeRequestKind::Client { .. }

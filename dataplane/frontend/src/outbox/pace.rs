@@ -34,7 +34,8 @@ impl Outbox {
     /// Takes the packets that may be sent now. If some stay, the connection's task is woken later.
     #[cold]
     pub(super) fn take_within_rates(self: &Arc<Self>, state: &mut State) -> BytesMut {
-        if state.buffer.is_empty() {
+        // These limits are meant for one device, and an integration gets the messages of all.
+        if state.buffer.is_empty() || state.identity.is_integration {
             return std::mem::take(&mut state.buffer);
         }
         let (limits, clock) = (&self.counts.limits, self.counts.clock);
@@ -52,6 +53,9 @@ impl Outbox {
 
     /// The same for one packet of so many bytes that is not in the buffer. `true`: it may be sent now.
     pub(super) fn charge_within_rates(self: &Arc<Self>, state: &mut State, bytes: usize) -> bool {
+        if state.identity.is_integration {
+            return true;
+        }
         let (limits, clock) = (&self.counts.limits, self.counts.clock);
         let extras = state.extras.get_or_insert_default();
         let (pace, now) = (extras.pace.get_or_insert_default(), clock.now());

@@ -155,6 +155,7 @@ impl Batch<'_> {
         let origin = Origin {
             client: client.as_ref().unwrap_or(&self.publisher),
             principal: WRITER,
+            username: None,
         };
         let targets = Targets::find(tenant, &topic, origin).await;
         let mut targets = targets.ok_or(Transient::ShuttingDown)?;

@@ -39,6 +39,7 @@ use crate::outbox::{HeldCopy, Outbox};
 use crate::peers::{Publisher, WireMessage};
 use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
+use crate::state::stamps::PublisherNames;
 use crate::tenant::Tenant;
 use crate::tenant::deduplication::Receivers;
 use crate::tenant::retained_in_flight::RetainedPublish;
@@ -274,6 +275,7 @@ impl FanOut {
             tenant,
             publication,
             publisher: &targets.publisher,
+            stamped_as: targets.stamped_as.as_deref(),
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
             deferred_wakeups: Vec::new(),
@@ -341,6 +343,8 @@ struct Walk<'a> {
     tenant: &'a Arc<Tenant>,
     publication: &'a Publication,
     publisher: &'a Publisher,
+    /// See [`Targets::stamped_as`].
+    stamped_as: Option<&'a PublisherNames>,
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
@@ -425,7 +429,10 @@ impl Walk<'_> {
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
         let qos = delivered_qos(message.qos, terms.qos);
         if qos == Qos::AtMostOnce {
-            let is_sent = self.direct(target, retain, share.as_ref());
+            let is_sent = match self.stamped_as.filter(|_| target.is_integration()) {
+                None => self.direct(target, retain, share.as_ref()),
+                Some(names) => self.direct_with_stamp(names, target, retain, share.as_ref()),
+            };
             if !is_sent && share.is_none() {
                 self.trace_loss(Loss::Offline, target);
             }
@@ -446,6 +453,12 @@ impl Walk<'_> {
             share,
         });
         true
+    }
+
+    fn new_stamp(&self, names: &PublisherNames) -> String {
+        self.state
+            .stamper
+            .stamp(self.state.environment.date_ms(), names)
     }
 
     fn trace_loss(&self, loss: Loss, target: &InboxTarget) {

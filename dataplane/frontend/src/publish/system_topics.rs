@@ -226,6 +226,7 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
     let origin = Origin {
         client: &client,
         principal: WRITER,
+        username: None,
     };
     loop {
         tokio::select! {

@@ -12,12 +12,15 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use tessera_dist::{NodeSession, Receiver, Route, SessionIncarnation};
+use tessera_login::Identity;
 use tessera_mqtt::{ClientId, FilterSpec, Qos, SubscriptionId, SubscriptionIds, TopicName};
 use tessera_session::LoanTerms;
-use tessera_tenancy::{PrincipalId, SharedSubscriptionStrategy};
+use tessera_tenancy::integration::owner_of;
+use tessera_tenancy::{DeviceUsername, PrincipalId, SharedSubscriptionStrategy};
 
 use crate::outbox::{ConnectionId, Outbox};
 use crate::peers::Publisher;
+use crate::state::stamps::PublisherNames;
 use crate::tenant::local::Member;
 use crate::tenant::{Spread, Tenant};
 
@@ -76,6 +79,8 @@ pub(crate) struct Targets {
     pub(crate) groups: Vec<Group>,
     /// Whose turn the messages take on the way to other nodes.
     pub(crate) publisher: Publisher,
+    /// Set if an integration is among the receivers.
+    pub(crate) stamped_as: Option<Box<PublisherNames>>,
 }
 
 /// The members of a shared subscription.
@@ -95,6 +100,33 @@ pub(crate) struct Group {
 pub(crate) struct Origin<'a> {
     pub(crate) client: &'a ClientId,
     pub(crate) principal: PrincipalId,
+    /// `None`: no connected device publishes.
+    pub(crate) username: Option<&'a DeviceUsername>,
+}
+
+impl<'a> Origin<'a> {
+    /// The client of a connection.
+    #[inline]
+    pub(crate) const fn of(client: &'a ClientId, identity: &'a Identity) -> Self {
+        Self {
+            client,
+            principal: identity.principal,
+            username: Some(&identity.username),
+        }
+    }
+
+    fn names(self) -> PublisherNames {
+        match self.username.is_some() && self.principal != PrincipalId::API {
+            true => PublisherNames::new(self.username, self.client),
+            false => PublisherNames::default(),
+        }
+    }
+}
+
+impl InboxTarget {
+    pub(crate) fn is_integration(&self) -> bool {
+        owner_of(self.client.as_bytes()).is_some()
+    }
 }
 
 impl Targets {
@@ -118,11 +150,15 @@ impl Targets {
         origin: Origin<'_>,
         then: impl FnOnce(Self) -> T + Send + 'static,
     ) -> Option<T> {
-        let Origin { client, principal } = origin;
-        let (topic, client) = (topic.clone(), client.clone());
+        let (principal, username) = (origin.principal, origin.username.cloned());
+        let (topic, client) = (topic.clone(), origin.client.clone());
         let search = move |tenant: &Tenant| {
-            let client = &client;
-            Self::resolve(tenant, &topic, Origin { client, principal }, usize::MAX).map(then)
+            let origin = Origin {
+                client: &client,
+                principal,
+                username: username.as_ref(),
+            };
+            Self::resolve(tenant, &topic, origin, usize::MAX).map(then)
         };
         tenant.run_long(search).await?
     }
@@ -189,12 +225,14 @@ struct Found {
     inboxes: BTreeMap<(ClientId, SessionIncarnation), InboxTarget>,
     nodes: BTreeSet<NodeSession>,
     groups: BTreeMap<FilterSpec, (Vec<InboxTarget>, Vec<LocalTarget>)>,
+    has_integration: bool,
 }
 
 impl Found {
     fn into_targets(self, tenant: &Tenant, origin: Origin<'_>) -> Targets {
         let groups = self.groups.into_iter();
-        Targets {
+        let mut targets = Targets {
+            stamped_as: None,
             publisher: Publisher::of(origin.client),
             local: self.local.into_values().collect(),
             inboxes: self.inboxes.into_values().collect(),
@@ -202,11 +240,23 @@ impl Found {
             groups: groups
                 .map(|(filter, members)| Group::new(tenant, filter, members, origin))
                 .collect(),
+        };
+        if self.has_integration {
+            targets.stamped_as = Some(Box::new(origin.names()));
+            // An integration gets one copy, however many of its filters match. The groups are sorted by their names.
+            targets.groups.dedup_by(|next, first| {
+                first.is_integration() && next.filter.share == first.filter.share
+            });
         }
+        targets
     }
 }
 
 impl Group {
+    fn is_integration(&self) -> bool {
+        self.stored.first().is_some_and(InboxTarget::is_integration)
+    }
+
     fn new(
         tenant: &Tenant,
         filter: FilterSpec,
@@ -349,6 +399,7 @@ impl Collector<'_> {
             incarnation,
             terms: Terms::default(),
         };
+        self.found.has_integration |= empty.is_integration();
         if route.filter.share.is_some() {
             let mut target = empty;
             target.terms.add(

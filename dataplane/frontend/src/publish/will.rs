@@ -10,10 +10,11 @@ use std::time::Duration;
 
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
+use tessera_config::MessageWriter;
 use tessera_inbox::{DueWill, SessionError, SessionRef};
 use tessera_mqtt::Qos;
 use tessera_shard::ReadError;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{CredentialId, TenantId};
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
@@ -23,6 +24,7 @@ use crate::publish::route::{
 use crate::publish::targets::{InboxTarget, Origin, Targets};
 use crate::state::FrontendState;
 use crate::state::config_lag::ConfigLag;
+use crate::state::stamps::PublisherNames;
 use crate::tenant::Tenant;
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::RetainedPublish;
@@ -229,6 +231,7 @@ async fn publish_if_located(
     let origin = Origin {
         client: &will.client,
         principal: will.writer,
+        username: None,
     };
     let retained = RetainedPublish::begin(&tenant.retained_in_flight, &will.message);
     if let Some(targets) = Targets::resolve(tenant, topic, origin, RECEIVERS_PER_TURN) {
@@ -241,6 +244,17 @@ async fn publish_if_located(
     };
     let searched = Box::pin(Targets::search(tenant, topic, origin, route)).await;
     searched.ok_or(Transient::ShuttingDown)
+}
+
+/// A will is stored without its user name, so only a credential can tell that.
+fn names_of(state: &FrontendState, tenant: &Tenant, will: &DueWill) -> PublisherNames {
+    let credential = CredentialId::from_bytes(*will.writer.as_bytes());
+    match state.config.message_writer(tenant.id, credential) {
+        Some(MessageWriter::Present(record)) => {
+            PublisherNames::new(Some(&record.username), &will.client)
+        }
+        Some(MessageWriter::Deleted(_)) | None => PublisherNames::new(None, &will.client),
+    }
 }
 
 fn route_will(
@@ -260,6 +274,9 @@ fn route_will(
         if group.stored.iter().any(gets_qos0) {
             group.spread_by_publisher(&will.client);
         }
+    }
+    if let Some(names) = &mut targets.stamped_as {
+        **names = names_of(state, tenant, will);
     }
     let publication = Publication {
         message: will.message.clone(),

@@ -64,8 +64,8 @@ impl FrontendState {
         client: Option<&ClientId>,
         address: IpAddr,
     ) -> Option<&'a ObjectName> {
-        // Whoever has an API key manages the bans, and is no device.
-        if bans.is_empty() || identity.proof == Proof::Api {
+        // Whoever has an API key manages the bans, and is no device. Nor is an integration.
+        if bans.is_empty() || identity.proof == Proof::Api || identity.is_integration {
             return None;
         }
         let subject = BanSubject {

@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{DecodeLimits, ProtocolVersion, Qos};
 use tessera_session::ServerLimits;
+use tessera_tenancy::integration::EXTRA_PACKET_BYTES;
 use tessera_tenancy::{
     LimitCode, LimitValues, MaximumQos, ProtocolVersions, RetainAvailable,
     SharedSubscriptionsAvailable, SubscriptionIdsAvailable, TenantSettings,
@@ -34,6 +35,18 @@ pub(crate) fn without_large_messages(mut limits: Arc<ServerLimits>) -> Arc<Serve
         Arc::make_mut(&mut limits).packet_bytes_max = DecodeLimits::PACKET_BYTES_MAX;
     }
     limits
+}
+
+/// The limits for an integration of a tenant with these. It keeps only those that decide what the tenant may store.
+pub(crate) fn for_integration(of_tenant: &ServerLimits) -> ServerLimits {
+    ServerLimits {
+        packet_bytes_max: of_tenant
+            .packet_bytes_max
+            .saturating_add(EXTRA_PACKET_BYTES),
+        message_expiry_max_seconds: of_tenant.message_expiry_max_seconds,
+        retain_available: of_tenant.retain_available,
+        ..before_login()
+    }
 }
 
 /// What holds until the tenant is known: the limits of an unlimited tenant.

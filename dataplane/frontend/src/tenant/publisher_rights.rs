@@ -119,6 +119,8 @@ impl PublisherRights {
         };
         let (is_present, rights) = match self.config.message_writer(tenant, credential)? {
             writer if writer.is_purged() => (false, Rights::None),
+            // What an integration has brought in stays when one of its filters is removed.
+            MessageWriter::Present(record) if record.integration => (true, Rights::All),
             MessageWriter::Present(record) => (true, rights(record)?),
             MessageWriter::Deleted(Some(former)) => (false, rights(former)?),
             MessageWriter::Deleted(None) => {
@@ -188,6 +190,14 @@ impl TenantRights<'_> {
             && self
                 .publisher(publisher)
                 .is_ok_and(|known| matches!(known.rights, Rights::None))
+    }
+
+    /// Whether a principal surely cannot log in any more, although its tenant exists.
+    pub(crate) fn is_deleted(&mut self, principal: PrincipalId) -> bool {
+        self.epoch.is_some()
+            && self
+                .publisher(principal)
+                .is_ok_and(|known| !known.is_present)
     }
 
     /// Whether a client may publish its will now: its credential is there and allows it.

@@ -10,7 +10,7 @@ use crate::harness::{ACME, BETA, Harness, tenant_id};
 const ID: ObjectId = ObjectId::from_bytes([5; 16]);
 
 /// The change that gives the tenant `acme` this ban in place of the one before.
-fn set_ban(change: impl FnOnce(&mut Ban)) -> (TenantId, ChangeBody) {
+pub(crate) fn set_ban(change: impl FnOnce(&mut Ban)) -> (TenantId, ChangeBody) {
     let mut ban = Ban {
         name: "floods".parse().unwrap(),
         client_ids: Vec::new(),

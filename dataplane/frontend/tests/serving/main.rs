@@ -24,6 +24,7 @@ mod durable;
 mod events;
 mod fenced;
 mod forwarding;
+mod integrations;
 mod isolation;
 mod large_messages;
 mod lifetimes;

@@ -7,8 +7,10 @@ mod change;
 mod ended;
 mod erase;
 mod insert;
+mod integration;
 mod load;
 mod log_rows;
+mod managed;
 mod overflow;
 mod presence;
 mod publish;
@@ -357,6 +359,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
         Command::HoldWill { client, number } => will::hold(change, client, *number),
         Command::ClaimWill { client, number } => will::claim(change, client, *number),
         Command::ForgetWill { client, number } => will::forget(change, client, *number),
+        Command::Integration(command) => integration::apply(change, command),
         Command::Log(command) => presence::apply(change, command),
         Command::Partition(command) => dispatch_in_partition(change, *command),
         Command::Bounded(bounded) => {

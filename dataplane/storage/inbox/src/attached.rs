@@ -75,6 +75,8 @@ pub struct Attached {
     pub received_qos2: Vec<PacketId>,
     /// The first sequence number that is not acknowledged: start sending here.
     pub cursor: u64,
+    /// The first sequence number in the queue. `cursor` is lower if a dropped message is still owed its PUBREL.
+    pub(crate) queue_start: u64,
     /// An earlier connection may have sent the messages with smaller sequence numbers: set DUP on
     /// them (MQTT-3.3.1-1). Messages from this number on were never sent.
     pub sent_below: u64,

@@ -13,6 +13,7 @@ use crate::batch::Batch;
 use crate::body::large_payload_of;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::event_log::keys::is_log_key;
+use crate::integration::{IntegrationRow, ManagedRow};
 use crate::keys::{BlockId, Row, is_shared_queue_name, read_filter};
 use crate::partition::{Review, TransferRow, is_foreign};
 use crate::query::options_from;
@@ -108,6 +109,12 @@ impl SessionsCheck {
             }
             Row::Transfer { .. } => TransferRow::decode(value).map(drop),
             Row::Review(_) => Some(()),
+            Row::Integration(_) => IntegrationRow::decode(value)
+                .filter(|_| self.needs_level_5)
+                .map(drop),
+            Row::Managed { .. } => ManagedRow::decode(value)
+                .filter(|_| self.needs_level_5)
+                .map(drop),
             Row::Due { .. } | Row::Online { .. } if value.is_empty() => Some(()),
             Row::Due { .. } => decode_position(value).map(drop),
             Row::Queue { last, .. } => {
@@ -211,6 +218,8 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         | Row::Publisher { .. }
         | Row::Ended { .. }
         | Row::Review(_)
+        | Row::Integration(_)
+        | Row::Managed { .. }
         | Row::Transfer { .. } => Some((row, value.to_vec())),
     };
     let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;

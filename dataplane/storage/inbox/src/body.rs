@@ -2,10 +2,11 @@
 //! queues.
 //!
 //! ```text
-//! flags(1) · writer(16) · [expiry] · len(2) topic · length properties · payload
+//! flags(1) · writer(16) · [expiry] · [length stamp] · len(2) topic · length properties · payload
 //! expiry = expiry seconds(4) · [waited ms · sent at ms(8)]
 //! ```
-//! A large message has a [`PayloadRef`] in place of its payload.
+//! A large message has a [`PayloadRef`] in place of its payload. Only a message for an integration has a
+//! [stamp](tessera_tenancy::integration::Stamp).
 
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ const FLAG_EXPIRY: u8 = 0b0000_1000;
 /// Only together with an expiry.
 const FLAG_AGE: u8 = 0b0001_0000;
 const FLAG_LARGE: u8 = 0b0010_0000;
+const FLAG_STAMP: u8 = 0b0100_0000;
 
 /// What a body usually has at most besides topic, properties and payload.
 pub(crate) const FIELDS_LEN: usize = 40;
@@ -31,6 +33,7 @@ pub(crate) struct Body {
     /// The message as published.
     pub(crate) message: Message,
     pub(crate) writer: PrincipalId,
+    pub(crate) stamp: Option<Bytes>,
     expiry: Option<Expiry>,
 }
 
@@ -74,8 +77,19 @@ impl Body {
 
 /// A message and its writer, as bytes.
 pub(crate) fn encode_body(message: &Message, writer: PrincipalId, age: Option<Age>) -> Vec<u8> {
-    let mut out = Writer::with_capacity(message.body_bytes() + FIELDS_LEN);
-    write_body(&mut out, message, writer, age);
+    encode_stamped_body(message, writer, age, None)
+}
+
+/// The same with a stamp, if there is one.
+pub(crate) fn encode_stamped_body(
+    message: &Message,
+    writer: PrincipalId,
+    age: Option<Age>,
+    stamp: Option<&[u8]>,
+) -> Vec<u8> {
+    let mut out =
+        Writer::with_capacity(message.body_bytes() + FIELDS_LEN + stamp.map_or(0, <[u8]>::len));
+    write_body(&mut out, message, writer, age, stamp);
     out.finish()
 }
 
@@ -85,7 +99,9 @@ pub(crate) fn write_body(
     message: &Message,
     writer: PrincipalId,
     age: Option<Age>,
+    stamp: Option<&[u8]>,
 ) {
+    let stamped = if stamp.is_some() { FLAG_STAMP } else { 0 };
     let retain = if message.retain { FLAG_RETAIN } else { 0 };
     let age = age.filter(|_| message.expiry_seconds.is_some());
     let expiry = match (message.expiry_seconds, age) {
@@ -93,13 +109,16 @@ pub(crate) fn write_body(
         (Some(_), None) => FLAG_EXPIRY,
         (Some(_), Some(_)) => FLAG_EXPIRY | FLAG_AGE,
     };
-    out.u8(message.qos.as_u8() | retain | expiry)
+    out.u8(message.qos.as_u8() | retain | expiry | stamped)
         .raw(writer.as_bytes());
     if let Some(seconds) = message.expiry_seconds {
         out.u32(seconds);
     }
     if let Some(age) = age {
         out.varint(age.waited_ms).u64(age.sent_at_ms);
+    }
+    if let Some(stamp) = stamp {
+        out.blob(stamp);
     }
     out.name(message.topic.as_bytes())
         .blob(message.properties.as_bytes())
@@ -112,12 +131,13 @@ pub(crate) fn encode_large_body(
     payload: PayloadRef,
     writer: PrincipalId,
     age: Option<Age>,
+    stamp: Option<&[u8]>,
 ) -> Vec<u8> {
     let message = Message {
         payload: payload.encode().into(),
         ..message.clone()
     };
-    let mut body = encode_body(&message, writer, age);
+    let mut body = encode_stamped_body(&message, writer, age, stamp);
     body[0] |= FLAG_LARGE;
     body
 }
@@ -126,6 +146,11 @@ pub(crate) fn encode_large_body(
 pub(crate) fn large_payload_of(body: &[u8]) -> Option<PayloadRef> {
     let is_large = body.first()? & FLAG_LARGE != 0;
     is_large.then(|| PayloadRef::at_end_of(body))?
+}
+
+/// Whether an integration is among the receivers of a body.
+pub(crate) fn is_stamped(body: &[u8]) -> bool {
+    body.first().is_some_and(|flags| flags & FLAG_STAMP != 0)
 }
 
 /// The bytes that a message counts for in a queue.
@@ -139,6 +164,10 @@ pub(crate) fn decode_body(body: &Bytes) -> Option<Body> {
     let flags = reader.u8()?;
     let writer = PrincipalId::from_bytes(reader.id()?);
     let expiry = read_expiry(flags, &mut reader)?;
+    let stamp = match flags & FLAG_STAMP {
+        0 => None,
+        _ => Some(body.slice_ref(reader.blob()?)),
+    };
     let topic = TopicName::try_from(body.slice_ref(reader.name()?)).ok()?;
     let properties = ForwardedProperties::from_stored(body.slice_ref(reader.blob()?)).ok()?;
     let message = Message {
@@ -152,17 +181,18 @@ pub(crate) fn decode_body(body: &Bytes) -> Option<Body> {
     Some(Body {
         message,
         writer,
+        stamp,
         expiry,
     })
 }
 
-/// Whether a message has expired before it is stored.
+/// Whether a message has expired before it is stored. A stamped one is stored anyway, so that its integration counts it.
 pub(crate) fn has_expired(body: &[u8], now_ms: u64) -> Option<bool> {
     let mut reader = Reader::new(body);
     let flags = reader.u8()?;
     reader.id()?;
     let expiry = read_expiry(flags, &mut reader)?;
-    Some(expiry.is_some_and(|expiry| expiry.left_ms(now_ms, now_ms) == 0))
+    Some(expiry.is_some_and(|expiry| expiry.left_ms(now_ms, now_ms) == 0 && !is_stamped(body)))
 }
 
 /// Outer `None`: the bytes cannot be read. Inner `None`: the message never expires.
@@ -215,6 +245,16 @@ mod tests {
             encode_hex(&encode_body(&message(), WRITER, age)),
             old.replace(' ', "")
         );
+    }
+
+    #[test]
+    fn a_stamped_body_is_golden() {
+        let body = encode_stamped_body(&message(), WRITER, None, Some(b"id"));
+        let golden =
+            "4d222222222222222222222222222222220000003c0269640003612f62072600016b0001766869";
+        assert_eq!(encode_hex(&body), golden);
+        let read = decode_body(&body.into()).unwrap();
+        assert_eq!((read.message, read.stamp), (message(), Some("id".into())));
     }
 
     const fn aged(waited_ms: u64, sent_at_ms: u64) -> Age {
@@ -273,7 +313,7 @@ mod tests {
             let read = decode_body(&body).unwrap();
             let is_expired = read.left(stored_at_ms, stored_at_ms) == Some(Duration::ZERO);
             prop_assert_eq!(has_expired(&body, stored_at_ms), Some(is_expired));
-            prop_assert_eq!(read, Body { message, writer: WRITER, expiry });
+            prop_assert_eq!(read, Body { message, writer: WRITER, stamp: None, expiry });
         }
 
         #[test]

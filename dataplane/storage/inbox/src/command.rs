@@ -4,6 +4,7 @@ mod codec;
 mod drop_queued;
 mod event_log;
 mod fields;
+mod integration;
 mod kind;
 mod partition;
 mod subscriptions;
@@ -27,6 +28,7 @@ use crate::tenant_bounds::TenantBounds;
 pub(crate) use codec::PUT_PART_PREFIX;
 pub(crate) use drop_queued::{DropQueued, PausedOwner};
 pub(crate) use event_log::LogCommand;
+pub(crate) use integration::IntegrationCommand;
 pub(crate) use partition::PartitionCommand;
 pub(crate) use subscriptions::NewSubscription;
 
@@ -155,6 +157,8 @@ pub(crate) enum Command<'a> {
     Log(Box<LogCommand<'a>>),
     /// Concerns other partitions of a spread tenant.
     Partition(PartitionCommand<'a>),
+    /// Concerns an integration.
+    Integration(IntegrationCommand<'a>),
     /// Another command, with the limits of its tenant.
     Bounded(Box<(TenantBounds, Self)>),
 }
@@ -312,6 +316,7 @@ impl Command<'_> {
                 [first, ..] => first.disk_use(),
                 [] => DiskUse::Frees,
             },
+            Self::Integration(command) => command.disk_use(),
             Self::Log(command) => command.disk_use(),
             Self::Bounded(bounded) => bounded.1.disk_use(),
         }

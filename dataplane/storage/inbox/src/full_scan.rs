@@ -8,6 +8,7 @@ use tessera_tenancy::TenantId;
 
 use crate::event_log::keys::head_key;
 use crate::expiry_clock::ExpiryClock;
+use crate::integration::next_integration;
 use crate::keys::{Row, Span, online_of, registrations_of};
 use crate::owners::SessionKey;
 use crate::query::{expiry_clock, registration};
@@ -89,8 +90,10 @@ pub(crate) fn full_scan(
         scanned
             .wills_due
             .extend(first_will_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
-        // The lock-out may have ended while this node was down.
-        if expiry_clock(rows, tenant)?.is_some_and(ExpiryClock::is_paused) {
+        // The lock-out may have ended, or an integration have been deleted, while this node was down.
+        if expiry_clock(rows, tenant)?.is_some_and(ExpiryClock::is_paused)
+            || next_integration(rows, tenant, None)?.is_some()
+        {
             scanned.dues.push((tenant, 0));
         }
         if has_ended(rows, tenant)? {

@@ -22,6 +22,8 @@
 //! tenant(16) · 0E · due ms(8) · len(2) client · incarnation(8)  a review ([`crate::partition`])
 //! tenant(16) · 0F · len(2) client                             a transfer from a shared queue
 //! tenant(16) · 10                                             until when transfers are paused
+//! tenant(16) · 11 · integration(16)                           an integration ([`crate::integration`])
+//! tenant(16) · 11 · integration(16) · len(2) client           one of its sessions or shared queues
 //! tenant(16) · 20 · …                                         large payloads ([`tessera_store_base::payloads`])
 //! ```
 //! The rows of a session have its incarnation in their keys (`0A`). So the client's next session
@@ -38,7 +40,8 @@
 use bytes::Bytes;
 use tessera_mqtt::{FilterSpec, MqttString};
 use tessera_store_base::{Reader, Writer, tenant_span};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::integration::owner_of;
+use tessera_tenancy::{ObjectId, TenantId};
 
 use crate::partition::Review;
 
@@ -59,6 +62,7 @@ const ENDED: u8 = 11;
 const REVIEW: u8 = 14;
 const TRANSFER: u8 = 15;
 const TRANSFER_PAUSE: u8 = 16;
+const INTEGRATION: u8 = 17;
 
 const CLIENT_SESSION: u8 = 1;
 const CLIENT_RECEIVED: u8 = 2;
@@ -156,6 +160,11 @@ pub(crate) enum Row<'a> {
         queue: &'a [u8],
     },
     TransferPause,
+    Integration(ObjectId),
+    Managed {
+        integration: ObjectId,
+        name: &'a [u8],
+    },
 }
 
 impl<'a> Row<'a> {
@@ -197,6 +206,10 @@ impl<'a> Row<'a> {
             Self::Review(review) => review.write(key.u8(REVIEW)),
             Self::Transfer { queue } => key.u8(TRANSFER).name(queue),
             Self::TransferPause => key.u8(TRANSFER_PAUSE),
+            Self::Integration(integration) => key.u8(INTEGRATION).raw(integration.as_bytes()),
+            Self::Managed { integration, name } => {
+                key.u8(INTEGRATION).raw(integration.as_bytes()).name(name)
+            }
         }
     }
 
@@ -241,6 +254,7 @@ impl<'a> Row<'a> {
                 queue: reader.name()?,
             },
             TRANSFER_PAUSE => Self::TransferPause,
+            INTEGRATION => parse_in_integration(&mut reader)?,
             _ => return None,
         };
         reader.end((tenant, row))
@@ -293,6 +307,17 @@ fn parse_in_prefix<'a>(
     })
 }
 
+fn parse_in_integration<'a>(reader: &mut Reader<'a>) -> Option<Row<'a>> {
+    let integration = ObjectId::from_bytes(reader.id()?);
+    Some(match reader.rest() {
+        [] => Row::Integration(integration),
+        _ => Row::Managed {
+            integration,
+            name: reader.name()?,
+        },
+    })
+}
+
 fn parse_block(reader: &mut Reader<'_>) -> Option<BlockId> {
     Some(BlockId {
         index: reader.u64()?,
@@ -340,6 +365,27 @@ pub(crate) fn reviews_of(tenant: TenantId) -> Span {
 /// Whether this is a name from [`shared_queue_name`].
 pub(crate) fn is_shared_queue_name(name: &[u8]) -> bool {
     name.first() == Some(&0)
+}
+
+/// The integration for which the name of a session or shared queue is reserved.
+#[inline]
+pub(crate) fn integration_of(name: &[u8]) -> Option<ObjectId> {
+    owner_of(name.strip_prefix(b"\0share/").unwrap_or(name))
+}
+
+/// The managed rows of an integration. Names are UTF-8, so their keys sort before FF FF FF.
+pub(crate) fn managed_of(tenant: TenantId, integration: ObjectId) -> Span {
+    let key = Row::Integration(integration).key(tenant);
+    ([&key[..], &[0]].concat(), [&key[..], &[0xFF; 3]].concat())
+}
+
+/// The rows of the integrations that follow this one.
+pub(crate) fn integrations_after(tenant: TenantId, after: Option<ObjectId>) -> Span {
+    let from = match after {
+        None => tenant_part(tenant, INTEGRATION),
+        Some(integration) => managed_of(tenant, integration).1,
+    };
+    (from, tenant_part(tenant, INTEGRATION + 1))
 }
 
 /// All rows that are removed with a session, except the session row.

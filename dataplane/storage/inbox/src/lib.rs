@@ -32,6 +32,7 @@
 //! - [`ClientLocator`], `directories`, `directory`: how it knows where clients are connected.
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `incidents`: queues that fill up or lose messages, for the front end to report.
+//! - `integration`, `settlement`, `apply/managed.rs`: the queues of integrations, and the count of what they drop.
 //! - `eviction`, `service/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
@@ -45,7 +46,7 @@
 //! - A queue holds the sequence numbers `cursor..next` without a gap. A session never uses a number
 //!   twice: the packet identifier is derived from it.
 //! - A block exists exactly as long as a batch refers to it.
-//! - The figures of a tenant are the sums of its rows.
+//! - The figures of a tenant are the sums of its rows. Of integrations, only the queued messages count.
 //! - In the event log, `connected` and `disconnected` of each client alternate.
 //! - Every key starts with the tenant. No command reads or writes rows of another tenant.
 //! - A command touches at most about 1,000 rows. Larger work is done in steps.
@@ -123,6 +124,7 @@ mod full_scan;
 pub mod fuzzing;
 mod handoff;
 mod incidents;
+mod integration;
 mod keys;
 mod locator;
 mod lookup;
@@ -142,6 +144,7 @@ mod scan;
 mod service;
 mod session;
 mod session_end;
+mod settlement;
 mod shared_members;
 mod tenant_bounds;
 mod wake;
@@ -158,6 +161,7 @@ pub use event_log::{
     Note, ReaderCursor, SeenClient, SeenPage, event_origin,
 };
 pub use incidents::{IncidentReport, QueueIncident, QueueOwner};
+pub use integration::StoredIntegration;
 pub use locator::ClientLocator;
 pub use queue::{
     Fetched, InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds,

@@ -4,9 +4,10 @@ use std::ops::ControlFlow;
 
 use tessera_shard::{Query, RowError, Rows, StepBudget, SteppedRead};
 use tessera_store_base::{NodeSession, Reader, Writer};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ObjectId, TenantId};
 
 use crate::clients::{ClientWalk, StoredClient, stored_client};
+use crate::integration::StoredIntegration;
 use crate::keys::{Row, registrations_of};
 use crate::query::{self, FetchBounds};
 use crate::queue_walk::{QueuePage, QueueWalk};
@@ -28,6 +29,7 @@ const REGISTRATIONS: u8 = 6;
 const CLIENT_WALK: u8 = 7;
 const QUEUE_WALK: u8 = 8;
 const ROUTES: u8 = 9;
+const INTEGRATION: u8 = 20;
 
 /// Which rows a node needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,6 +68,8 @@ pub(crate) enum Lookup<'a> {
     },
     /// A [`RoutesStep`].
     Routes(RoutesCursor),
+    /// A [`StoredIntegration`]. It needs level 5.
+    Integration(ObjectId),
 }
 
 impl<'a> Lookup<'a> {
@@ -108,6 +112,7 @@ impl<'a> Lookup<'a> {
                 out.u8(QUEUE_WALK).blob(client).varint(*from);
                 out.varint(*limit as u64).varint(*now_ms)
             }
+            Self::Integration(id) => out.u8(INTEGRATION).raw(id.as_bytes()),
             Self::Routes(from) => out.u8(ROUTES).blob(&from.session).blob(&from.subscription),
         };
         Query::OfStore(out.finish().into())
@@ -152,6 +157,7 @@ impl<'a> Lookup<'a> {
                 page: (reader.varint()?, reader.varint()?.try_into().ok()?),
                 now_ms: reader.varint()?,
             },
+            INTEGRATION => Self::Integration(ObjectId::from_bytes(reader.id()?)),
             ROUTES => Self::Routes(RoutesCursor {
                 partitions: 0,
                 session: reader.blob()?.to_vec(),
@@ -200,6 +206,7 @@ impl<'a> Lookup<'a> {
                 page,
                 now_ms,
             } => first_step(QueueWalk::new(tenant, client, page, now_ms), rows),
+            Self::Integration(id) => StoredIntegration::read(rows, tenant, id).map(drop),
             Self::Routes(ref from) => first_step(
                 RoutesStep {
                     tenant,
@@ -353,6 +360,10 @@ mod tests {
             (Lookup::Subscriptions { client, after }, "040163010161"),
             (Lookup::Clients(vec![client, b"d"]), "050201630164"),
             (Lookup::Registrations { after: None }, "0600"),
+            (
+                Lookup::Integration(ObjectId::from_bytes([0x11; 16])),
+                "1411111111111111111111111111111111",
+            ),
         ] {
             let Query::OfStore(bytes) = lookup.encode() else {
                 panic!("{lookup:?}")

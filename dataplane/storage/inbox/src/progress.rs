@@ -1,6 +1,7 @@
 //! What memory keeps for the owner of a persistent session: how far it has sent, how many messages
 //! are on their way to it, and acknowledgements that wait while another one is being committed.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -9,6 +10,7 @@ use tokio::sync::Notify;
 use crate::handoff::{Appended, Handoff};
 use crate::reservation::Reservations;
 use crate::rows::ReceivedRow;
+use crate::settlement::{Settlement, UnsentMessages};
 
 /// The progress of one owner.
 #[derive(Debug, Default)]
@@ -44,6 +46,8 @@ struct Acks {
     delayed: u64,
     /// The session is listed among those with delayed acknowledgements.
     is_delayed: bool,
+    /// Only for a consumer of an integration.
+    unsent: Option<Box<UnsentMessages>>,
 }
 
 /// What a caller of [`OwnerProgress::request_ack`] has to do.
@@ -75,6 +79,29 @@ impl OwnerProgress {
 
     pub(crate) fn earlier_publishes(&self) -> Option<MutexGuard<'_, ReceivedRow>> {
         self.earlier_publishes.as_deref().map(Mutex::lock)
+    }
+
+    /// From now on each acknowledgement is a [`Settlement`]. None is delayed, because those share a plain command.
+    pub(crate) fn begin_settling(&self, from: u64) {
+        let mut acks = self.acks.lock();
+        acks.urgent = u64::MAX;
+        acks.unsent = Some(Box::new(UnsentMessages::new(from)));
+    }
+
+    /// See [`UnsentMessages::note`].
+    pub(crate) fn note_unsent(&self, from: u64, ranges: impl Iterator<Item = Range<u64>>) {
+        if let Some(unsent) = &mut self.acks.lock().unsent {
+            unsent.note(from, ranges);
+        }
+    }
+
+    /// `None`: the owner is no consumer of an integration.
+    pub(crate) fn settle(&self, below: u64) -> Option<Settlement> {
+        self.acks
+            .lock()
+            .unsent
+            .as_mut()
+            .map(|unsent| unsent.settle(below))
     }
 
     /// The owner is not registered any more.

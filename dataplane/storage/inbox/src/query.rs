@@ -14,7 +14,8 @@ use crate::batch::{Batch, Reference};
 use crate::body::{decode_body, large_payload_of};
 use crate::expiry_clock::ExpiryClock;
 use crate::keys::{
-    BlockId, Row, SessionPrefix, marks_from, queue_from, read_filter, subscriptions_of, wills_of,
+    BlockId, Row, SessionPrefix, integration_of, marks_from, queue_from, read_filter,
+    subscriptions_of, wills_of,
 };
 use crate::queue::{Fetched, QueueUse, Queued};
 use crate::registration::RegistrationRow;
@@ -201,11 +202,13 @@ pub(crate) fn fetch(
         bounds,
         now_ms,
         sent_below: session.sent_below,
+        skips_expired: integration_of(client).is_none(),
         bytes: 0,
         blocks: BTreeMap::new(),
         block_bytes: 0,
         fetched: Fetched {
             next: from.max(start.min(session.next)),
+            dropped: start - from,
             queue_use: QueueUse {
                 messages: session.queue_messages(),
                 bytes: session.queue_bytes,
@@ -239,6 +242,8 @@ struct Fetch<'a> {
     now_ms: u64,
     /// An earlier connection may have sent messages with smaller sequence numbers.
     sent_below: u64,
+    /// Not for an integration: only the connection of a consumer can count what is left out.
+    skips_expired: bool,
     bytes: usize,
     blocks: BTreeMap<BlockId, Bytes>,
     block_bytes: usize,
@@ -339,7 +344,10 @@ impl Fetch<'_> {
         let left = body.left(batch.stored_at_ms, self.now_ms);
         let is_once = reference.delivery.qos == Qos::ExactlyOnce;
         // A QoS 2 message that was sent is completed even if it has expired (MQTT-4.3.3-7).
-        if left == Some(Duration::ZERO) && !(is_once && sequence < self.sent_below) {
+        if left == Some(Duration::ZERO)
+            && self.skips_expired
+            && !(is_once && sequence < self.sent_below)
+        {
             self.skip(sequence..sequence + 1);
             self.fetched.expired += 1;
             if is_once {

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use bytes::Bytes;
 use smallvec::SmallVec;
 use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionIds};
 use tessera_store_base::payloads::PayloadRef;
@@ -32,6 +33,8 @@ pub struct InsertRequest {
     pub now_ms: u64,
     /// Who published it. Before it is delivered, the policy is checked again.
     pub writer: PrincipalId,
+    /// The text of its [stamp](tessera_tenancy::integration::Stamp), if an integration gets it. This needs level 5.
+    pub stamp: Option<Box<[u8]>>,
     /// The limits of each queue.
     pub bounds: QueueBounds,
     /// Set for a QoS 2 message of a persistent session: if the client sends it again, it is stored
@@ -183,6 +186,8 @@ pub struct Queued {
     pub message: Message,
     /// Who published it.
     pub writer: PrincipalId,
+    /// See [`InsertRequest::stamp`].
+    pub stamp: Option<Bytes>,
     /// The QoS of the delivery.
     pub qos: Qos,
     /// The RETAIN flag of the packet to the client.
@@ -213,6 +218,7 @@ impl Queued {
             sequence,
             message: body.message,
             writer: body.writer,
+            stamp: body.stamp,
             qos: delivery.qos,
             retain: delivery.retain,
             subscription_ids: delivery.subscription_ids.clone(),
@@ -237,7 +243,9 @@ pub struct Fetched {
     /// them for sent. So, if an earlier message is not acknowledged yet, mark these as
     /// [completed](crate::Inbox::completed).
     pub unsent: Vec<u64>,
-    /// How many of `skipped` expired in the queue.
+    /// So many of the first requested sequence numbers had left the queue.
+    pub dropped: u64,
+    /// How many of `skipped` expired in the queue. The queue of an integration returns such messages instead.
     pub expired: u64,
     /// Where the next fetch starts. If this equals `from` and nothing is to be loaded, the queue has no more messages.
     pub next: u64,

@@ -38,16 +38,18 @@ pub(crate) struct TenantRow {
     pub(crate) http_sessions: u64,
     /// The same for `registrations`.
     pub(crate) http_registrations: u64,
+    /// It may have rows of integrations, or stamped messages. Those can outlive their integration in the queues of devices.
+    pub(crate) has_had_integrations: bool,
 }
 
 impl TenantRow {
     /// Whether it is stored with fields that nodes below level 5 cannot read.
     pub(crate) fn needs_level_5(&self) -> bool {
-        self.expiry_clock.has_ever_paused() || self.has_http_counts()
+        self.expiry_clock.has_ever_paused() || self.stores_http_counts()
     }
 
-    const fn has_http_counts(&self) -> bool {
-        self.http_sessions > 0 || self.http_registrations > 0
+    const fn stores_http_counts(&self) -> bool {
+        self.http_sessions > 0 || self.http_registrations > 0 || self.has_had_integrations
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -71,9 +73,12 @@ impl TenantRow {
         if has_clock {
             self.expiry_clock.write(&mut row);
         }
-        if self.has_http_counts() {
+        if self.stores_http_counts() {
             row.varint(self.http_sessions)
                 .varint(self.http_registrations);
+        }
+        if self.has_had_integrations {
+            row.flag(true);
         }
         row.finish()
     }
@@ -111,6 +116,10 @@ impl TenantRow {
             http_registrations: match row.rest() {
                 [] => 0,
                 _ => row.varint()?,
+            },
+            has_had_integrations: match row.rest() {
+                [] => false,
+                _ => row.flag()?,
             },
         };
         row.end(decoded)

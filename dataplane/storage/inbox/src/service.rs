@@ -14,6 +14,7 @@ mod evict;
 mod expire;
 mod handover;
 mod insert;
+mod integrations;
 mod lock_out;
 mod owner;
 mod qos2_publishes;
@@ -122,6 +123,8 @@ struct Inner {
     ended: Arc<DueTenants>,
     /// Tenants whose event logs may need work.
     logs_due: Arc<DueTenants>,
+    /// Tenants that this node leads, and whose integrations may have been deleted.
+    integrations_due: DueTenants,
     /// A full scan of the rows is needed: memory does not know all that expires, or all abandoned
     /// sessions.
     full_scan_due: Arc<AtomicBool>,
@@ -191,6 +194,7 @@ impl Inbox {
             wills_due: memory.wills_due,
             ended: memory.ended,
             logs_due: memory.logs_due,
+            integrations_due: DueTenants::default(),
             full_scan_due: memory.full_scan_due,
             round: tokio::sync::Mutex::default(),
             nodes,

@@ -6,6 +6,7 @@ use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, SharedTarget, WillNum
 
 use super::Walk;
 use crate::publish::targets::InboxTarget;
+use crate::state::stamps::{PublisherNames, add_stamp};
 use crate::tenant::deduplication::Receivers;
 
 impl Walk<'_> {
@@ -48,6 +49,34 @@ impl Walk<'_> {
             LiveOutcome::Offline => self.member_elsewhere(target, retain, origin.as_ref()),
             LiveOutcome::NoSubscription => false,
         }
+    }
+
+    /// The same for an integration. Its copy differs, so it shares no item with others on the way to another node.
+    #[inline(never)]
+    pub(super) fn direct_with_stamp(
+        &mut self,
+        names: &PublisherNames,
+        target: &InboxTarget,
+        retain: bool,
+        share: Option<&SharedTarget>,
+    ) -> bool {
+        self.send_to_owners();
+        let mut publication = self.publication.clone();
+        add_stamp(&mut publication.message, &self.new_stamp(names));
+        let mut walk = Walk {
+            state: self.state,
+            tenant: self.tenant,
+            publication: &publication,
+            publisher: self.publisher,
+            stamped_as: None,
+            now: self.now,
+            may_share_command: false,
+            deferred_wakeups: Vec::new(),
+            fan_out: &mut *self.fan_out,
+        };
+        let is_sent = walk.direct(target, retain, share);
+        walk.send_to_owners();
+        is_sent
     }
 
     /// What identifies the copy, if the publish may come again. A client gets one copy for its own subscriptions, and one

@@ -122,11 +122,15 @@ impl Walk<'_> {
     fn insert_request(&mut self) -> InsertRequest {
         let publication = self.publication;
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
+        let names = self
+            .stamped_as
+            .filter(|_| self.state.level.allows(ClusterLevel::INTEGRATIONS));
         InsertRequest {
             message: publication.message.clone(),
             now_ms: self.state.environment.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
+            stamp: names.map(|names| self.new_stamp(names).into_bytes().into()),
             bounds: queue_bounds(&self.tenant.limits, publication.refusable),
             origin: publication.origin.clone(),
             targets: std::mem::take(&mut self.fan_out.inboxes),

@@ -4,10 +4,10 @@ use tessera_shard::RowError;
 use tessera_tenancy::PrincipalId;
 
 use super::change::Change;
-use super::registration;
 use super::remove::end;
 use super::share::return_unsent;
 use super::will::{self, NextSession};
+use super::{managed, registration};
 use crate::bounds::SPAN_MAX;
 use crate::command::{Attach, Fence, StoreSession};
 use crate::keys::Row;
@@ -220,7 +220,7 @@ fn begin_stored(
     expiry_seconds: u32,
 ) -> Result<AttachOutcome, RowError> {
     change.figures.last_incarnation += 1;
-    change.figures.sessions += 1;
+    change.figures.sessions += managed::weight(change, client)?;
     let incarnation = change.figures.last_incarnation;
     let row = SessionRow::new(incarnation, principal, expiry_seconds);
     change.put(Row::Online { client }, &[])?;

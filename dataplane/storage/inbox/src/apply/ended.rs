@@ -5,6 +5,7 @@ use tessera_shard::RowError;
 use tessera_tenancy::is_http_client;
 
 use super::change::{Change, index_row_of};
+use super::managed;
 use crate::keys::{Row, is_shared_queue_name};
 use crate::rows::{EndedRow, Presence, SessionRow};
 
@@ -25,7 +26,8 @@ pub(super) fn remove_session(
     change.delete_session(name)?;
     let is_counted = session.presence != Presence::Ended;
     if is_counted {
-        count_out(change, name, session);
+        count_out(change, name, session)?;
+        managed::end(change, name, session)?;
     }
     Ok(is_counted)
 }
@@ -53,9 +55,10 @@ pub(super) fn ended_row(name: &[u8], session: SessionRow) -> EndedRow {
     }
 }
 
-fn count_out(change: &mut Change<'_>, name: &[u8], session: &SessionRow) {
+fn count_out(change: &mut Change<'_>, name: &[u8], session: &SessionRow) -> Result<(), RowError> {
+    let is_counted = !is_shared_queue_name(name) && !managed::is_managed(change, name)?;
     let figures = &mut change.figures;
-    if !is_shared_queue_name(name) {
+    if is_counted {
         figures.sessions = figures.sessions.saturating_sub(1);
         if is_http_client(name) {
             figures.http_sessions = figures.http_sessions.saturating_sub(1);
@@ -68,4 +71,5 @@ fn count_out(change: &mut Change<'_>, name: &[u8], session: &SessionRow) {
         .queue_messages
         .saturating_sub(session.queue_messages());
     figures.queue_bytes = figures.queue_bytes.saturating_sub(session.queue_bytes);
+    Ok(())
 }

@@ -8,19 +8,22 @@ use smallvec::SmallVec;
 use tessera_shard::RowError;
 
 use super::change::{BodyLocation, Change};
+use super::managed;
 use super::overflow::{Room, make_room, span_end};
 use super::publish::{advance, follows, progress_of, publisher_of};
 use super::review::{PUBLISHER_GRACE_MS, schedule};
 use super::share::{ensure_queue, shared_queue};
+use super::transfer::open_transfer;
 use super::will::is_forgotten;
 use crate::batch::{Delivery, Reference};
-use crate::body::{has_expired, large_payload_of, queued_len};
+use crate::body::{has_expired, is_stamped, large_payload_of, queued_len};
 use crate::bounds::{OVERFLOW_ROWS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, SPAN_MAX, TARGETS_MAX};
 use crate::command::{Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::handoff::Appended;
 use crate::incidents::QueueIncident;
-use crate::keys::{Row, shared_queue_name};
+use crate::integration::is_consumer;
+use crate::keys::{Row, integration_of, shared_queue_name};
 use crate::partition::{Review, is_foreign};
 use crate::queue::{InsertOutcome, OverflowPolicy, SHARED_TARGETS_MAX};
 use crate::reply::Reply;
@@ -102,6 +105,7 @@ fn store(
     rows_left: &mut usize,
     outcomes: &mut Vec<InsertOutcome>,
 ) -> Result<Attempt, RowError> {
+    change.figures.has_had_integrations |= is_stamped(insert.body);
     ensure_shared_queues(change, insert)?;
     match &insert.origin {
         None => {
@@ -117,8 +121,18 @@ fn ensure_shared_queues(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<
         return Ok(());
     }
     let targets = insert.targets.iter();
-    let mut shares = targets.filter_map(|target| target.delivery.share.as_ref());
-    shares.try_for_each(|share| ensure_queue(change, &share.filter).map(drop))
+    for share in targets.filter_map(|target| target.delivery.share.as_ref()) {
+        ensure_queue(change, &share.filter)?;
+        if is_stamped(insert.body) {
+            managed::manage(change, &shared_queue_name(&share.filter))?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the queue belongs to an integration. Such a queue refuses no publisher, whatever the tenant's setting.
+fn is_backlog(insert: &Insert<'_>, queue: &[u8]) -> bool {
+    is_stamped(insert.body) && integration_of(queue).is_some()
 }
 
 /// Stores a QoS 2 publish that may be sent again. It skips targets that an earlier attempt has
@@ -222,12 +236,15 @@ fn refused(
             outcomes.push(InsertOutcome::NoSubscription);
             continue;
         };
+        let may_refuse = !is_backlog(insert, &recipient.name);
         let copies = copies.entry(recipient.name).or_default();
         let room = room.of_queue(change, &recipient.row, all_copies - *copies);
-        outcomes.push(match room.reached(&recipient.row, *copies) {
-            Some(full) => InsertOutcome::Refused { full },
-            None => InsertOutcome::Withheld,
-        });
+        outcomes.push(
+            match room.reached(&recipient.row, *copies).filter(|_| may_refuse) {
+                Some(full) => InsertOutcome::Refused { full },
+                None => InsertOutcome::Withheld,
+            },
+        );
         *copies += 1;
         all_copies += 1;
     }
@@ -288,6 +305,25 @@ fn recipient<'a>(
     }))
 }
 
+/// The queue for a message that was routed by a filter which its integration has just given up.
+#[cold]
+fn successor_of(
+    change: &mut Change<'_>,
+    target: &InsertTarget<'_>,
+) -> Result<Option<Recipient<'static>>, RowError> {
+    let Some(share) = &target.delivery.share else {
+        return Ok(None);
+    };
+    let successor = managed::successor(change, &shared_queue_name(&share.filter))?;
+    Ok(successor.map(|(name, row)| Recipient {
+        name: Cow::Owned(name),
+        row,
+        delivery: Cow::Owned(share.published()),
+        sent_below: SENT_UNKNOWN,
+        session_is_gone: false,
+    }))
+}
+
 /// Puts a message into the queues that do not have it yet, and adds an outcome for each target.
 fn store_all(
     change: &mut Change<'_>,
@@ -330,13 +366,55 @@ impl Insertion<'_> {
         target: &InsertTarget<'_>,
     ) -> Result<InsertOutcome, RowError> {
         let room = Room::new(&self.insert.bounds, queued_len(self.insert.body));
-        let Some(mut recipient) = recipient(change, target, &room)? else {
+        let mut found = recipient(change, target, &room)?;
+        if found.is_none() {
+            found = successor_of(change, target)?;
+        }
+        let Some(recipient) = &mut found else {
             return Ok(InsertOutcome::NoSubscription);
         };
+        if is_backlog(self.insert, &recipient.name) {
+            return self.store_in_backlog(change, recipient, &room);
+        }
+        let room = room.of_queue(change, &recipient.row, 0);
+        self.store_in(change, recipient, room, self.insert.bounds.overflow)
+    }
+
+    fn store_in_backlog(
+        &mut self,
+        change: &mut Change<'_>,
+        recipient: &mut Recipient<'_>,
+        room: &Room,
+    ) -> Result<InsertOutcome, RowError> {
+        let room = room.of_backlog(change, &recipient.row);
+        // Messages in a transfer reach their target anyway, so they must not count as dropped.
+        let overflow = match open_transfer(change, &recipient.name, &recipient.row)? {
+            None => OverflowPolicy::DropOldest,
+            Some(_) => OverflowPolicy::DropNewest,
+        };
+        let outcome = self.store_in(change, recipient, room, overflow)?;
+        if let InsertOutcome::Overflowed { dropped, stored } = outcome {
+            // A consumer may still deliver its oldest messages. They count when it settles them.
+            let certain = match is_consumer(&recipient.name) {
+                true => u64::from(!stored),
+                false => u64::from(dropped),
+            };
+            managed::count_dropped(change, &recipient.name, certain)?;
+        }
+        Ok(outcome)
+    }
+
+    #[inline]
+    fn store_in(
+        &mut self,
+        change: &mut Change<'_>,
+        recipient: &mut Recipient<'_>,
+        room: Room,
+        overflow: OverflowPolicy,
+    ) -> Result<InsertOutcome, RowError> {
         let row = &mut recipient.row;
-        let room = room.of_queue(change, row, 0);
         let reached = room.reached(row, 0);
-        if let Some(outcome) = self.refuse_if_full(&room, row) {
+        if let Some(outcome) = Self::refuse_if_full(overflow, &room, row) {
             if let (Some(bound), InsertOutcome::Overflowed { .. }) = (reached, outcome) {
                 change.report(&recipient.name, QueueIncident::Overflowed(bound), 1);
             }
@@ -358,7 +436,7 @@ impl Insertion<'_> {
         row.sent_below = sent_below;
         let stored = room.fits(row);
         if stored {
-            self.append(change, &mut recipient)?;
+            self.append(change, recipient)?;
         }
         change.put_session(&recipient.name, &recipient.row);
         let lost = dropped.saturating_add(u32::from(!stored));
@@ -379,9 +457,13 @@ impl Insertion<'_> {
     }
 
     /// The outcome if the queue is full and does not make room for the new message.
-    fn refuse_if_full(&self, room: &Room, row: &SessionRow) -> Option<InsertOutcome> {
+    fn refuse_if_full(
+        overflow: OverflowPolicy,
+        room: &Room,
+        row: &SessionRow,
+    ) -> Option<InsertOutcome> {
         let full = room.reached(row, 0)?;
-        match self.insert.bounds.overflow {
+        match overflow {
             OverflowPolicy::DropOldest if room.can_ever_fit() => None,
             OverflowPolicy::DropOldest | OverflowPolicy::DropNewest => {
                 Some(InsertOutcome::Overflowed {

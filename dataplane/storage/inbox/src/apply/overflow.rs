@@ -5,11 +5,12 @@ use tessera_shard::RowError;
 
 use super::attach::assume_sent;
 use super::change::{Change, decoded};
+use super::managed;
 use crate::batch::Batch;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX, SPAN_MAX};
 use crate::command::DropQueued;
 use crate::incidents::QueueIncident;
-use crate::keys::{Row, SessionPrefix, marks_from, queue_from};
+use crate::keys::{Row, SessionPrefix, is_shared_queue_name, marks_from, queue_from};
 use crate::query::read_batch;
 use crate::queue::{QueueBound, QueueBounds};
 use crate::reply::Reply;
@@ -56,6 +57,15 @@ impl Room {
             .saturating_sub(self.len.saturating_mul(elsewhere));
         Self {
             tenant_bytes_max: row.queue_bytes.saturating_add(free),
+            ..self
+        }
+    }
+
+    /// The same for a queue of an integration, which takes no more of the tenant's bytes than it leaves free. So targets that are
+    /// down leave room for devices and for other integrations, however many they are.
+    pub(super) fn of_backlog(self, change: &Change<'_>, row: &SessionRow) -> Self {
+        Self {
+            tenant_bytes_max: self.of_queue(change, row, 0).tenant_bytes_max / 2,
             ..self
         }
     }
@@ -126,6 +136,10 @@ pub(super) fn drop_queued(
     row.sent_below = sent_below;
     if count > 0 {
         change.put_session(request.client, &row);
+    }
+    // Consumers settle their own drops, and dead letters are deleted this way.
+    if is_shared_queue_name(request.client) {
+        managed::count_dropped(change, request.client, count.into())?;
     }
     Ok(Reply::Dropped {
         count,

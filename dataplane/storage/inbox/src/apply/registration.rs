@@ -4,6 +4,7 @@ use tessera_shard::RowError;
 use tessera_tenancy::is_http_client;
 
 use super::change::{Change, decoded};
+use super::managed;
 use crate::command::Attach;
 use crate::keys::Row;
 use crate::registration::RegistrationRow;
@@ -51,7 +52,7 @@ pub(super) fn register(
     };
     let client = attach.client;
     if registration(change, client)?.is_none() {
-        change.figures.registrations += 1;
+        change.figures.registrations += managed::weight(change, client)?;
     }
     change.figures.last_incarnation += 1;
     let row = RegistrationRow {
@@ -97,7 +98,8 @@ pub(super) fn remove(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowEr
     if registration(change, client)?.is_some() {
         change.delete(Row::Registration { client })?;
         change.note_registered(client);
-        change.figures.registrations = change.figures.registrations.saturating_sub(1);
+        let weight = managed::weight(change, client)?;
+        change.figures.registrations = change.figures.registrations.saturating_sub(weight);
         if is_http_client(client) {
             change.figures.http_registrations = change.figures.http_registrations.saturating_sub(1);
         }

@@ -8,6 +8,7 @@ use tessera_shard::RowError;
 
 use super::change::{Change, decoded};
 use super::ended::{ended_row, keep_ended, remove_session};
+use super::managed;
 use super::share::{self, continue_return};
 use crate::batch::Batch;
 use crate::bounds::{REMOVED_BYTES_MAX, REMOVED_ROWS_MAX};
@@ -92,6 +93,7 @@ fn remove_step(
     let span = session_rows_of(change.tenant(), of);
     let last = through.map(|filter| Row::Subscription { of, filter }.key(change.tenant()));
     let page = change.page(&span, REMOVED_ROWS_MAX, REMOVED_BYTES_MAX)?;
+    let mut successor = managed::successor(change, name)?;
     for (key, value) in &page.rows {
         if change.is_step_full() {
             return Ok(false);
@@ -100,8 +102,13 @@ fn remove_step(
         match row {
             Row::Queue { last, .. } => {
                 let batch = decoded(Batch::decode(value), "batch")?;
-                let lost = share::return_batch(change, name, session, last, &batch)?;
-                change.report(name, QueueIncident::Ended, lost);
+                if let Some((to, queue)) = &mut successor {
+                    share::pass_on_batch(change, session, (last, &batch), (to.as_slice(), queue))?;
+                } else {
+                    let lost = share::return_batch(change, name, session, last, &batch)?;
+                    change.report(name, QueueIncident::Ended, lost);
+                    managed::count_dropped(change, name, lost)?;
+                }
                 change.delete_batch(key, &batch)?;
                 continue;
             }
@@ -123,6 +130,8 @@ fn remove_step(
             | Row::Registration { .. }
             | Row::Ended { .. }
             | Row::Review(_)
+            | Row::Integration(_)
+            | Row::Managed { .. }
             | Row::Transfer { .. }
             | Row::TransferPause => return Err(RowError::undecodable("key")),
         }

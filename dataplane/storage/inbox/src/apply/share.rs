@@ -13,6 +13,7 @@ use tessera_tenancy::PrincipalId;
 
 use super::change::{Change, Entry, decoded};
 use super::ended::{keep_ended, remove_session};
+use super::managed;
 use super::review::schedule;
 use super::transfer::open_transfer;
 use crate::batch::{Batch, Delivery, Reference, Share};
@@ -223,6 +224,23 @@ pub(super) fn return_batch(
     Ok(lost)
 }
 
+/// The queue of a filter that an integration no longer has gives one batch to its [successor](managed::successor).
+pub(super) fn pass_on_batch(
+    change: &mut Change<'_>,
+    ended: &SessionRow,
+    (last, batch): (u64, &Batch),
+    (name, queue): (&[u8], &mut SessionRow),
+) -> Result<(), RowError> {
+    for (sequence, reference) in batch.numbered(last) {
+        if sequence >= ended.cursor {
+            change.append(name, queue, entry_of(batch), reference, None)?;
+            change.note_moved();
+        }
+    }
+    change.put_session(name, queue);
+    Ok(())
+}
+
 /// A session goes offline. Messages that came through shared subscriptions and were not sent go
 /// back to the shared queues. `false`: there are too many for one step, and [`continue_return`]
 /// does the rest.
@@ -233,7 +251,8 @@ pub(super) fn return_unsent(
     unsent_from: u64,
 ) -> Result<bool, RowError> {
     let from = unsent_from.max(row.cursor);
-    if row.shares == 0 {
+    // A consumer of an integration comes back. A message in two queues would count twice in its backlog.
+    if row.shares == 0 || managed::is_managed(change, client)? {
         return Ok(true);
     }
     let rest = return_from(change, client, row, from)?;
@@ -311,6 +330,9 @@ fn return_message(
         return Ok(false);
     };
     let name = shared_queue_name(&share.filter);
+    if managed::is_managed(change, client)? {
+        managed::manage(change, &name)?;
+    }
     let reference = Reference {
         delivery: &share.published(),
         ..reference

@@ -6,10 +6,10 @@
 use tessera_shard::RowError;
 
 use super::change::Change;
-use super::share;
+use super::{managed, share};
 use crate::bounds::{SUBSCRIPTION_ROWS_MAX, SUBSCRIPTIONS_MAX, rows_of_filter};
 use crate::command::{Fence, NewSubscription};
-use crate::keys::{Row, SessionPrefix, is_shared};
+use crate::keys::{Row, SessionPrefix, is_shared, shared_queue_name};
 use crate::reply::Reply;
 use crate::rows::{SessionRow, Stage, SubscriptionRow};
 use crate::session::Intent;
@@ -63,7 +63,11 @@ fn subscribe_one(
         }
         share::join(change, session, new.filter)?;
         session.subscriptions += 1;
-        change.figures.subscriptions += 1;
+        if !managed::is_managed(change, client)? {
+            change.figures.subscriptions += 1;
+        } else if is_shared(new.filter) {
+            managed::manage(change, &shared_queue_name(new.filter))?;
+        }
     }
     let row = SubscriptionRow {
         stage: Stage::Intended,
@@ -114,7 +118,7 @@ pub(super) fn confirm(
     };
     let before = session;
     for filter in filters {
-        confirm_one(change, session.prefix(fence.client), &mut session, filter)?;
+        confirm_one(change, fence.client, &mut session, filter)?;
     }
     if session != before {
         change.put_session(fence.client, &session);
@@ -124,10 +128,11 @@ pub(super) fn confirm(
 
 fn confirm_one(
     change: &mut Change<'_>,
-    of: SessionPrefix<'_>,
+    client: &[u8],
     session: &mut SessionRow,
     filter: &[u8],
 ) -> Result<(), RowError> {
+    let of = session.prefix(client);
     let Some(before) = change.subscription(of, filter)? else {
         return Ok(());
     };
@@ -144,7 +149,8 @@ fn confirm_one(
             share::leave(change, filter)?;
             session.shares = session.shares.saturating_sub(u32::from(is_shared(filter)));
             session.subscriptions = session.subscriptions.saturating_sub(1);
-            change.figures.subscriptions = change.figures.subscriptions.saturating_sub(1);
+            let weight = managed::weight(change, client)?;
+            change.figures.subscriptions = change.figures.subscriptions.saturating_sub(weight);
             change.delete(Row::Subscription { of, filter })
         }
     }

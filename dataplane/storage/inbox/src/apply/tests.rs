@@ -5,6 +5,7 @@ mod backups;
 mod dropping;
 mod event_log;
 mod http;
+mod integrations;
 mod invariants;
 mod lock_out;
 mod messages;

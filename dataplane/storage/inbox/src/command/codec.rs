@@ -17,8 +17,8 @@ use super::fields::{
 };
 use super::subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
 use super::{
-    Attach, Command, DropQueued, Fence, Insert, LogCommand, NewSubscription, PartitionCommand,
-    Qos2Packet, StoreSession, TakeShared, kind,
+    Attach, Command, DropQueued, Fence, Insert, IntegrationCommand, LogCommand, NewSubscription,
+    PartitionCommand, Qos2Packet, StoreSession, TakeShared, kind,
 };
 use crate::bounds::QOS2_STEPS_MAX;
 use crate::rows::Mark;
@@ -108,9 +108,7 @@ impl<'a> Command<'a> {
             Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
             Self::DropQueued(request) => request.write(out.u8(kind::DROP_QUEUED)),
             Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
-            Self::Acknowledge { fence, below } => {
-                fence.write(out.u8(kind::ACKNOWLEDGE)).varint(*below);
-            }
+            Self::Acknowledge { fence, below } => write_acknowledge(out, *fence, *below),
             Self::AcknowledgeAll(all) => write_acknowledged(out, all),
             Self::Mark {
                 fence,
@@ -144,6 +142,7 @@ impl<'a> Command<'a> {
             Self::Erase => write_without_fields(out, kind::ERASE),
             Self::Load { page } => write_load(out, page),
             Self::FinishLoad => write_without_fields(out, kind::FINISH_LOAD),
+            Self::Integration(command) => command.write(out),
             Self::Log(command) => command.write(out),
             Self::Partition(command) => command.write(out),
             Self::Bounded(bounded) => write_bounded(out, &bounded.0, &bounded.1),
@@ -174,6 +173,10 @@ fn write_load(out: &mut Writer, page: &[u8]) {
 
 fn write_id(out: &mut Writer, kind: u8, fence: Fence<'_>, id: u16) {
     fence.write(out.u8(kind)).u16(id);
+}
+
+fn write_acknowledge(out: &mut Writer, fence: Fence<'_>, below: u64) {
+    fence.write(out.u8(kind::ACKNOWLEDGE)).varint(below);
 }
 
 fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
@@ -303,6 +306,16 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         },
         kind::FINISH_LOAD => Command::FinishLoad,
         kind::INSERT_ALL => Command::InsertAll(read_inserts(reader)?),
+        _ => read_grouped(kind, reader)?,
+    })
+}
+
+/// Reads the kinds that have an enum of their own.
+fn read_grouped<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    Some(match kind {
+        kind::ATTACH_MANAGED..=kind::REMOVE_INTEGRATION => {
+            Command::Integration(IntegrationCommand::read(kind, reader)?)
+        }
         kind::BEGIN_TRANSFER..=kind::REVIEW => {
             Command::Partition(PartitionCommand::read(kind, reader)?)
         }

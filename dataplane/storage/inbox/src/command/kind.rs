@@ -53,3 +53,6 @@ pub(super) const CLAIM_WILL: u8 = 86;
 pub(super) const ATTACH_HTTP: u8 = 110;
 pub(super) const PAUSE_EXPIRY: u8 = 89;
 pub(super) const RESUME_EXPIRY: u8 = 90;
+pub(super) const ATTACH_MANAGED: u8 = 120;
+pub(super) const SETTLE: u8 = 121;
+pub(super) const REMOVE_INTEGRATION: u8 = 122;

@@ -54,6 +54,7 @@ fn values_are_golden() {
         is_erased: false,
         registrations: 0,
         has_log: false,
+        has_had_integrations: false,
         http_sessions: 0,
         http_registrations: 0,
         expiry_clock: ExpiryClock::default(),

@@ -15,10 +15,11 @@ use super::owner::done;
 use super::{Inbox, Inner};
 use crate::attached::SessionRef;
 use crate::bounds::ACKNOWLEDGED_SESSIONS_MAX;
-use crate::command::{Acknowledged, Command, Fence};
+use crate::command::{Acknowledged, Command, Fence, IntegrationCommand};
 use crate::error::SessionError;
 use crate::progress::{AckCommit, AckTask, OwnerProgress};
 use crate::reply::Reply;
+use crate::settlement::Settlement;
 
 /// Delayed acknowledgements are stored this often.
 const INTERVAL_MS: u32 = 100;
@@ -143,10 +144,11 @@ impl Inbox {
     /// Submits what the client's present owner has acknowledged, so that the shard has it before the next attach.
     pub(super) fn submit_unstored_acks(&self, tenant: TenantId, client: &[u8]) {
         let unstored = self.inner.owners.with(tenant, client, |registered| {
-            let below = registered.progress.as_ref()?.unstored_ack()?;
-            Some((registered.ownership, below))
+            let progress = registered.progress.as_ref()?;
+            let below = progress.unstored_ack()?;
+            Some((registered.ownership, below, progress.settle(below)))
         });
-        if let Some((ownership, below)) = unstored.flatten() {
+        if let Some((ownership, below, settlement)) = unstored.flatten() {
             let fence = Fence {
                 client,
                 incarnation: ownership.incarnation.0,
@@ -154,7 +156,7 @@ impl Inbox {
             };
             drop(self.submit(
                 tenant.partition_of(client),
-                &Command::Acknowledge { fence, below },
+                &command_of(fence, below, settlement),
             ));
         }
     }
@@ -166,11 +168,12 @@ impl Inbox {
         commit: AckCommit<'_>,
     ) -> Result<(), SessionError> {
         let below = commit.below;
+        let settlement = session
+            .progress
+            .as_ref()
+            .and_then(|progress| progress.settle(below));
         loop {
-            let command = Command::Acknowledge {
-                fence: Fence::of(session),
-                below,
-            };
+            let command = command_of(Fence::of(session), below, settlement);
             let reply = self.command(session, command).await?;
             if reply != Reply::More {
                 done(&reply)?;
@@ -204,6 +207,13 @@ impl Inbox {
             true => ACKNOWLEDGED_SESSIONS_MAX,
             false => 1,
         }
+    }
+}
+
+fn command_of(fence: Fence<'_>, below: u64, settlement: Option<Settlement>) -> Command<'_> {
+    match settlement {
+        None => Command::Acknowledge { fence, below },
+        Some(settlement) => Command::Integration(IntegrationCommand::Settle(fence, settlement)),
     }
 }
 

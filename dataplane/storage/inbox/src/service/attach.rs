@@ -15,9 +15,10 @@ use super::takeover::CLOSE_TIMEOUT;
 use crate::attached::{Attached, SessionRef};
 use crate::body::encode_body;
 use crate::client_lock::Contended;
-use crate::command::{Attach, Command, LogCommand, NewWill};
+use crate::command::{Attach, Command, IntegrationCommand, LogCommand, NewWill};
 use crate::error::AttachError;
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
+use crate::keys::integration_of;
 use crate::lookup::Lookup;
 use crate::owners::{Registered, SessionKey};
 use crate::progress::OwnerProgress;
@@ -283,6 +284,12 @@ impl Inbox {
     }
 
     fn attach_command<'a>(&self, attach: Attach<'a>, request: &AttachRequest) -> Command<'a> {
+        // The front end lets only a managed credential use such an identifier.
+        if integration_of(attach.client).is_some()
+            && self.inner.store.level().allows(ClusterLevel::INTEGRATIONS)
+        {
+            return Command::Integration(IntegrationCommand::Attach(attach));
+        }
         let logged = match &request.log {
             AttachLog::Nothing if self.counts_as_http(request) => {
                 return Command::AttachHttp(attach);
@@ -368,6 +375,7 @@ impl Inbox {
             let publishes = query::received(rows, tenant, of)?;
             attached.received_qos2 = publishes.delivered();
             (attached.cursor, attached.sent_below) = (row.cursor.min(first), row.sent_below);
+            attached.queue_start = row.cursor;
             attached.released = released.map(|(sequence, _)| *sequence).collect();
             Ok(publishes)
         };
@@ -390,6 +398,7 @@ impl Inbox {
             may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
             cursor: 0,
+            queue_start: 0,
             sent_below: 0,
             released: Vec::new(),
         }
@@ -447,6 +456,7 @@ fn attached_stored(
         may_have_earlier_wills: !stored.is_unknown,
         received_qos2: Vec::new(),
         cursor: 0,
+        queue_start: 0,
         sent_below: 0,
         released: Vec::new(),
     }

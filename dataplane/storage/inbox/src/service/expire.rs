@@ -18,6 +18,7 @@ use super::Inbox;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::full_scan::{FoundOnline, Position, ScanFor, full_scan};
+use crate::integration::next_integration;
 use crate::owners::SessionKey;
 use crate::reply::Reply;
 use crate::scan::{due_sessions, first_due};
@@ -91,6 +92,12 @@ impl Inbox {
     ) -> Result<bool, SessionError> {
         self.reconcile_expiry_clock(tenant, now_ms).await?;
         let shard = self.shard(tenant);
+        if shard
+            .read(|rows| next_integration(rows, tenant, None))?
+            .is_some()
+        {
+            self.inner.integrations_due.note(tenant, 0);
+        }
         let keys = shard.read(|rows| due_sessions(rows, tenant, now_ms, SESSIONS_PER_TURN))?;
         let mut proposals: Vec<Proposal> = Vec::with_capacity(keys.len());
         for key in &keys {

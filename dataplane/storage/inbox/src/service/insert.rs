@@ -14,7 +14,7 @@ use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
 use crate::batch::{Delivery, Share};
-use crate::body::{Age, FIELDS_LEN, encode_body, encode_large_body, write_body};
+use crate::body::{Age, FIELDS_LEN, encode_large_body, encode_stamped_body, write_body};
 use crate::bounds::{
     DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, TARGETS_MAX,
 };
@@ -301,7 +301,13 @@ impl Bodies {
         let mut bytes = Writer::with_capacity(requests.iter().map(len).sum());
         let write = |request: &InsertRequest| {
             let (start, age) = (bytes.as_bytes().len(), Some(age_of(request)));
-            write_body(&mut bytes, &request.message, request.writer, age);
+            write_body(
+                &mut bytes,
+                &request.message,
+                request.writer,
+                age,
+                request.stamp.as_deref(),
+            );
             start..bytes.as_bytes().len()
         };
         let ranges = requests.iter().map(write).collect();
@@ -321,11 +327,11 @@ fn age_of(request: &InsertRequest) -> Age {
 }
 
 fn body_of(request: &InsertRequest, upload: Option<&Upload>) -> Vec<u8> {
-    let age = age_of(request);
+    let (age, stamp) = (age_of(request), request.stamp.as_deref());
     let (message, writer) = (&request.message, request.writer);
     match upload {
-        None => encode_body(message, writer, Some(age)),
-        Some(upload) => encode_large_body(message, upload.reference(), writer, Some(age)),
+        None => encode_stamped_body(message, writer, Some(age), stamp),
+        Some(upload) => encode_large_body(message, upload.reference(), writer, Some(age), stamp),
     }
 }
 

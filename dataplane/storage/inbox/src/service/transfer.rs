@@ -17,7 +17,7 @@ use super::owner::{done, refusal};
 use super::share::{half_of, shared_queue_key};
 use crate::attached::SessionRef;
 use crate::batch::{Delivery, Share};
-use crate::body::{Age, encode_body, encode_large_body};
+use crate::body::{Age, encode_large_body, encode_stamped_body};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin, PartitionCommand};
 use crate::error::SessionError;
 use crate::keys::shared_queue_name;
@@ -267,9 +267,12 @@ impl Inbox {
         let upload = message
             .is_large()
             .then(|| self.inner.payloads.upload(target, &message.payload));
+        let stamp = queued.stamp.as_deref();
         let body = match &upload {
-            None => encode_body(message, queued.writer, age),
-            Some(upload) => encode_large_body(message, upload.reference(), queued.writer, age),
+            None => encode_stamped_body(message, queued.writer, age, stamp),
+            Some(upload) => {
+                encode_large_body(message, upload.reference(), queued.writer, age, stamp)
+            }
         };
         let origin = Origin {
             client: &queue.name,

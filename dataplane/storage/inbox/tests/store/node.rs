@@ -325,6 +325,7 @@ pub(crate) fn insert_request(payload: &str, targets: Vec<Target>) -> InsertReque
         waited: Duration::ZERO,
         now_ms: 0,
         writer: OWN,
+        stamp: None,
         bounds: QueueBounds::default(),
         origin: None::<PublishOrigin>,
         targets: targets.into(),

@@ -46,6 +46,7 @@ pub(crate) async fn return_loan(
     let origin = Origin {
         client: &client,
         principal: terms.writer,
+        username: None,
     };
     let targets = Targets::find(tenant, &message.topic, origin).await;
     let mut groups = targets.unwrap_or_default().groups;

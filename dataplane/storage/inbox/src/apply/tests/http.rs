@@ -9,7 +9,7 @@ use crate::rows::TenantRow;
 use crate::session::TenantFigures;
 use crate::tenant_bounds::TenantBounds;
 
-fn stored(client: &str) -> Attach<'_> {
+pub(super) fn stored(client: &str) -> Attach<'_> {
     Attach {
         client: client.as_bytes(),
         principal: OWN,

@@ -99,7 +99,7 @@ impl Seen {
             }
             Row::Online { client } => assert!(self.finders.insert((client.to_vec(), None))),
             Row::Transfer { .. } => assert!(TransferRow::decode(value).is_some()),
-            Row::Review(_) | Row::TransferPause => {}
+            Row::Review(_) | Row::TransferPause | Row::Integration(_) | Row::Managed { .. } => {}
             Row::Registration { .. } => {
                 RegistrationRow::decode(value).unwrap();
                 self.sums.registrations += 1;

@@ -1,0 +1,119 @@
+//! What differs for the connection of an integration: the names that only it may use, and its stamped messages.
+
+use std::iter::once;
+use std::time::Duration;
+
+use tessera_inbox::{Fetched, Queued};
+use tessera_login::LoggedIn;
+use tessera_mqtt::{ClientId, FilterSpec, ReasonCode};
+use tessera_session::{ConnectRequest, Refusal};
+use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::integration::{Stamp, is_dead_letter_client, owner_of};
+
+use super::session::Session;
+use crate::metrics::DropReason;
+use crate::state::FrontendState;
+use crate::state::stamps::add_stamp;
+
+/// Bytes of a PUBLISH besides topic, payload, forwarded properties and subscription identifiers.
+const PUBLISH_FIELDS_BYTES_MAX: usize = 24;
+const SUBSCRIPTION_ID_BYTES_MAX: usize = 5;
+
+/// An integration connects only with its own client identifiers, and nobody else does.
+pub(super) fn check_connect(
+    state: &FrontendState,
+    device: &LoggedIn,
+    request: &ConnectRequest,
+) -> Result<(), Refusal> {
+    let owner = request
+        .client_id
+        .as_ref()
+        .map(ClientId::as_bytes)
+        .and_then(owner_of);
+    if owner != device.integration() {
+        let text = "the client identifiers of an integration are reserved for its own credential";
+        return Err(Refusal::new(ReasonCode::ClientIdentifierNotValid, text));
+    }
+    if owner.is_some() && !request.connect.version.is_v5() {
+        let text = "an integration needs MQTT 5";
+        return Err(Refusal::new(ReasonCode::UnsupportedProtocolVersion, text));
+    }
+    if owner.is_some() && !state.level.allows(ClusterLevel::INTEGRATIONS) {
+        let text = "integrations are not available until the cluster's upgrade is finished";
+        return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
+    }
+    Ok(())
+}
+
+impl Session {
+    /// Whether a subscription respects the names of integrations. An integration shares only in its own group, and subscribes only
+    /// with a persistent session, because messages for other sessions have no stamps.
+    pub(super) fn respects_integrations(&self, filter: &FilterSpec) -> bool {
+        let own = self.device.integration();
+        let is_own_group = filter.share.as_ref().is_none_or(|share| {
+            owner_of(share.name.as_bytes()) == own && !(share.ordered && own.is_some())
+        });
+        is_own_group
+            && owner_of(filter.filter.as_bytes()).is_none_or(|owner| Some(owner) == own)
+            && (own.is_none() || self.inbox.is_persistent())
+    }
+
+    /// What a consumer gets of a fetch, with stamps. The inbox learns of every message that is left out, and counts it. That is
+    /// decided here, because the outbox would not say which messages it drops later.
+    pub(super) fn stamp_fetched(
+        &self,
+        state: &FrontendState,
+        fetched: &Fetched,
+        denied: &[u64],
+    ) -> Fetched {
+        let (mut stamped, mut unsent) = (fetched.clone(), Vec::new());
+        let bytes_max = self
+            .outbox
+            .inspect(|outbound, _bytes| outbound.packet_bytes_max());
+        let may_expire = !is_dead_letter_client(self.outbox.client().as_bytes());
+        stamped.messages.retain_mut(|queued| {
+            let number = queued.sequence..queued.sequence + 1;
+            if denied.binary_search(&queued.sequence).is_ok() {
+                unsent.push(number);
+                return true;
+            }
+            self.stamp(state, queued);
+            let has_expired = may_expire && queued.left == Some(Duration::ZERO);
+            if has_expired && !self.may_be_in_handshake(queued) {
+                stamped.expired += 1;
+            } else if packet_bytes(queued) > bytes_max as usize {
+                self.outbox.note_dropped(DropReason::TooLarge, 1);
+            } else {
+                return true;
+            }
+            stamped.skipped.push(number.clone());
+            unsent.push(number);
+            false
+        });
+        let from = self.inbox.next_fetch;
+        let unsent = once(from..from + fetched.dropped).chain(unsent);
+        state.inbox.note_unsent(&self.inbox.session, from, unsent);
+        stamped
+    }
+
+    fn stamp(&self, state: &FrontendState, queued: &mut Queued) {
+        if let Some(Ok(stamp)) = queued.stamp.as_deref().map(str::from_utf8) {
+            return add_stamp(&mut queued.message, stamp);
+        }
+        // The publisher's node had not learnt yet that the cluster has level 5.
+        let (stored_at_ms, session) = (queued.stored_at_ms, self.inbox.session.incarnation.0);
+        let stamp = Stamp {
+            id: format!("{stored_at_ms:011x}-{session:x}-{:x}", queued.sequence),
+            time_ms: stored_at_ms.saturating_add_signed(state.environment.date_ahead_ms()),
+            username: None,
+            client_id: None,
+        };
+        add_stamp(&mut queued.message, &stamp.to_string());
+    }
+}
+
+/// No PUBLISH of this message is longer.
+fn packet_bytes(queued: &Queued) -> usize {
+    let identifiers = queued.subscription_ids.len() * SUBSCRIPTION_ID_BYTES_MAX;
+    queued.message.body_bytes() + identifiers + PUBLISH_FIELDS_BYTES_MAX
+}

@@ -1,0 +1,128 @@
+//! What the broker does for the managed credential of an integration. This file has what those tests share.
+
+mod drops;
+mod exemptions;
+mod names;
+mod stamps;
+
+use std::ops::Range;
+
+use tessera_frontend::Frontend;
+use tessera_mqtt::{ForwardedProperty, Packet, Publish, Qos, ReasonCode};
+use tessera_tenancy::integration::{self, Backlog, Direction, Stamp};
+use tessera_tenancy::{
+    ChangeBody, LimitValues, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, ObjectId,
+    TenantId,
+};
+
+use crate::client::{Device, Hello, TIMEOUT};
+use crate::harness::{ACME, Harness, credential, set_tenant, tenant_id};
+
+const ID: ObjectId = ObjectId::from_bytes([9; 16]);
+/// The user name of its credential.
+pub(crate) const MANAGED: &str = "managed";
+
+/// The change that gives the integration these filters.
+pub(crate) fn set_filters(tenant: u8, filters: &[&str]) -> (TenantId, ChangeBody) {
+    let filters = Vec::from_iter(filters.iter().map(|filter| (*filter).to_owned()));
+    let policy = integration::policy(ID, &filters, Direction::Out).unwrap();
+    let mut change = credential(tenant, MANAGED, policy);
+    if let ChangeBody::Credential { record, .. } = &mut change.1 {
+        record.integration = true;
+    }
+    change
+}
+
+pub(crate) fn consumer(tenant: u8, index: u8) -> Hello {
+    let client = integration::consumer_client_id(ID, index).leak();
+    Hello {
+        expiry: u32::MAX,
+        ..Hello::persistent(tenant, client).by(MANAGED)
+    }
+}
+
+fn dead_letter_session() -> Hello {
+    consumer(ACME, 0).named(integration::dead_letter_client_id(ID).leak())
+}
+
+pub(crate) fn in_group(filter: &str) -> String {
+    format!("$share/{}/{filter}", integration::share_group(ID))
+}
+
+/// An unlimited tenant with an integration of `t/#`, and a connected device.
+async fn start() -> (Harness, Device) {
+    let harness = Harness::start().await;
+    harness.change(set_tenant(ACME, LimitValues::UNSET));
+    harness.change(set_filters(ACME, &["t/#"]));
+    let publisher = harness.connected(&Hello::new(ACME, "sensor")).await;
+    (harness, publisher)
+}
+
+async fn subscribed(harness: &Harness, hello: &Hello, filter: &str) -> Device {
+    let mut device = harness.connected(hello).await;
+    assert_eq!(
+        device.subscribe(filter, Qos::ExactlyOnce).await,
+        [ReasonCode::GrantedQos2]
+    );
+    device
+}
+
+/// Each of them must be accepted.
+pub(crate) async fn publish_numbers(publisher: &mut Device, topic: &str, numbers: Range<u32>) {
+    for number in numbers {
+        let ack = publisher
+            .publish_acknowledged(topic, &number.to_string())
+            .await;
+        assert_eq!(ack.reason, ReasonCode::Success);
+    }
+}
+
+/// The next message, which is not acknowledged.
+pub(crate) async fn hold(consumer: &mut Device) -> Publish {
+    match consumer.next().await {
+        Packet::Publish(publish) => publish,
+        other => panic!("PUBLISH comes next, not {other:?}"),
+    }
+}
+
+pub(crate) fn stamp_of(publish: &Publish) -> Stamp {
+    match publish.properties.iter().last() {
+        Some(ForwardedProperty::User(Stamp::PROPERTY, text)) => text.parse().unwrap(),
+        other => panic!("the last property is a stamp, not {other:?}"),
+    }
+}
+
+async fn respond(frontend: &Frontend, tenant: u8, kind: NodeRequestKind) -> NodeResponse {
+    let request = NodeRequest {
+        id: NodeRequestId::from_bytes([1; 16]),
+        tenant: Some(tenant_id(tenant)),
+        kind,
+    };
+    frontend.respond(request).await.unwrap()
+}
+
+/// Waits until the backlog has so many messages.
+pub(crate) async fn backlog_with(frontend: &Frontend, tenant: u8, messages: u64) -> Backlog {
+    let waiting = async {
+        loop {
+            match backlog(frontend, tenant).await {
+                backlog if backlog.messages == messages => return backlog,
+                _ => tokio::task::yield_now().await,
+            }
+        }
+    };
+    tokio::time::timeout(TIMEOUT, waiting).await.unwrap()
+}
+
+async fn backlog(frontend: &Frontend, tenant: u8) -> Backlog {
+    match respond(
+        frontend,
+        tenant,
+        NodeRequestKind::Backlog { integration: ID },
+    )
+    .await
+    {
+        NodeResponse::Backlog(backlog) => backlog,
+        other => panic!("{other:?}"),
+    }
+}

@@ -1,0 +1,240 @@
+//! Each message that was acknowledged to its publisher is delivered to the integration, or counted.
+
+use std::num::NonZeroU32;
+
+use tessera_mqtt::Ack;
+use tessera_tenancy::stored::StoredRequest;
+use tessera_tenancy::{LimitCode, QueueOverflow, TenantSettings};
+
+use super::*;
+use crate::client::message;
+use crate::harness::{purge, revoke, set_tenant_with, unix_ms};
+
+const OVERFLOWS: [QueueOverflow; 3] = [
+    QueueOverflow::DropOldest,
+    QueueOverflow::DropNewest,
+    QueueOverflow::RefusePublisher,
+];
+
+fn limit(harness: &Harness, (code, value): (LimitCode, u64), queue_overflow: QueueOverflow) {
+    let settings = TenantSettings {
+        queue_overflow,
+        ..TenantSettings::default()
+    };
+    harness.change(set_tenant_with(
+        ACME,
+        LimitValues::UNSET.with(code, Some(value)),
+        settings,
+    ));
+}
+
+/// Those of one consumer, and of several.
+fn both_filters() -> [String; 2] {
+    ["t/#".to_owned(), in_group("t/#")]
+}
+
+/// Subscribes a consumer that then goes offline.
+async fn leave_subscribed(harness: &Harness, filter: &str) {
+    subscribed(harness, &consumer(ACME, 0), filter)
+        .await
+        .farewell()
+        .await;
+}
+
+async fn expect_numbers(consumer: &mut Device, numbers: Range<u32>) {
+    for number in numbers {
+        assert_eq!(consumer.receive_all(1).await[0].payload, number.to_string());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_full_backlog_drops_its_oldest_under_every_setting_and_the_count_survives_a_restart() {
+    for overflow in OVERFLOWS {
+        for filter in both_filters() {
+            let (harness, mut publisher) = start().await;
+            limit(&harness, (LimitCode::QueueMessages, 5), overflow);
+            leave_subscribed(&harness, &filter).await;
+            publish_numbers(&mut publisher, "t/a", 0..11).await;
+            let mut exact = harness.connected(&Hello::persistent(ACME, "exact")).await;
+            exact
+                .publish_message(message("t/a", "11", Qos::ExactlyOnce))
+                .await;
+            drop((publisher, exact));
+
+            let harness = harness.reopen(|_folder| {}).await;
+            let full = backlog(&harness.frontend, ACME).await;
+            assert_eq!(
+                (full.messages, full.dropped),
+                (5, 7),
+                "{overflow:?} {filter}"
+            );
+            assert!(full.bytes > 0 && full.oldest_ms.is_some());
+            let mut consumer = harness.connected(&consumer(ACME, 0)).await;
+            expect_numbers(&mut consumer, 7..12).await;
+            let empty = Backlog {
+                dropped: 7,
+                ..Backlog::default()
+            };
+            assert_eq!(backlog_with(&harness.frontend, ACME, 0).await, empty);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dropped_message_that_the_consumer_still_delivers_does_not_count() {
+    for overflow in OVERFLOWS {
+        let (harness, mut publisher) = start().await;
+        limit(&harness, (LimitCode::QueueMessages, 5), overflow);
+        let hello = Hello {
+            receive_maximum: 2,
+            ..consumer(ACME, 0)
+        };
+        let mut consumer = subscribed(&harness, &hello, "t/#").await;
+        publish_numbers(&mut publisher, "t/a", 0..2).await;
+        let held = [hold(&mut consumer).await, hold(&mut consumer).await];
+        publish_numbers(&mut publisher, "t/a", 2..20).await;
+        assert_eq!(backlog(&harness.frontend, ACME).await.dropped, 15);
+        for publish in held {
+            consumer
+                .send(&Packet::PubAck(Ack::new(publish.packet_id.unwrap())))
+                .await;
+        }
+        expect_numbers(&mut consumer, 15..20).await;
+        assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 13);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backlog_leaves_storage_to_devices() {
+    let (harness, mut publisher) = start().await;
+    limit(
+        &harness,
+        (LimitCode::SessionBytes, 4_000),
+        QueueOverflow::RefusePublisher,
+    );
+    leave_subscribed(&harness, "t/#").await;
+    subscribed(&harness, &Hello::persistent(ACME, "app"), "app")
+        .await
+        .farewell()
+        .await;
+    publish_numbers(&mut publisher, "t/a", 0..60).await;
+    let full = backlog(&harness.frontend, ACME).await;
+    assert!((1_800..=2_000).contains(&full.bytes), "{full:?}");
+    assert_eq!(full.messages + full.dropped, 60);
+    publish_numbers(&mut publisher, "app", 0..40).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn expired_purged_and_oversized_messages_are_counted() {
+    for filter in both_filters() {
+        let (harness, mut publisher) = start().await;
+        leave_subscribed(&harness, &filter).await;
+        publish_numbers(&mut publisher, "t/a", 0..1).await;
+        let mut expired = message("t/a", "expired", Qos::AtLeastOnce);
+        expired.expiry_seconds = Some(0);
+        publisher.publish_message(expired).await;
+        publisher
+            .publish_acknowledged("t/a", &"x".repeat(1_000))
+            .await;
+        publish_numbers(&mut publisher, "t/a", 1..2).await;
+        let mut stolen = harness
+            .connected(&Hello::new(ACME, "stolen").by("two"))
+            .await;
+        stolen.publish_acknowledged("t/a", "purged").await;
+        harness.change(purge(ACME, "two"));
+        // Without a purge, the messages of a revoked credential stay.
+        harness.change(revoke(ACME, "one"));
+
+        let (mut device, hello) = (harness.device().await, consumer(ACME, 0));
+        device
+            .hello_with(&hello, |connect| {
+                connect.packet_bytes_max = NonZeroU32::new(1_000);
+            })
+            .await;
+        expect_numbers(&mut device, 0..2).await;
+        assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 3);
+        device.expect_nothing().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_eviction_a_request_and_a_clean_start_are_counted() {
+    for filter in both_filters() {
+        let (harness, mut publisher) = start().await;
+        leave_subscribed(&harness, &filter).await;
+        publish_numbers(&mut publisher, "t/a", 0..20).await;
+        let client = consumer(ACME, 0).client;
+        let request = StoredRequest::DropQueued {
+            client_id: client.to_owned(),
+            through: Some(1),
+        };
+        respond(&harness.frontend, ACME, NodeRequestKind::Stored { request }).await;
+        harness
+            .inbox
+            .evict(tenant_id(ACME), 1_000, unix_ms(), |_, _| {})
+            .await
+            .unwrap();
+        let evicted = backlog(&harness.frontend, ACME).await;
+        assert!(evicted.dropped > 2 && evicted.messages > 0);
+        assert_eq!(evicted.messages + evicted.dropped, 20);
+
+        harness
+            .connected(&Hello::new(ACME, client).by(MANAGED))
+            .await;
+        harness.until_removed(ACME).await;
+        assert_eq!(backlog(&harness.frontend, ACME).await.dropped, 20);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_was_queued_for_a_removed_filter_is_still_delivered() {
+    for former in both_filters() {
+        let (harness, mut publisher) = start().await;
+        leave_subscribed(&harness, &former).await;
+        publish_numbers(&mut publisher, "t/a", 0..10).await;
+        harness.change(set_filters(ACME, &["new"]));
+        let hello = Hello {
+            receive_maximum: 1,
+            ..consumer(ACME, 0)
+        };
+        let mut consumer = harness.connected(&hello).await;
+        let first = hold(&mut consumer).await;
+        consumer
+            .subscribe(&former.replace("t/#", "new"), Qos::AtLeastOnce)
+            .await;
+        assert_eq!(consumer.unsubscribe(&former).await, [ReasonCode::Success]);
+        consumer
+            .send(&Packet::PubAck(Ack::new(first.packet_id.unwrap())))
+            .await;
+        expect_numbers(&mut consumer, 1..10).await;
+        assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() {
+    let (harness, mut publisher) = start().await;
+    leave_subscribed(&harness, &in_group("t/#")).await;
+    subscribed(
+        &harness,
+        &dead_letter_session(),
+        &integration::dead_letter_topic(ID),
+    )
+    .await;
+    publish_numbers(&mut publisher, "t/a", 0..3).await;
+    drop(publisher);
+    harness.change(revoke(ACME, MANAGED));
+
+    let harness = harness.reopen(|_folder| {}).await;
+    let (inbox, tenant) = (&harness.inbox, tenant_id(ACME));
+    let removing = async {
+        while inbox.next_integration(tenant, None).unwrap().is_some() {
+            inbox.expire(unix_ms()).await.unwrap();
+            tokio::task::yield_now().await;
+        }
+        harness.until_removed(ACME).await;
+    };
+    tokio::time::timeout(TIMEOUT, removing).await.unwrap();
+    assert_eq!(inbox.figures(tenant).unwrap().queue_bytes, 0);
+    assert_eq!(harness.routes(ACME).await, 0);
+}

@@ -1,0 +1,161 @@
+//! The rows and commands of integrations. The front end's tests have what consumers see.
+
+use tessera_store_base::row_in_page;
+use tessera_tenancy::integration::consumer_client_id;
+use tessera_tenancy::{ObjectId, encode_hex};
+
+use super::http::stored;
+use super::*;
+use crate::backup::{SessionsCheck, to_backup};
+use crate::body::encode_stamped_body;
+use crate::command::IntegrationCommand;
+use crate::integration::{IntegrationRow, ManagedRow, StoredIntegration};
+use crate::rows::TenantRow;
+use crate::settlement::Settlement;
+
+const ID: ObjectId = ObjectId::from_bytes([0x22; 16]);
+
+/// A consumer whose queue has dropped the first three of five messages.
+fn overflowed() -> (World, Owned) {
+    let (mut world, client) = (World::new(), consumer_client_id(ID, 0));
+    world.apply(
+        tenant(1),
+        &Command::Integration(IntegrationCommand::Attach(stored(&client))),
+    );
+    let message = Message::new(TopicName::try_from("t").unwrap(), "m");
+    for number in 0..5 {
+        let insert = Insert {
+            body: &encode_stamped_body(&message, OWN, None, Some(&[number])),
+            bounds: QueueBounds {
+                messages_max: 2,
+                ..ROOMY
+            },
+            origin: None,
+            targets: vec![target(&client, 1, Qos::AtLeastOnce)],
+        };
+        world.apply(tenant(1), &Command::Insert(insert));
+    }
+    (
+        world,
+        Owned {
+            tenant: tenant(1),
+            client,
+            incarnation: 1,
+            epoch: 1,
+        },
+    )
+}
+
+fn dropped(world: &World) -> u64 {
+    StoredIntegration::read(&world.rows, tenant(1), ID)
+        .unwrap()
+        .backlog
+        .dropped
+}
+
+fn settle(fence: Fence<'_>, below: u64, unsent: u64) -> Command<'_> {
+    Command::Integration(IntegrationCommand::Settle(
+        fence,
+        Settlement {
+            from: 0,
+            below,
+            unsent,
+        },
+    ))
+}
+
+#[test]
+fn a_repeated_or_late_settlement_counts_nothing_again() {
+    let (mut world, owned) = overflowed();
+    for (below, unsent) in [(2, 1), (4, 2), (4, 2), (2, 1), (5, 2)] {
+        world.apply(tenant(1), &settle(owned.fence(), below, unsent));
+        assert_eq!(dropped(&world), 2);
+    }
+}
+
+#[test]
+fn a_backup_keeps_stamps_and_drops_and_needs_level_5() {
+    let (mut world, owned) = overflowed();
+    world.apply(tenant(1), &settle(owned.fence(), 2, 1));
+    let figures = query::figures(&world.rows, tenant(1)).unwrap();
+    assert_eq!((figures.connections, figures.sessions), (0, 0));
+    world.restore_all();
+    assert_eq!(dropped(&world), 2);
+    assert_eq!(
+        world.fetch(&owned, 0).messages[0].stamp,
+        Some(vec![3].into())
+    );
+    let (key, mut check) = (Row::Tenant.key(tenant(1)), SessionsCheck::default());
+    let saved = to_backup(&key, &world.rows.0[&key]).unwrap().unwrap();
+    check.add(&row_in_page(&saved)).unwrap();
+    assert!(check.needs_level_5());
+}
+
+#[test]
+fn a_reserved_name_changes_nothing_in_the_commands_of_older_nodes() {
+    let mut world = World::new();
+    let (owned, _) = world.attach(tenant(1), &consumer_client_id(ID, 0), false);
+    subscribe(&mut world, &owned, "t");
+    let full = QueueBounds {
+        messages_max: 0,
+        overflow: OverflowPolicy::RefusePublisher,
+        ..ROOMY
+    };
+    assert!(matches!(
+        world.insert_within(&owned, "m", full),
+        InsertOutcome::Refused { .. }
+    ));
+    let row = TenantRow::decode(&world.rows.0[&Row::Tenant.key(tenant(1))]).unwrap();
+    assert_eq!(
+        (row.sessions, row.subscriptions, row.needs_level_5()),
+        (1, 1, false)
+    );
+}
+
+#[test]
+fn the_stored_forms_are_golden() {
+    let (id, principal) = ("22".repeat(16), "11".repeat(16));
+    let key = |row: Row<'_>| row.key(tenant(1)).split_off(16);
+    let fence = Fence {
+        client: b"c",
+        incarnation: 1,
+        epoch: 2,
+    };
+    let remove = Command::Integration(IntegrationCommand::Remove(ID));
+    let attach = Command::Integration(IntegrationCommand::Attach(stored("c")));
+    let attach_fields = encode_hex(&Command::Attach(stored("c")).encode()[2..]);
+    let total = IntegrationRow {
+        principal: Some(OWN),
+        dropped: 7,
+    };
+    let settled = ManagedRow {
+        settled_below: 4,
+        epoch: 2,
+        unsent: 3,
+    };
+    let figures = TenantRow {
+        has_had_integrations: true,
+        ..TenantRow::default()
+    };
+    for (bytes, golden) in [
+        (key(Row::Integration(ID)), format!("11{id}")),
+        (
+            key(Row::Managed {
+                integration: ID,
+                name: b"c",
+            }),
+            format!("11{id}000163"),
+        ),
+        (total.encode(), format!("010701{principal}")),
+        (settled.encode(), "01040203".to_owned()),
+        (figures.encode(), format!("01{}0100000001", "00".repeat(12))),
+        (attach.encode().to_vec(), format!("0178{attach_fields}")),
+        (
+            settle(fence, 4, 3).encode().to_vec(),
+            "01790001630102000403".to_owned(),
+        ),
+        (remove.encode().to_vec(), format!("017a{id}")),
+    ] {
+        assert_eq!(encode_hex(&bytes), golden);
+    }
+}
