@@ -75,6 +75,11 @@ async fn each_device_is_found_on_its_node_and_in_its_own_tenant_only(
 
     let listed = clients(sandbox, "demo").await;
     assert_eq!(names(&listed, "client_id"), ["on-0", "on-1", "same"]);
+    until("a search finds the clients of two nodes", || async {
+        let found = run(sandbox, "client list demo --search N- --sort natural").await;
+        found.is_some_and(|found| names(found.as_array().unwrap(), "client_id") == ["on-0", "on-1"])
+    })
+    .await;
     let nodes = run(sandbox, "platform nodes").await.unwrap();
     let nodes: BTreeSet<_> = names(nodes.as_array().unwrap(), "id")
         .into_iter()
@@ -168,6 +173,11 @@ async fn a_device_on_another_node_is_disconnected_and_its_session_deleted(
     );
     until("it is offline", || async {
         is_online().await == Some(false)
+    })
+    .await;
+    until("its node tells why", || async {
+        let found = run(sandbox, "client activity demo device").await;
+        found.is_some_and(|found| found["last_disconnect"]["cause"] == "ended_by_operator")
     })
     .await;
     // Its session is persistent, and ends though no connection has it.

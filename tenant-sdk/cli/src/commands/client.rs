@@ -1,20 +1,29 @@
 //! `tessera client`: which devices are online, and ending their connections and sessions.
 
+mod activity;
+
+use std::time::{Duration, Instant};
+
 use anyhow::Context as _;
-use tessera_api_types::{ClientStatus, ClientSubscription, SubscriptionPut};
+use tessera_api_types::{ClientStatus, ClientSubscription, ErrorCode, SubscriptionPut};
 use tessera_sdk::rest::untyped::is_safe_segment;
-use tessera_sdk::rest::{Api, Client};
+use tessera_sdk::rest::{Api, Client, Listing};
+use tessera_tenancy::client_list::natural_order;
 use time::OffsetDateTime;
 
+use self::activity::ActivityArgs;
 use super::path_or_query::path_or_query;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, note, print, yes_or_no};
+use crate::output::{Format, Table, for_terminal, note, print, yes_or_no};
 
 /// The most clients that are listed, unless the options say otherwise.
 const CLIENTS_MAX: usize = 10_000;
 
 /// The most subscriptions that are listed. A client can have no more.
 const SUBSCRIPTIONS_MAX: usize = 10_000;
+
+/// How long to wait for the sorted list of a large tenant.
+const PREPARATION_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ClientArgs {
@@ -26,75 +35,91 @@ pub(crate) struct ClientArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Lists a tenant's clients: those that are connected, and those with a stored session.
+    /// List clients that are connected or have a persistent session.
     List(ListArgs),
-    /// Shows one client.
+    /// Show a client.
     Get {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
     },
-    /// Lists a client's subscriptions.
+    /// Show a client's message counts, denials, drops and last disconnect.
+    Activity(ActivityArgs),
+    /// List a client's subscriptions.
     Subscriptions {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
     },
-    /// Subscribes a connected client to a topic filter, as if the device had asked for it.
+    /// Subscribe a connected client to a topic filter.
     Subscribe {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
-        /// The topic filter, such as 'alarms/#'.
+        /// Topic filter, such as 'alarms/#'.
         filter: String,
-        /// The highest QoS with which it gets messages.
+        /// Maximum QoS.
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=2))]
         qos: u8,
     },
-    /// Ends a subscription of a connected client.
+    /// Remove a subscription from a connected client.
     Unsubscribe {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
-        /// The topic filter.
+        /// Topic filter.
         filter: String,
     },
-    /// Ends a client's connection. Its stored session stays, and the device may connect again.
+    /// Disconnect a client. Its persistent session is kept, and it can reconnect.
     Disconnect {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
     },
-    /// Ends a client's connection and its session, with its subscriptions and the messages that wait for it.
+    /// Disconnect a client and delete its session, subscriptions and queue.
     Delete {
-        /// The tenant's id or slug.
+        /// Tenant ID or slug.
         tenant: String,
-        /// The client identifier.
+        /// Client ID.
         client: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 struct ListArgs {
-    /// The tenant's id or slug.
+    /// Tenant ID or slug.
     tenant: String,
-    /// Lists at most this many.
+    /// Maximum number of clients to list.
     #[arg(long, default_value_t = CLIENTS_MAX)]
     max: usize,
-    /// Only those with this user name, without the tenant.
+    /// Filter by username, without the tenant.
     #[arg(long, value_name = "NAME")]
     username: Option<String>,
-    /// Only those whose client identifier begins with this.
+    /// Filter by client ID prefix.
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
-    /// Only those that are connected; with `=false`, only the others.
+    /// List only online clients, or with `=false` only offline ones.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     online: Option<bool>,
+    /// Search client IDs and usernames, ignoring case.
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Sort order.
+    #[arg(long, value_enum, value_name = "ORDER")]
+    sort: Option<Order>,
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+enum Order {
+    /// By client ID, with pump-2 before pump-10.
+    Natural,
+    /// Most queued messages first.
+    LongestQueue,
 }
 
 impl ClientArgs {
@@ -106,14 +131,8 @@ impl ClientArgs {
             Action::Get {
                 tenant,
                 client: client_id,
-            } => {
-                let found = path_or_query!(
-                    is_safe_segment(&client_id),
-                    api.[get_client | get_client_by_query](&tenant, &client_id).await
-                );
-                let found = found.with_context(|| format!("reading client {client_id}"))?;
-                print(format, &found, || table(std::slice::from_ref(&found)))
-            }
+            } => get(api, format, &tenant, &client_id).await,
+            Action::Activity(wanted) => wanted.run(api, format).await,
             Action::Subscriptions {
                 tenant,
                 client: client_id,
@@ -174,6 +193,23 @@ impl ClientArgs {
     }
 }
 
+async fn get(api: Api<'_>, format: Format, tenant: &str, client_id: &str) -> anyhow::Result<()> {
+    let found = path_or_query!(
+        is_safe_segment(client_id),
+        api.[get_client | get_client_by_query](tenant, client_id).await
+    );
+    let is_for_person = format == Format::Table && for_terminal();
+    if is_for_person && matches!(&found, Err(error) if error.status() == Some(404)) {
+        note("if it was connected earlier, `tessera client activity` shows why it left");
+    }
+    let found = found.with_context(|| format!("reading client {client_id}"))?;
+    let shown = match is_for_person {
+        true => activity::details(api, tenant, &found).await,
+        false => table(std::slice::from_ref(&found)),
+    };
+    print(format, &found, || shown)
+}
+
 async fn subscriptions(
     api: Api<'_>,
     format: Format,
@@ -200,21 +236,53 @@ async fn list(client: &Client, format: Format, wanted: ListArgs) -> anyhow::Resu
     if let Some(online) = wanted.online {
         listing = listing.online(online);
     }
-    let (mut clients, max) = (Vec::new(), wanted.max);
-    let mut next = listing.next().await.context("listing clients")?;
+    if let Some(text) = &wanted.search {
+        listing = listing.q(text);
+    }
+    listing = match wanted.sort {
+        None => listing,
+        Some(Order::Natural) => listing.sort("natural"),
+        Some(Order::LongestQueue) => listing.sort("longest_queue"),
+    };
+    let (mut clients, max) = (Vec::<ClientStatus>::new(), wanted.max);
+    let mut next = next_client(&mut listing).await?;
     while let Some(client) = next {
         if clients.len() >= max {
             note(&format!("there are more than {max} clients: see --max"));
             break;
         }
         clients.push(client);
-        next = listing.next().await.context("listing clients")?;
+        next = next_client(&mut listing).await?;
+    }
+    let is_for_person = format == Format::Table && for_terminal();
+    if is_for_person && wanted.sort.is_none() {
+        // Sorting here works with every server, and for a tenant of any size.
+        clients.sort_by(|a, b| natural_order(&a.client_id, &b.client_id));
     }
     print(format, &clients, || table(&clients))?;
+    if is_for_person {
+        let online = clients.iter().filter(|client| client.online).count();
+        note(&format!("{} listed, {online} online", clients.len()));
+    }
     if listing.nodes_missing() > 0 {
         note("the list may be incomplete: not every live node has answered");
     }
     Ok(())
+}
+
+/// Preparing a sorted list can outlast the SDK's own retries. Those pause between the requests.
+async fn next_client<O>(
+    listing: &mut Listing<ClientStatus, O>,
+) -> anyhow::Result<Option<ClientStatus>> {
+    let begun = Instant::now();
+    loop {
+        let next = listing.next().await;
+        let is_pending =
+            matches!(&next, Err(error) if error.code() == Some(ErrorCode::ListNotReady));
+        if !is_pending || begun.elapsed() > PREPARATION_MAX {
+            return next.context("listing clients");
+        }
+    }
 }
 
 fn table(clients: &[ClientStatus]) -> Table {
@@ -229,6 +297,14 @@ fn table(clients: &[ClientStatus]) -> Table {
         "subscriptions",
         "queued",
         "session ends",
+    ])
+    .with_optional(&[
+        "node",
+        "mqtt",
+        "session ends",
+        "subscriptions",
+        "address",
+        "since",
     ]);
     for client in clients {
         table.row([
