@@ -10,7 +10,7 @@ const STORED_SESSION = { clean: false, properties: { sessionExpiryInterval: 86_4
 const MARKUP = "<img src=x onerror=alert(1)>";
 
 function openTab(page: Page, name: string) {
-  return page.getByRole("navigation", { name: "Views of the client" }).getByRole("link", { name }).click();
+  return page.getByRole("navigation", { name: "Client details" }).getByRole("link", { name }).click();
 }
 
 /** Presses a button that asks first, and confirms it. */
@@ -50,12 +50,10 @@ test("a sleeping device: its subscriptions, its queue, and why it gets nothing",
 
   await page.goto(customer.path("clients"));
   const clients = rowsOf(page, "Clients");
-  await expect(clients).toHaveText([/^valve-1Offline.*valves13$/, /^backend-1Online/]);
-  await page.getByRole("searchbox", { name: "Identifier begins with" }).fill("back");
+  await expect(clients).toHaveText([/^backend-1Online/, /^valve-1Offline.*valves13$/]);
+  await page.getByRole("searchbox", { name: "Client ID or username" }).fill("back");
   await expect(clients).toHaveText([/^backend-1/]);
-  await page.getByRole("searchbox", { name: "User name is" }).fill("valves");
-  await expect(page.getByText("No results")).toBeVisible();
-  await page.getByRole("searchbox", { name: "Identifier begins with" }).clear();
+  await page.getByRole("searchbox", { name: "Client ID or username" }).fill("valves");
   await expect(clients).toHaveText([/^valve-1/]);
   await page.getByRole("radio", { name: "Online" }).click();
   await expect(page.getByText("No results")).toBeVisible();
@@ -65,21 +63,21 @@ test("a sleeping device: its subscriptions, its queue, and why it gets nothing",
 
   await openTab(page, "Why not delivered?");
   const verdict = page.getByRole("region", { name: "Verdict" });
-  await page.getByLabel("Topic of the message").fill("down/+/command");
+  await page.getByLabel("Message topic").fill("down/+/command");
   await page.getByRole("button", { name: "Explain" }).click();
-  await expect(page.getByLabel("Topic of the message")).toHaveAttribute("aria-invalid", "true");
-  await page.getByLabel("Topic of the message").fill("down/valve-1/Command");
+  await expect(page.getByLabel("Message topic")).toHaveAttribute("aria-invalid", "true");
+  await page.getByLabel("Message topic").fill("down/valve-1/Command");
   await page.getByRole("button", { name: "Explain" }).click();
   await expect(verdict).toContainText("The message would not be delivered");
   await expect(verdict).toContainText("The nearest is down/valve-1/command");
-  await expect(verdict.getByRole("listitem")).toHaveText([/Passed/, /Waits/, /Failed/, /Not reached/]);
+  await expect(verdict.getByRole("listitem")).toHaveText([/Passed/, /Delayed/, /Failed/, /Not reached/]);
   await expectAccessible(page);
-  await page.getByLabel("Topic of the message").fill("down/valve-1/command");
+  await page.getByLabel("Message topic").fill("down/valve-1/command");
   await page.getByRole("button", { name: "Explain" }).click();
-  await expect(verdict).toContainText("The message would wait in the queue");
+  await expect(verdict).toContainText("The message would be queued");
   await page.goBack();
   await expect(verdict).toContainText("The message would not be delivered");
-  await expect(page.getByLabel("Topic of the message")).toHaveValue("down/valve-1/Command");
+  await expect(page.getByLabel("Message topic")).toHaveValue("down/valve-1/Command");
 
   await openTab(page, "Queue");
   const queue = rowsOf(page, "Queue");
@@ -94,8 +92,8 @@ test("a sleeping device: its subscriptions, its queue, and why it gets nothing",
   await expect(page.getByText("The queue is empty")).toBeVisible();
   expect(await queued()).toBe(0);
 
-  await confirm(page, "End session", "valve-1");
-  await expect(page.getByText("This client is not connected, and has no stored session")).toBeVisible();
+  await confirm(page, "Delete session", "valve-1");
+  await expect(page.getByText("No persistent session", { exact: true })).toBeVisible();
   await expect(platform.getClient(tenant, "valve-1")).rejects.toMatchObject({ status: 404 });
 });
 
@@ -104,7 +102,7 @@ test("a trace goes on during a pause, and says why it has ended", async ({ page,
   const publish = (payload: string) => sensor.publishAsync("up/sensor-1", payload, { qos: 1 });
   await sensor.subscribeAsync("up/#");
   await page.goto(customer.path("trace"));
-  await page.getByLabel("Follow").selectOption("Topics");
+  await page.getByLabel("Trace by").selectOption("Topics");
   await page.getByLabel("Topic filter").fill("up/#/x");
   await page.getByRole("button", { name: "Start trace" }).click();
   await expect(page.getByRole("alert")).toContainText("Request refused");
@@ -128,12 +126,12 @@ test("a trace goes on during a pause, and says why it has ended", async ({ page,
   await expectAccessible(page);
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Stop" }).click();
-  await expect(page.getByText("You stopped it at")).toBeVisible();
+  await expect(page.getByText("Stopped at")).toBeVisible();
 
   // The server ends this trace after a second instead of ten minutes.
   await page.route(/\/v1\/.*\/trace\?/, (route) => route.continue({ url: `${route.request().url()}&seconds=1` }));
-  await page.getByRole("button", { name: "Start again" }).click();
-  await expect(page.getByText("Its time ran out at")).toBeVisible();
+  await page.getByRole("button", { name: "Restart" }).click();
+  await expect(page.getByText("Time limit reached at")).toBeVisible();
   await expect(fromClient).toHaveCount(0);
 });
 
@@ -155,7 +153,7 @@ test("what devices write is only text, and each action reaches the right client"
   await dots.publishAsync(MARKUP, MARKUP, { qos: 1 });
 
   await page.goto(customer.path("clients"));
-  await expect(rowsOf(page, "Clients").getByRole("link")).toHaveText(["../..", "a\\u{202e}+/#", MARKUP]);
+  await expect(rowsOf(page, "Clients").getByRole("link")).toHaveText(["../..", MARKUP, "a\\u{202e}+/#"]);
   await page.getByRole("link", { name: "../..", exact: true }).click();
   await page.getByRole("link", { name: "Add subscription" }).click();
   await page.getByLabel("Topic filter").fill(`../${MARKUP}/+`);
@@ -163,7 +161,7 @@ test("what devices write is only text, and each action reaches the right client"
   await expect(rowsOf(page, "Subscriptions")).toContainText([`../${MARKUP}/+`]);
   await openTab(page, "Trace");
   await expect(page.getByText("Recording")).toBeVisible();
-  await page.getByRole("link", { name: "Send a message" }).click();
+  await page.getByRole("link", { name: "Send message" }).click();
   await page.getByLabel("Payload").fill(MARKUP);
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await expect.poll(() => inbox).toEqual([`../${MARKUP}/test ${MARKUP}`]);
@@ -183,7 +181,7 @@ test("what devices write is only text, and each action reaches the right client"
   await page.getByRole("link", { name: "Last seen" }).click();
   await expect(rowsOf(page, "Last seen").getByRole("link")).toHaveText(["../..", "a\\u{202e}+/#", MARKUP]);
   await page.getByRole("link", { name: "a\\u{202e}+/#" }).click();
-  await confirm(page, "End session", "end");
+  await confirm(page, "Delete session", "delete");
   await expect.poll(() => reversed.connected).toBe(false);
   const left = (await platform.listClients(tenant).toArray()).map(({ client_id }) => client_id);
   expect(left.filter((id) => !isInnerConnection(id))).toEqual([MARKUP]);
@@ -192,7 +190,7 @@ test("what devices write is only text, and each action reaches the right client"
 
   await page.goto(customer.path(`explain?${new URLSearchParams({ client_id: MARKUP, topic: MARKUP })}`));
   await expect(page.getByRole("region", { name: "Verdict" })).toContainText(`${MARKUP} has been offline`);
-  await page.getByRole("link", { name: "Open its events" }).click();
+  await page.getByRole("link", { name: "View events" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText(MARKUP);
   await openTab(page, "Queue");
   await expect(rowsOf(page, "Queue")).toContainText([MARKUP + MARKUP]);
@@ -212,7 +210,7 @@ test("a viewer sees why an unknown client was refused, but no payloads", async (
   page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
   await page.goto(customer.path("client?id=..&tab=queue"));
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("..");
-  await expect(page.getByText("A connection with this identifier was refused")).toBeVisible();
+  await expect(page.getByText("A connection with this client ID was refused")).toBeVisible();
   await expect(page.getByText("Requires the Developer role")).toBeVisible();
   await openTab(page, "Trace");
   await expect(page.getByText("Requires the Developer role")).toBeVisible();

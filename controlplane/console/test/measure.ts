@@ -123,7 +123,7 @@ test("a list of many clients", async ({ page, platform, ready, signInAs }) => {
     await once(socket, "close");
   });
   await signInAs("platform-admin");
-  await timeList(page, `${CLIENTS} clients`, "/console/tenants/many/clients", "Identifier begins with", nameOf);
+  await timeList(page, `${CLIENTS} clients`, "/console/tenants/many/clients", "Client ID or username", nameOf);
 });
 
 test("a list of many tenants", async ({ page, platform, signInAs }) => {

@@ -64,7 +64,7 @@ test("while no node responds, the last report is not shown as the present", asyn
 
   // Other tests need the nodes. Without them, the API gives this answer, and goes on giving the last usage.
   const problem = { status: 503, code: "nodes_unavailable", detail: "no node has answered", request_id: "1" };
-  await page.route(/\/v1\/tenants\/[^/]+\/(clients|explain)/, (route) => route.fulfill({ status: 503, json: problem }));
+  await page.route(/\/v1\/tenants\/[^/]+\/(clients|drops)/, (route) => route.fulfill({ status: 503, json: problem }));
   await expect(banner).toBeVisible();
   await expect(connections).toHaveText("–");
   await expect(page.getByText("1 of 10,000")).toBeHidden();
@@ -104,6 +104,6 @@ test("denied publishes show on the overview and on their client", async ({ page,
 
   await page.getByRole("link", { name: "Limits", exact: true }).click();
   await page.getByRole("link", { name: "View recent drops" }).click();
-  await expect(page.getByRole("table", { name: "Recent drops" })).toContainText("Refused from camera");
+  await expect(page.getByRole("table", { name: "Drops by client" })).toContainText("Publish denied for camera");
   await expectAccessible(page);
 });

@@ -60,6 +60,9 @@ function describeProblem({ status, problem }: ApiError): Failure {
       requestId: problem.request_id,
     };
   }
+  if (problem.code === "list_not_ready") {
+    return { kind: "failed", title: "The list is being prepared", detail: "It will appear in a few seconds." };
+  }
   if (status === 404) return { kind: "missing", title: "Not found", detail };
   if (status === 412) {
     const advice = "Reload the page to see the latest version, then try again.";

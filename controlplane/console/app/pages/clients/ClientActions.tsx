@@ -25,7 +25,7 @@ export function ClientActions({
     <>
       {client && (
         <ButtonLink icon={Send} needs="messages:write" link={searchLink({ send: "" })}>
-          Send a message
+          Send message
         </ButtonLink>
       )}
       {client?.online && (
@@ -36,10 +36,10 @@ export function ClientActions({
           icon={Unplug}
           needs="credentials:write"
           send={(api) => api.disconnectClientByQuery(tenant.id, clientId)}
-          done="The client is disconnected."
+          done="Client disconnected."
         >
-          {client.session_expiry_seconds === 0 ? "Its subscriptions end with the connection." : "Its session stays."}{" "}
-          Most devices connect again at once. To keep this one out, ban it.
+          {client.session_expiry_seconds === 0 ? "Its subscriptions end with the connection." : "Its session is kept."}{" "}
+          Most devices reconnect automatically. To block this one, ban it.
         </ConfirmButton>
       )}
       <ButtonLink icon={Ban} needs="credentials:write" link={linkTo("bans", { new: "", client_id: clientId })}>
@@ -47,17 +47,17 @@ export function ClientActions({
       </ButtonLink>
       {client && (
         <ConfirmButton
-          label="End session"
-          title="End the session of this client?"
+          label="Delete session"
+          title="Delete this client's session?"
           icon={Trash2}
           needs="credentials:write"
-          name={nameToType(clientId, "end")}
+          name={nameToType(clientId, "delete")}
           send={(api) => api.deleteClientByQuery(tenant.id, clientId)}
-          done="The session has ended."
+          done="Session deleted."
         >
           It loses {formatCount(client.subscriptions, "subscription")} and{" "}
           {formatCount(client.queued_messages, "queued message")}
-          {client.online && ", and is disconnected"}. The device may connect again, and then begins a new session.
+          {client.online && ", and is disconnected"}. The device can reconnect with a new session.
         </ConfirmButton>
       )}
       {send !== undefined && <SendDialog clientId={clientId} onClose={() => setSend(undefined)} />}

@@ -6,15 +6,11 @@ import { LastSeen } from "./LastSeen";
 
 export function ClientsPage(): ReactNode {
   return (
-    <Page
-      title="Clients"
-      description="The devices that are connected or have a stored session, and when the others were last seen."
-      isLive
-    >
+    <Page title="Clients" description="Connected devices, and offline devices with a persistent session." isLive>
       <Tabs
-        label="Lists of clients"
+        label="Client lists"
         tabs={[
-          { id: "current", title: "Connected or stored", content: <CurrentClients /> },
+          { id: "current", title: "Sessions", content: <CurrentClients /> },
           { id: "last-seen", title: "Last seen", content: <LastSeen /> },
         ]}
       />

@@ -18,14 +18,14 @@ const COLUMNS: readonly Column<NumberedDrop>[] = [
     title: "Topic",
     width: "w-1/3",
     from: "sm",
-    cell: ({ topic }) => (topic ? <Mono text={topic} /> : <None>Not known</None>),
+    cell: ({ topic }) => (topic ? <Mono text={topic} /> : <None>Unknown</None>),
   },
   {
-    title: "What happened",
+    title: "Reason",
     wraps: true,
     cell: ({ refused, client_id, detail }) => (
       <>
-        {refused ? "Refused from " : "Dropped for "}
+        {refused ? "Publish denied for " : "Message dropped for "}
         {client_id ? <ClientLink id={client_id} /> : "a client"}
         <p className="text-muted text-xs">
           <Prose text={sentence(detail)} />
@@ -47,7 +47,7 @@ export function DropTable({ drops }: { drops: readonly RecentDrop[] }): ReactNod
   );
 }
 
-function ClientLink({ id }: { id: string }): ReactNode {
+export function ClientLink({ id }: { id: string }): ReactNode {
   const linkTo = useTenantLink();
   return (
     <Link {...linkTo("client", { id })} className="link">

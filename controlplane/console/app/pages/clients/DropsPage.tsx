@@ -1,28 +1,46 @@
 import type { ReactNode } from "react";
 import { useFilter } from "../../api/search";
-import { useRecentDrops } from "../../parts/drops/reads";
-import { Loaded } from "../../ui/Loaded";
+import { useClientActivity, useDrops } from "../../parts/drops/reads";
 import { NodesMissing } from "../../ui/NodesMissing";
-import { Page, Toolbar } from "../../ui/Page";
+import { Page, Section } from "../../ui/Page";
 import { SearchBox } from "../../ui/SearchBox";
-import { DropTable } from "./DropTable";
+import { DropCounts } from "./DropCounts";
 
 export function DropsPage(): ReactNode {
   const [clientId, setClientId] = useFilter("client_id");
-  const read = useRecentDrops(clientId);
+  const totals = useDrops("reason");
   return (
     <Page
       title="Dropped messages"
-      description="Recent publishes that were denied, and messages that did not reach a subscriber. This is a sample of about one a second for each cause."
+      description="Denied publishes and subscriptions, and messages that did not reach a subscriber. Counts reset when the broker restarts."
       isLive
     >
-      <Toolbar>
-        <SearchBox label="Client ID is" value={clientId} onChange={setClientId} />
-      </Toolbar>
-      <NodesMissing count={read.data?.nodes_missing} consequence="messages may be missing here" />
-      <Loaded read={read}>
-        {({ drops }) => <DropTable drops={drops.filter(({ client_id }) => !clientId || client_id === clientId)} />}
-      </Loaded>
+      <NodesMissing count={totals.data?.nodes_missing} consequence="counts may be too low" />
+      <Section title="By reason">
+        <DropCounts label="Drops by reason" read={totals} />
+      </Section>
+      <Section
+        title="By client"
+        actions={<SearchBox label="Exact client ID" value={clientId} onChange={setClientId} />}
+      >
+        {clientId === "" ? <AllClients /> : <OneClient clientId={clientId} />}
+      </Section>
     </Page>
   );
+}
+
+function AllClients(): ReactNode {
+  const read = useDrops("client");
+  return (
+    <>
+      <DropCounts label="Drops by client" read={read} namesClients />
+      {read.data?.truncated && (
+        <p className="text-muted text-xs">Showing the most recent. Enter a client ID to see its complete counts.</p>
+      )}
+    </>
+  );
+}
+
+function OneClient({ clientId }: { clientId: string }): ReactNode {
+  return <DropCounts label="Drops by client" read={useClientActivity(clientId)} namesClients />;
 }

@@ -4,7 +4,10 @@ import { Explain } from "./explain/Explain";
 
 export function ExplainPage(): ReactNode {
   return (
-    <Page title="Why not delivered?" description="Find out whether a client would get a message now, and if not, why.">
+    <Page
+      title="Why not delivered?"
+      description="Check whether a client would receive a message right now, and what would block it."
+    >
       <Explain />
     </Page>
   );

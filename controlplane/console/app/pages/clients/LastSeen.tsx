@@ -20,7 +20,7 @@ import { usePresence } from "./reads";
 const COLUMNS: readonly Column<ClientPresence>[] = [
   ...CLIENT_COLUMNS,
   {
-    title: "Why it went offline",
+    title: "Disconnect reason",
     width: "w-1/3",
     from: "lg",
     cell: ({ cause }) => cause && <None>{sentence(disconnectCause(cause))}</None>,
@@ -48,7 +48,7 @@ export function LastSeen(): ReactNode {
   return (
     <div className="flex flex-col gap-3">
       <Toolbar>
-        <SearchBox label="Identifier is" value={clientId} onChange={setClientId} />
+        <SearchBox label="Exact client ID" value={clientId} onChange={setClientId} />
         <StateFilter />
       </Toolbar>
       {clientId === "" ? <AllSeen {...{ table, online }} /> : <OneSeen {...{ table, online, clientId }} />}
@@ -65,8 +65,8 @@ function AllSeen({ table, online }: Props): ReactNode {
     { refreshMs: refreshMsOf(isFiltered) },
   );
   const empty = (
-    <Empty icon={History} title="No client has been seen yet">
-      Each client that has connected since the event log was turned on is listed here.
+    <Empty icon={History} title="No clients seen yet">
+      Clients appear here when they connect while the event log is on.
     </Empty>
   );
   return <ListTable {...table} list={list} isFiltered={isFiltered} empty={empty} />;
@@ -75,8 +75,8 @@ function AllSeen({ table, online }: Props): ReactNode {
 function OneSeen({ table, online, clientId }: Props & { clientId: string }): ReactNode {
   const read = usePresence(clientId);
   const empty = (
-    <Empty icon={SearchX} title="Nothing matches">
-      Enter the whole client identifier, or clear the filter.
+    <Empty icon={SearchX} title="No results">
+      Enter the full client ID, or clear the filter.
     </Empty>
   );
   const rows = (seen: ClientPresence | null): ClientPresence[] =>

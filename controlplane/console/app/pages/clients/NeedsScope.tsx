@@ -1,6 +1,7 @@
 import { Lock } from "lucide-react";
 import type { ReactNode } from "react";
 import { useHasScope } from "../../api/context";
+import { describeRequirement } from "../../api/permissions";
 import { Empty } from "../../ui/Empty";
 import { Card } from "../../ui/Page";
 
@@ -9,8 +10,8 @@ export function NeedsScope({ scope, children }: { scope: string; children: React
   if (useHasScope(scope)) return children;
   return (
     <Card>
-      <Empty icon={Lock} title="Your role does not allow this">
-        It needs the scope {scope}. An owner or an administrator can give you another role.
+      <Empty icon={Lock} title="Permission required">
+        {describeRequirement(scope)} Ask an owner or administrator for access.
       </Empty>
     </Card>
   );

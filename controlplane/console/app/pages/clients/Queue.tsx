@@ -38,9 +38,9 @@ export function Queue({ client }: { client: Client | null }): ReactNode {
   if (client && client.session_expiry_seconds > 0) return <QueuedMessages client={client} />;
   return (
     <Card>
-      <Empty icon={Inbox} title="It has no queue">
-        Only a stored session keeps messages while its client is offline. A device asks for one with a Session Expiry
-        Interval in MQTT 5, or without a clean session in MQTT 3.
+      <Empty icon={Inbox} title="No queue">
+        Offline messages require a persistent session. Set a Session Expiry Interval in MQTT 5, or turn off Clean
+        Session in MQTT 3.
       </Empty>
     </Card>
   );
@@ -58,7 +58,7 @@ function QueuedMessages({ client: { client_id: clientId } }: { client: Client })
   return (
     <div className="flex flex-col gap-3">
       <TabIntro action={messages.length > 0 && <DropButton clientId={clientId} />}>
-        These messages wait until the client acknowledges them, the oldest first.
+        Messages stay queued until the client acknowledges them. Oldest first.
       </TabIntro>
       <ListTable
         label="Queue"
@@ -68,7 +68,7 @@ function QueuedMessages({ client: { client_id: clientId } }: { client: Client })
         rowLink={({ sequence }) => searchLink({ message: String(sequence) })}
         empty={
           <Empty icon={Inbox} title="The queue is empty">
-            Messages of QoS 1 and 2 wait here while the client is offline.
+            QoS 1 and 2 messages are queued here while the client is offline.
           </Empty>
         }
       />
@@ -98,7 +98,7 @@ function QueuedFacts({ message }: { message: QueuedMessage }): ReactNode {
       </Fact>
       <Fact name="QoS">{message.qos}</Fact>
       <PropertyFacts properties={propertiesOfStored(message)} />
-      {message.properties_omitted && <Fact name="Properties">They are too large to be shown.</Fact>}
+      {message.properties_omitted && <Fact name="Properties">Too large to display</Fact>}
     </Facts>
   );
 }
@@ -122,11 +122,11 @@ function DropButton({ clientId, through, onDone }: DropProps): ReactNode {
       name={nameToType(clientId, "drop")}
       send={(api) => dropInSteps(() => api.dropQueuedMessagesByQuery(tenant.id, clientId, { through }))}
       onDone={(count) => {
-        showToast("good", `${formatCount(count, "message was", "messages were")} dropped.`);
+        showToast("good", `${formatCount(count, "message")} dropped.`);
         onDone?.();
       }}
     >
-      The client never gets them, unless they are already on their way. Its session and its subscriptions stay.
+      They will not be delivered unless they are already in flight. The session and its subscriptions are kept.
     </ConfirmButton>
   );
 }

@@ -36,7 +36,7 @@ export function SendDialog({ clientId, onClose }: Props): ReactNode {
     { isKept: false },
   );
   return (
-    <Dialog title="Send a message" onClose={onClose}>
+    <Dialog title="Send message" onClose={onClose}>
       {read.isFetched ? (
         <SendForm {...{ clientId, onClose }} topics={read.data ?? []} />
       ) : (
@@ -55,7 +55,7 @@ function SendForm({ clientId, topics, onClose }: Props & { topics: readonly stri
     if (outcome === "no_receivers") {
       setUnheardTopic(draft.topic);
     } else {
-      showToast("good", "The message is published.");
+      showToast("good", "Message published.");
       onClose();
     }
   };
@@ -74,16 +74,16 @@ function SendForm({ clientId, topics, onClose }: Props & { topics: readonly stri
     >
       <SuggestingField
         label="Topic"
-        hint="Every client that subscribes to this topic gets the message, not only this one."
+        hint="All subscribers to this topic receive the message, not just this client."
         suggestions={topics}
         {...bind("topic")}
       />
       <TextArea label="Payload" isOptional isMono autoFocus {...bind("payload")} />
       <SelectField label="QoS" choices={QOS_OVER_HTTP} {...bind("qos")} />
-      <Checkbox label="Retain it for clients that subscribe later" {...bind("retain")} />
+      <Checkbox label="Retain message" {...bind("retain")} />
       {unheardTopic === draft.topic && (
         <Notice tone="warn" action={why}>
-          It is published, but no subscription matches.
+          Published, but the topic has no subscribers.
         </Notice>
       )}
     </Form>

@@ -29,8 +29,8 @@ export function Subscriptions({ client }: { client: Client | null }): ReactNode 
   if (client) return <SubscriptionList client={client} />;
   return (
     <Card>
-      <Empty icon={Rss} title="It has no subscriptions">
-        Subscriptions end with the connection, unless the device asks for a stored session.
+      <Empty icon={Rss} title="No subscriptions">
+        Subscriptions end on disconnect unless the device uses a persistent session.
       </Empty>
     </Card>
   );
@@ -58,8 +58,8 @@ function SubscriptionList({ client: { client_id: clientId, online } }: { client:
   return (
     <div className="flex flex-col gap-3">
       <TabIntro action={add}>
-        The client gets the messages whose topics match these filters.
-        {!online && " They can be changed only while it is connected."}
+        The client receives messages that match these topic filters.
+        {!online && " You can edit them while it is online."}
       </TabIntro>
       <ListTable
         label="Subscriptions"
@@ -67,8 +67,8 @@ function SubscriptionList({ client: { client_id: clientId, online } }: { client:
         columns={online ? [...COLUMNS, actions] : COLUMNS}
         rowKey={({ filter }) => filter}
         empty={
-          <Empty icon={Rss} title="It has no subscriptions">
-            It gets no messages until the device subscribes, or you add a subscription for it.
+          <Empty icon={Rss} title="No subscriptions">
+            The client receives no messages until it subscribes or you add a subscription.
           </Empty>
         }
       />
@@ -87,10 +87,10 @@ function RemoveButton({ clientId, filter }: { clientId: string; filter: string }
       isSmall
       needs="credentials:write"
       send={(api) => api.deleteSubscriptionByQuery(tenant.id, clientId, filter)}
-      done="The subscription is removed."
+      done="Subscription removed."
     >
       <p>
-        The client gets no more messages through <Mono text={filter} wraps />. The device is not told.
+        The client stops receiving messages for <Mono text={filter} wraps />. The device is not notified.
       </p>
     </ConfirmButton>
   );
@@ -100,23 +100,23 @@ function NewSubscriptionDialog({ clientId, onClose }: { clientId: string; onClos
   const tenant = useTenant();
   const [{ filter, qos }, bind] = useDraft({ filter: "", qos: "1" });
   return (
-    <Dialog title="Add a subscription" onClose={onClose}>
+    <Dialog title="Add subscription" onClose={onClose}>
       <Form
         submit="Add"
         needs="credentials:write"
         send={(api) => api.putSubscriptionByQuery(tenant.id, clientId, filter, { qos: Number(qos) })}
-        done="The client is subscribed."
+        done="Subscription added."
         onDone={onClose}
         onCancel={onClose}
       >
         <TextField
           label="Topic filter"
-          hint="It is as if the device had subscribed, so its policy must allow the filter."
+          hint="The client's policy must allow this topic filter."
           placeholder="commands/#"
           isMono
           {...bind("filter")}
         />
-        <SelectField label="Highest QoS" choices={QOS_CHOICES} {...bind("qos")} />
+        <SelectField label="Maximum QoS" choices={QOS_CHOICES} {...bind("qos")} />
       </Form>
     </Dialog>
   );

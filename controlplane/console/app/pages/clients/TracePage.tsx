@@ -12,7 +12,7 @@ import { Trace } from "./trace/Trace";
 import { useAddressDraft } from "./useAddressDraft";
 
 const SUBJECTS = [
-  { value: "client_id", label: "One client" },
+  { value: "client_id", label: "Client" },
   { value: "filter", label: "Topics" },
 ] as const;
 
@@ -36,7 +36,7 @@ export function TracePage(): ReactNode {
   return (
     <Page
       title="Trace"
-      description="Watch packets as they pass, with the reason for each that is refused or dropped."
+      description="Inspect MQTT packets live, including why they are denied or dropped."
       isLive={wanted.text !== ""}
     >
       <NeedsScope scope="messages:read">
@@ -44,8 +44,8 @@ export function TracePage(): ReactNode {
         {wanted.text === "" ? (
           <Card>
             <Empty icon={Radar} title="Choose what to trace">
-              A trace runs on all nodes for up to 10 minutes, and is stored nowhere. It shows the first 256 bytes of
-              each payload, and never a password or a token.
+              A trace runs for up to 10 minutes and is not saved. It shows the first 256 bytes of each payload, and
+              never passwords or tokens.
             </Empty>
           </Card>
         ) : (
@@ -66,13 +66,13 @@ function SubjectForm({ initial, onStart }: { initial: Wanted; onStart: (wanted: 
   return (
     <form className="flex flex-wrap items-end gap-2" onSubmit={submit}>
       <div className="w-32">
-        <SelectField label="Follow" choices={SUBJECTS} value={by} onChange={(by) => setDraft({ by, text: "" })} />
+        <SelectField label="Trace by" choices={SUBJECTS} value={by} onChange={(by) => setDraft({ by, text: "" })} />
       </div>
       <div className="max-w-md grow basis-44">
         {by === "filter" ? (
           <TextField label="Topic filter" placeholder="devices/+/commands" isMono {...field} />
         ) : (
-          <ClientIdField label="Client identifier" {...field} />
+          <ClientIdField label="Client ID" {...field} />
         )}
       </div>
       <Button type="submit" variant="primary" icon={Play}>

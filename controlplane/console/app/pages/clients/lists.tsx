@@ -23,10 +23,10 @@ interface Listed {
 
 /** The first columns of both lists of clients. */
 export const CLIENT_COLUMNS: readonly Column<Listed>[] = [
-  { title: "Client identifier", cell: ({ client_id }) => <ClientName id={client_id} /> },
-  { title: "State", width: "w-24", cell: ({ online }) => <OnlineStatus isOnline={online} /> },
-  { title: "Since", width: "w-28", cell: ({ since }) => <Time at={since} none="Not known" /> },
-  { title: "User name", width: "w-[17%]", from: "md", cell: ({ username }) => username && <Mono text={username} /> },
+  { title: "Client ID", cell: ({ client_id }) => <ClientName id={client_id} /> },
+  { title: "Status", width: "w-24", cell: ({ online }) => <OnlineStatus isOnline={online} /> },
+  { title: "Since", width: "w-28", from: "sm", cell: ({ since }) => <Time at={since} none="Unknown" /> },
+  { title: "Username", width: "w-[17%]", from: "md", cell: ({ username }) => username && <Mono text={username} /> },
 ];
 
 export function OnlineStatus({ isOnline }: { isOnline: boolean }): ReactNode {
@@ -48,11 +48,11 @@ export function StateFilter(): ReactNode {
   const [state, setState] = useFilter("state");
   return (
     <div className="sm:ml-auto">
-      <Segments label="State" choices={STATES} value={state} onChange={setState} />
+      <Segments label="Status" choices={STATES} value={state} onChange={setState} />
     </div>
   );
 }
 
 function ClientName({ id }: { id: string }): ReactNode {
-  return isInnerConnection(id) ? <Badge>Messages over HTTP</Badge> : <Mono text={id} />;
+  return isInnerConnection(id) ? <Badge>HTTP API</Badge> : <Mono text={id} />;
 }

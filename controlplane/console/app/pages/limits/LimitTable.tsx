@@ -32,7 +32,8 @@ const LAST_COLUMNS: readonly Column<Quota>[] = [
 ];
 
 export function LimitTable({ group: { title, quotas } }: { group: LimitGroup }): ReactNode {
-  const isMeasured = quotas.some(({ usage }) => usage != null);
+  // During an outage only the peaks are known, and the columns stay.
+  const isMeasured = quotas.some(({ usage, peak }) => (usage ?? peak) != null);
   return (
     <Table
       label={title}

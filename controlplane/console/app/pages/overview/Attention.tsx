@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
 import type { Quota } from "tessera-sdk";
 import { useTenant } from "../../api/context";
-import { titleOf } from "../../format/text";
 import { DropNotices } from "../../parts/drops/DropNotices";
-import { useRecentDrops } from "../../parts/drops/reads";
+import { useDrops } from "../../parts/drops/reads";
 import { formatShare, fullestFirst, shareOf } from "../../parts/limits/shares";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { Time } from "../../ui/Time";
@@ -18,7 +18,7 @@ const NEAR_SHARE = 0.8;
 export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | undefined; now: number }): ReactNode {
   const params = { tenant: useTenant().slug };
   const isRecent = (at: string): boolean => now - Date.parse(at) < RECENT_MS;
-  const drops = useRecentDrops().data?.drops.filter(({ at }) => isRecent(at));
+  const drops = useDrops("reason").data?.drops.filter(({ last_at }) => isRecent(last_at));
   const refusal = useRefusals().data?.data.find(({ last_at }) => isRecent(last_at));
   const near = fullestFirst(quotas).filter((quota) => !quota.observe && (shareOf(quota) ?? 0) >= NEAR_SHARE);
   return (
@@ -30,11 +30,11 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
           title="Connections were refused"
           action={
             <ButtonLink isSmall link={{ to: "/tenants/$tenant/refusals", params }}>
-              View refusals
+              View details
             </ButtonLink>
           }
         >
-          The last one was <Time at={refusal.last_at} />.
+          Most recent: <Time at={refusal.last_at} />.
         </Notice>
       )}
       {near.length > 0 && (
@@ -47,7 +47,7 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
             </ButtonLink>
           }
         >
-          {near.map((quota) => `${titleOf(quota.name)}: ${formatShare(shareOf(quota) ?? 0)}`).join(", ")}
+          {near.map((quota) => `${titleOfLimit(quota.name)}: ${formatShare(shareOf(quota) ?? 0)}`).join(", ")}
         </Notice>
       )}
     </section>

@@ -30,13 +30,13 @@ function Cost({ invoice: { total, forecast, base_charges, currency, month, lines
   const { plan } = useTenant();
   // A tenant that has used nothing has no lines.
   const isFree = !currency || (!!lines?.length && lines.every(({ price }) => price === 0));
-  if (isFree) return <p className="min-h-23.5 text-muted">The plan {plan} has no prices, so nothing is charged.</p>;
+  if (isFree) return <p className="min-h-23.5 text-muted">The {plan} plan is free.</p>;
   const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
   return (
     <>
       <p className="font-semibold text-xl tracking-tight">{money(total)}</p>
       <Facts>
-        <Fact name="Of that, for usage">{money(total - base_charges)}</Fact>
+        <Fact name="Usage charges">{money(total - base_charges)}</Fact>
         <Fact name="Forecast">
           {money(forecast ?? total)} for {formatMonth(month)}
         </Fact>

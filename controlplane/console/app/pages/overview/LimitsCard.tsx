@@ -2,9 +2,9 @@ import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Quota } from "tessera-sdk";
 import { useTenant } from "../../api/context";
-import { titleOf } from "../../format/text";
 import { formatAmount, formatLimit } from "../../parts/limits/amounts";
 import { fullestFirst, shareOf } from "../../parts/limits/shares";
+import { titleOfLimit } from "../../parts/limits/titles";
 import { UsageMeter } from "../../parts/limits/UsageMeter";
 import { Badge } from "../../ui/Badge";
 import { Skeleton } from "../../ui/Loaded";
@@ -15,7 +15,7 @@ const SHOWN = 3;
 export function LimitsCard({ quotas }: { quotas: readonly Quota[] | undefined }): ReactNode {
   const nearest = quotas && fullestFirst(quotas.filter((quota) => shareOf(quota) !== undefined)).slice(0, SHOWN);
   return (
-    <SummaryCard title="Nearest limits" more={{ title: "All limits", to: "/tenants/$tenant/limits" }}>
+    <SummaryCard title="Usage and limits" more={{ title: "All limits", to: "/tenants/$tenant/limits" }}>
       {nearest ? (
         <ul className="flex min-h-36 flex-col gap-3">
           {nearest.map((quota) => (
@@ -41,7 +41,7 @@ function NearLimit({ quota }: { quota: Quota }): ReactNode {
           search={{ limit: name }}
           className="truncate hover:underline"
         >
-          {titleOf(name)}
+          {titleOfLimit(name)}
         </Link>
         {observe && <Badge>Not enforced</Badge>}
         <span className="ml-auto shrink-0 text-muted">

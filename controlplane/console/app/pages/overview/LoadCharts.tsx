@@ -56,7 +56,7 @@ export function LoadCharts({ figures: { levels, rates, average }, lacksHistory }
       <p className="text-muted text-xs">
         Times are in {timeZoneName()}. Values update every 5 seconds while this page is open.{" "}
         {average && "Slow traffic is averaged over the last 5 to 10 minutes. "}
-        {lacksHistory ? "Earlier values could not be read." : "Earlier values are averages and peaks of five minutes."}
+        {lacksHistory ? "History could not be loaded." : "Earlier values are 5-minute averages and peaks."}
       </p>
     </div>
   );

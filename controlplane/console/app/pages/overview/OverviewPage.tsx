@@ -35,7 +35,9 @@ export function OverviewPage(): ReactNode {
   const seesCost = useHasScope("billing:read");
 
   const figures = figuresOf(live, history, Date.parse(tenant.created_at), period.ms);
-  const isCurrent = !live.isError && live.data?.broker !== "down";
+  const isCurrent = !live.isError && live.data?.broker !== "down" && live.data?.broker !== "degraded";
+  // What the cache has from an earlier visit may be minutes old.
+  const quotas = isCurrent && (live.isFetchedAfterMount || !live.isFetching) ? live.data?.quotas : undefined;
   const isUnused = live.data && history.data && !isMeasured(live.data.quotas) && !history.data.some(hasUsage);
 
   return (
@@ -48,7 +50,7 @@ export function OverviewPage(): ReactNode {
       <div className="flex flex-col gap-4">
         <BrokerNotice status={live.data?.broker} />
         <EndpointsCard />
-        <Attention now={live.data?.at ?? Date.now()} quotas={isCurrent ? live.data?.quotas : undefined} />
+        <Attention now={live.data?.at ?? Date.now()} quotas={quotas} />
         {isUnusable(live) ? (
           <Card>
             <Failed error={live.error} onRetry={live.refetch} />
@@ -62,7 +64,7 @@ export function OverviewPage(): ReactNode {
           </>
         )}
         <div className="grid gap-4 md:grid-cols-2 md:*:odd:last:col-span-2">
-          {isCurrent && <LimitsCard quotas={live.data?.quotas} />}
+          {isCurrent && <LimitsCard quotas={quotas} />}
           <RefusalsCard />
           {seesCost && <CostCard />}
         </div>
@@ -84,9 +86,8 @@ function NoDeviceYet(): ReactNode {
   );
   return (
     <Card>
-      <Empty icon={Rocket} title="No device has connected yet" action={start}>
-        Connect one with code to copy, or let your browser play one. Its connections and messages then show here as they
-        happen.
+      <Empty icon={Rocket} title="No devices connected yet" action={start}>
+        Connect a device with sample code, or simulate one in your browser. Live traffic will appear here.
       </Empty>
     </Card>
   );

@@ -15,11 +15,13 @@ const SHOWN = 3;
 export function RefusalsCard(): ReactNode {
   const read = useRefusals();
   return (
-    <SummaryCard title="Last refused connections" more={{ title: "All refusals", to: "/tenants/$tenant/refusals" }}>
+    <SummaryCard title="Refused connections" more={{ title: "View all", to: "/tenants/$tenant/refusals" }}>
       <Loaded read={read} skeleton={<Skeleton className="h-36" />}>
         {({ data }) =>
           data.length === 0 ? (
-            <p className="min-h-36 text-muted">No device was refused. If one cannot connect, the reason shows here.</p>
+            <p className="min-h-36 text-muted">
+              No refused connections. If a device cannot connect, the reason appears here.
+            </p>
           ) : (
             <ul className="flex min-h-36 flex-col gap-3">
               {newestOfEach(data).map((attempt) => (
@@ -51,7 +53,7 @@ function Refusal({ attempt }: { attempt: ConnectAttempt }): ReactNode {
     <li className="flex flex-wrap items-center gap-x-4 gap-y-2">
       <div className="min-w-0 grow basis-56">
         <div className="flex items-baseline gap-2">
-          <span className="truncate">{name ? <Mono text={name} /> : <None>Without a name</None>}</span>
+          <span className="truncate">{name ? <Mono text={name} /> : <None>No client ID</None>}</span>
           <span className="shrink-0 text-muted text-xs">
             <Time at={attempt.last_at} />
           </span>

@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
-import type { Client, ConnectAttempt, Credential, RecentDrop, StoredMessage, Tessera, TraceRecord } from "tessera-sdk";
+import type { Client, ConnectAttempt, Credential, DropCount, StoredMessage, Tessera, TraceRecord } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { useIsPaused } from "../../api/pause";
 import { type Read, useRead } from "../../api/read";
 import { useStream } from "../../api/stream";
-import { useRecentDrops } from "../../parts/drops/reads";
+import { useDrops } from "../../parts/drops/reads";
 import { bytesOf } from "../../parts/payload/bytes";
 import { helloTopic } from "../../parts/policy/firstDevice";
 import { chooseClient, currentRefusal, formerTopics } from "./device";
@@ -48,12 +48,12 @@ export function useProgress(credential: Credential): Read<Progress> {
 }
 
 /** The device's publishes that were denied since its credential last changed, and since its last greeting. */
-export function useDenials({ username, updated_at }: Credential, client?: Client, hello?: Message): RecentDrop[] {
+export function useDenials({ username, updated_at }: Credential, client?: Client, hello?: Message): DropCount[] {
   const since = Math.max(Date.parse(updated_at), hello ? Date.parse(hello.at) : 0);
-  const isOwn = ({ client_id, topic }: RecentDrop): boolean =>
+  const isOwn = ({ client_id, topic }: DropCount): boolean =>
     client_id === (client?.client_id ?? username) || topic === helloTopic(username);
-  const drops = useRecentDrops().data?.drops ?? [];
-  return drops.filter((drop) => drop.refused && isOwn(drop) && Date.parse(drop.at) >= since);
+  const drops = useDrops("client").data?.drops ?? [];
+  return drops.filter((drop) => drop.kind === "publish" && isOwn(drop) && Date.parse(drop.last_at) >= since);
 }
 
 async function findClient(

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { RecentDrop } from "tessera-sdk";
+import type { DropCount } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { sentence } from "../../format/text";
 import { ButtonLink } from "../../ui/Button";
@@ -7,15 +7,16 @@ import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
 import { Prose } from "../../ui/Prose";
 import { Time } from "../../ui/Time";
+import { DROP_KINDS } from "./kinds";
 
 interface Props {
   /** The newest first. */
-  drops: readonly RecentDrop[] | undefined;
+  drops: readonly DropCount[] | undefined;
   /** The link leads to the drops of only this client. */
   clientId?: string;
 }
 
-/** Tells of the last publish that was denied, and of the last message that a subscriber has missed. */
+/** Tells of the last denied publish, the last denied subscription, and the last message that a subscriber has missed. */
 export function DropNotices({ drops = [], clientId }: Props): ReactNode {
   const params = { tenant: useTenant().slug };
   const action = (
@@ -23,25 +24,25 @@ export function DropNotices({ drops = [], clientId }: Props): ReactNode {
       View details
     </ButtonLink>
   );
-  const newest = [drops.find(({ refused }) => refused), drops.find(({ refused }) => !refused)];
-  return newest
-    .filter((drop) => drop !== undefined)
-    .map(({ refused, client_id, topic, at, detail }) => (
-      <Notice
-        key={String(refused)}
-        tone="warn"
-        title={refused ? "Publishes were denied" : "Messages were dropped"}
-        action={action}
-      >
-        The last one was <Time at={at} />, {refused ? "from" : "for"}{" "}
-        {client_id ? <Mono text={client_id} wraps /> : "a client"}
-        {topic && (
+  return DROP_KINDS.map(({ kind, notice, preposition }) => {
+    const drop = drops.find((one) => one.kind === kind);
+    if (!drop) return null;
+    return (
+      <Notice key={kind} tone="warn" title={notice} action={action}>
+        Most recent: <Time at={drop.last_at} />
+        {drop.client_id && (
           <>
-            {" "}
-            on <Mono text={topic} wraps />
+            , {preposition} <Mono text={drop.client_id} wraps />
           </>
         )}
-        . <Prose text={sentence(detail)} />
+        {drop.topic && (
+          <>
+            {" "}
+            on <Mono text={drop.topic} wraps />
+          </>
+        )}
+        . <Prose text={sentence(drop.detail)} />
       </Notice>
-    ));
+    );
+  });
 }

@@ -23,6 +23,7 @@ const DISCONNECT_CAUSES: ReadonlyMap<string, string> = new Map([
   ["ended_by_operator", "an administrator disconnected it"],
   ["tenant_closed", "the tenant was suspended"],
   ["server_shutdown", "the broker node shut down"],
+  ["server_overloaded", "the broker node was overloaded"],
   ["server_failed", "the broker node failed"],
 ]);
 

@@ -8,7 +8,10 @@ import { OUTCOME_LOOKS, OutcomeMark } from "./OutcomeMark";
 
 export function CheckList({ explanation }: { explanation: DeliveryExplanation }): ReactNode {
   return (
-    <Section title="All checks" description="They judge the present. An earlier message may have met another state.">
+    <Section
+      title="All checks"
+      description="Based on the current state, which may have changed since an earlier message."
+    >
       <div className="@container divide-y overflow-hidden rounded-lg border">
         {stagesOf(explanation).map(({ title, steps }) => (
           <div key={title}>

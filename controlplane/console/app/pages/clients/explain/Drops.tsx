@@ -7,7 +7,7 @@ import { DropTable } from "../DropTable";
 
 const SCOPES = [
   { value: "", label: "This client or topic" },
-  { value: "all", label: "Whole tenant" },
+  { value: "all", label: "All" },
 ];
 
 export function Drops({ question, drops }: { question: DeliveryQuestion; drops: readonly RecentDrop[] }): ReactNode {
@@ -18,7 +18,7 @@ export function Drops({ question, drops }: { question: DeliveryQuestion; drops: 
   return (
     <Section
       title="Recent drops"
-      description="A sample of the messages that were refused or dropped."
+      description="A sample of denied and dropped messages."
       actions={<Segments label="Drops to show" choices={SCOPES} value={scope} onChange={setScope} />}
     >
       <DropTable drops={rows} />

@@ -51,7 +51,7 @@ export function Explain({ clientId }: { clientId?: string }): ReactNode {
           <Loaded read={read} skeleton={<Skeleton className="h-96" />}>
             {(explanation) => (
               <>
-                <NodesMissing count={explanation.nodes_missing} consequence="some checks may lack facts" />
+                <NodesMissing count={explanation.nodes_missing} consequence="some checks may be incomplete" />
                 <Verdict question={question} explanation={explanation} />
                 <CheckList explanation={explanation} />
                 <Drops question={question} drops={explanation.drops} />
@@ -60,9 +60,8 @@ export function Explain({ clientId }: { clientId?: string }): ReactNode {
           </Loaded>
         ) : (
           <Card>
-            <Empty icon={Route} title="Name the message that did not arrive">
-              This check follows its way through policies, limits, subscriptions and the queue, and says where it would
-              stop and what to do. Nothing is published.
+            <Empty icon={Route} title="Troubleshoot a missing message">
+              Enter a topic to check policies, limits, subscriptions and the queue. Nothing is published.
             </Empty>
           </Card>
         )}
@@ -93,21 +92,21 @@ function QuestionForm({ question, asksForClient, onAnswer }: FormProps): ReactNo
       send={async (api) => ({ asked, explanation: (await api.explainDelivery(tenant.id, asked)).data })}
       onDone={(answer) => onAnswer(answer.asked, answer.explanation)}
     >
-      {asksForClient && <ClientIdField label="Client that should get it" {...bind("client_id")} />}
-      <TextField label="Topic of the message" isMono {...bind("topic")} />
+      {asksForClient && <ClientIdField label="Subscriber client ID" {...bind("client_id")} />}
+      <TextField label="Message topic" isMono {...bind("topic")} />
       <SelectField label="QoS" choices={QOS_CHOICES} {...bind("qos")} value={String(asked.qos)} />
       <TextField
         label="Publisher"
-        hint="The user name of its credential. With it, its policy is checked too."
+        hint="Enter the publisher's username to also check its policy."
         isOptional
         isMono
         {...bind("publisher")}
       />
       {(asked.publisher ?? asked.publisher_client_id) && (
-        <TextField label="Publisher's client identifier" isOptional isMono {...bind("publisher_client_id")} />
+        <TextField label="Publisher client ID" isOptional isMono {...bind("publisher_client_id")} />
       )}
       <Checkbox
-        label="It is published as retained"
+        label="Retained message"
         value={asked.retain === true}
         onChange={(isRetained) => setDraft({ ...draft, retain: isRetained ? "" : undefined })}
       />

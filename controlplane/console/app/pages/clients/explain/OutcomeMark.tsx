@@ -5,9 +5,9 @@ import type { Outcome } from "./checks";
 export const OUTCOME_LOOKS: Record<Outcome, { word: string; Icon: LucideIcon; mark: string }> = {
   passes: { word: "Passed", Icon: Check, mark: "bg-good-soft text-good" },
   stops: { word: "Failed", Icon: X, mark: "bg-bad text-on-accent" },
-  delays: { word: "Waits", Icon: Clock, mark: "bg-warn-soft text-warn ring-1 ring-warn-fill" },
-  warns: { word: "Take note", Icon: TriangleAlert, mark: "bg-warn-soft text-warn ring-1 ring-warn-fill" },
-  open: { word: "Not decided", Icon: Minus, mark: "bg-subtle text-muted" },
+  delays: { word: "Delayed", Icon: Clock, mark: "bg-warn-soft text-warn ring-1 ring-warn-fill" },
+  warns: { word: "Warning", Icon: TriangleAlert, mark: "bg-warn-soft text-warn ring-1 ring-warn-fill" },
+  open: { word: "Not checked", Icon: Minus, mark: "bg-subtle text-muted" },
   unreached: { word: "Not reached", Icon: Minus, mark: "bg-subtle text-muted" },
 };
 

@@ -14,10 +14,10 @@ import { remediesOf } from "./remedies";
 
 const VERDICTS: Record<DeliveryVerdict, { title: string; tone: keyof typeof TONE_LOOKS; Icon: LucideIcon }> = {
   delivered: { title: "The message would be delivered", tone: "good", Icon: CircleCheck },
-  queued: { title: "The message would wait in the queue", tone: "warn", Icon: Clock },
-  shared: { title: "Another client may get the message instead", tone: "warn", Icon: Split },
+  queued: { title: "The message would be queued", tone: "warn", Icon: Clock },
+  shared: { title: "Another client may receive the message instead", tone: "warn", Icon: Split },
   not_delivered: { title: "The message would not be delivered", tone: "bad", Icon: CircleX },
-  unknown: { title: "It is not known whether the message would be delivered", tone: "info", Icon: CircleHelp },
+  unknown: { title: "Delivery could not be determined", tone: "info", Icon: CircleHelp },
 };
 
 interface Props {
@@ -62,7 +62,7 @@ export function Verdict({ question, explanation }: Props): ReactNode {
 
 function Way({ stages }: { stages: readonly Stage[] }): ReactNode {
   return (
-    <ol aria-label="The way of the message" className="flex p-4">
+    <ol aria-label="Delivery path" className="flex p-4">
       {wayOf(stages).map(({ title, outcome }) => (
         <li key={title} className="group min-w-0 flex-1 last:flex-none">
           <div className="flex items-center">

@@ -12,7 +12,7 @@ const CHECKS: ReadonlyMap<string, { title: string; begins?: string }> = new Map(
   ["message", { title: "Topic and QoS" }],
   ["publisher", { title: "Publisher's policy" }],
   ["limits", { title: "Limits" }],
-  ["admission", { title: "Login and bans", begins: "Client" }],
+  ["admission", { title: "Authentication and bans", begins: "Client" }],
   ["connection", { title: "Connection" }],
   ["subscription", { title: "Subscription", begins: "Matching" }],
   ["reader", { title: "Client's policy" }],

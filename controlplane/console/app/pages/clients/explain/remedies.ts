@@ -19,31 +19,31 @@ export interface Credentials {
 export function remediesOf(check: string | null | undefined, question: DeliveryQuestion, names: Credentials): Remedy[] {
   const { client_id: id, topic } = question;
   const policy = (label: string, credential: string | undefined): Remedy =>
-    credential ? { label, page: "credentials", search: { credential } } : { label: "Open policies", page: "policies" };
-  const trace: Remedy = { label: "Trace the client", page: "trace", search: { client_id: id }, needs: "messages:read" };
+    credential ? { label, page: "credentials", search: { credential } } : { label: "View policies", page: "policies" };
+  const trace: Remedy = { label: "Trace client", page: "trace", search: { client_id: id }, needs: "messages:read" };
   switch (check) {
     case "message":
-      return [{ label: "Open tenant settings", page: "settings" }, trace];
+      return [{ label: "View tenant settings", page: "settings" }, trace];
     case "publisher":
-      return [policy("Open the publisher's credential", names.publisher)];
+      return [policy("View publisher credential", names.publisher)];
     case "limits":
-      return [{ label: "Open limits", page: "limits" }, trace];
+      return [{ label: "View limits", page: "limits" }, trace];
     case "admission":
       return [
-        { label: "Open refused connections", page: "refusals" },
-        { label: "Open bans", page: "bans" },
+        { label: "View refused connections", page: "refusals" },
+        { label: "View bans", page: "bans" },
       ];
     case "connection":
-      return [{ label: "Open its events", page: "client", search: { id, tab: "events" }, needs: "events:read" }, trace];
+      return [{ label: "View events", page: "client", search: { id, tab: "events" }, needs: "events:read" }, trace];
     case "subscription":
     case "qos":
-      return [{ label: "Open its subscriptions", page: "client", search: { id, tab: "subscriptions" } }, trace];
+      return [{ label: "View subscriptions", page: "client", search: { id, tab: "subscriptions" } }, trace];
     case "reader":
-      return [policy("Open its credential", names.client)];
+      return [policy("View credential", names.client)];
     case "group":
-      return [{ label: "See all receivers", page: "receivers", search: { topic } }, trace];
+      return [{ label: "View subscribers", page: "receivers", search: { topic } }, trace];
     case "queue":
-      return [{ label: "Open its queue", page: "client", search: { id, tab: "queue" }, needs: "messages:read" }, trace];
+      return [{ label: "View queue", page: "client", search: { id, tab: "queue" }, needs: "messages:read" }, trace];
     case "tenant":
       return [];
     default:

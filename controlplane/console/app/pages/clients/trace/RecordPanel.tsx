@@ -11,6 +11,7 @@ import { Panel } from "../../../ui/Modal";
 import { Mono } from "../../../ui/Mono";
 import { Section } from "../../../ui/Page";
 import { useTenantLink } from "../links";
+import { NodeDetails } from "../NodeDetails";
 import { lookOfKind } from "./kinds";
 
 export function RecordPanel({ record, onClose }: { record: TraceRecord; onClose: () => void }): ReactNode {
@@ -37,18 +38,14 @@ export function RecordPanel({ record, onClose }: { record: TraceRecord; onClose:
         {detail && <Fact name="Details">{visible(detail)}</Fact>}
         {typeof qos === "number" && <Fact name="QoS">{qos}</Fact>}
         {typeof retain === "boolean" && <Fact name="Retain flag">{retain ? "Set" : "Not set"}</Fact>}
-        {typeof packet_id === "number" && <Fact name="Packet identifier">{packet_id}</Fact>}
-        {node && (
-          <Fact name="Node">
-            <Copyable text={node} />
-          </Fact>
-        )}
+        {typeof packet_id === "number" && <Fact name="Packet ID">{packet_id}</Fact>}
       </Facts>
       {typeof payload_bytes === "number" && (
         <Section title="Payload">
           <Payload bytes={bytesOf(record)} size={payload_bytes} />
         </Section>
       )}
+      {node && <NodeDetails node={node} />}
     </Panel>
   );
 }

@@ -40,12 +40,12 @@ export function Trace({ subject }: { subject: TraceSubject }): ReactNode {
         <Segments label="Records to show" choices={SHOWN} value={show} onChange={setShow} />
         <Button
           icon={Download}
-          aria-label="Download the records"
+          aria-label="Download trace"
           disabled={log.count === 0}
           onClick={() => saveFile("trace.jsonl", jsonLinesOf(log.rows))}
         />
         <Button icon={isRunning ? Square : Play} onClick={isRunning ? stop : restart}>
-          {isRunning ? "Stop" : "Start again"}
+          {isRunning ? "Stop" : "Restart"}
         </Button>
       </Toolbar>
       {state.kind === "failed" && <TraceFailure error={state.error} />}
@@ -81,14 +81,14 @@ function StateLine({ state, hasWaiting }: { state: TraceState; hasWaiting: boole
     case "open":
       return line(
         <Status tone="good">Recording</Status>,
-        isPaused ? `Paused${hasWaiting ? ", with new records waiting" : ""}.` : "It runs for up to 10 minutes.",
+        isPaused ? `Paused${hasWaiting ? ", with new records waiting" : ""}.` : "Runs for up to 10 minutes.",
       );
     case "stopped":
-      return line(<Status tone="neutral">Ended</Status>, `You stopped it at ${formatTimeOfDay(state.at)}.`);
+      return line(<Status tone="neutral">Ended</Status>, `Stopped at ${formatTimeOfDay(state.at)}.`);
     case "ended":
-      return line(<Status tone="neutral">Ended</Status>, `Its time ran out at ${formatTimeOfDay(state.at)}.`);
+      return line(<Status tone="neutral">Ended</Status>, `Time limit reached at ${formatTimeOfDay(state.at)}.`);
     case "failed":
-      return line(<Status tone="bad">Ended</Status>, `It failed at ${formatTimeOfDay(state.at)}.`);
+      return line(<Status tone="bad">Ended</Status>, `Failed at ${formatTimeOfDay(state.at)}.`);
   }
 }
 
@@ -112,23 +112,23 @@ function NoRecords({
 }): ReactNode {
   if (log.count > 0) {
     return (
-      <Empty icon={CircleCheck} title="There are no problems">
-        None of these records tells of a refusal, a dropped message or a closed connection.
+      <Empty icon={CircleCheck} title="No problems">
+        This trace has no denials, dropped messages or disconnects.
       </Empty>
     );
   }
   if (!isRunning) {
     return (
-      <Empty icon={Radar} title="Nothing was recorded">
+      <Empty icon={Radar} title="No packets recorded">
         A trace shows only what happens while it runs.
       </Empty>
     );
   }
   return (
-    <Empty icon={Radar} title="Nothing has happened yet">
+    <Empty icon={Radar} title="Waiting for packets">
       {"clientId" in subject
-        ? "Each packet from and to this client appears here, also if its login is refused."
-        : "Each message whose topic matches appears here, from its publisher to each receiver."}
+        ? "Packets to and from this client appear here, including failed connection attempts."
+        : "Matching messages appear here as they are published and delivered."}
     </Empty>
   );
 }

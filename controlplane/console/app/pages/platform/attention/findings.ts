@@ -32,7 +32,8 @@ export function findingsOf({ nodes, revision, cluster, nearLimits, unknownTenant
     ...reported.flatMap((machine) => findingsOfNode(machine, revision)),
     ...(cluster ? [...ofRanges(cluster), ...ofRelays(machines), ...ofVersions(cluster)] : []),
     ...(unknownTenants ? ofUnknownTenants(unknownTenants) : []),
-    ...(nearLimits ? ofNearLimits(nearLimits) : []),
+    // Without a node, the API has only the usage of before the outage.
+    ...(nearLimits && !servesNobody ? ofNearLimits(nearLimits) : []),
   ]);
 }
 

@@ -4,7 +4,7 @@ import type { Endpoint } from "tessera-sdk";
 import { useIsPaused } from "../../../api/pause";
 import { useStore } from "../../../api/store";
 import { formatTimeOfDay } from "../../../format/time";
-import { useRecentDrops } from "../../../parts/drops/reads";
+import { useClientActivity } from "../../../parts/drops/reads";
 import { filterFault, isShared } from "../../../parts/mqtt/topics";
 import { Status } from "../../../ui/Badge";
 import { Button } from "../../../ui/Button";
@@ -113,13 +113,13 @@ function FilterForm({ initial, onApply }: { initial: string; onApply: (filter: s
 
 /** MQTT does not tell a client what was dropped for it. */
 function BrokerDrops({ clientId }: { clientId: string }): ReactNode {
-  const drops = useRecentDrops(clientId).data?.drops;
-  const drop = drops?.find(({ client_id }) => client_id === clientId);
+  const drops = useClientActivity(clientId).data?.drops;
+  const drop = drops?.find(({ kind }) => kind === "delivery");
   if (!drop) return null;
   return (
     <Notice tone="warn" title="Some messages did not reach the explorer">
-      The broker last dropped one at {formatTimeOfDay(drop.at)}, so counts are too low and values may be out of date.
-      Use a narrower topic filter.
+      The broker last dropped one at {formatTimeOfDay(drop.last_at)}, so counts are too low and values may be out of
+      date. Use a narrower topic filter.
     </Notice>
   );
 }
