@@ -21,6 +21,7 @@ use crate::commands::doctor::DoctorArgs;
 use crate::commands::domain::DomainArgs;
 use crate::commands::events::EventsArgs;
 use crate::commands::explain::ExplainArgs;
+use crate::commands::integration::IntegrationArgs;
 use crate::commands::invoice::InvoiceArgs;
 use crate::commands::issuer::{CertificateAuthorityArgs, TokenIssuerArgs};
 use crate::commands::member::MemberArgs;
@@ -85,6 +86,8 @@ enum Command {
     /// Send tenant events to your HTTP endpoint.
     #[command(visible_alias = "webhook", alias = "webhooks")]
     EventWebhook(Box<EventWebhookArgs>),
+    /// Deliver messages to PostgreSQL, HTTP, Kafka or MQTT.
+    Integration(Box<IntegrationArgs>),
     /// Inspect and disconnect MQTT clients.
     Client(ClientArgs),
     /// Block clients by client ID, username or IP address.
@@ -210,6 +213,7 @@ impl CommandLine {
             Command::CertificateAuthority(args) => on_this_thread(args.run()),
             Command::LoginWebhook(args) => on_this_thread(args.run()),
             Command::EventWebhook(args) => on_this_thread(args.run()),
+            Command::Integration(args) => on_this_thread(args.run()),
             Command::Client(args) => on_this_thread(args.run()),
             Command::Ban(args) => on_this_thread(args.run()),
             Command::Domain(args) => on_this_thread(args.run()),

@@ -14,6 +14,7 @@ pub(crate) mod doctor;
 pub(crate) mod domain;
 pub(crate) mod events;
 pub(crate) mod explain;
+pub(crate) mod integration;
 pub(crate) mod invoice;
 pub(crate) mod issuer;
 mod login_args;
@@ -78,7 +79,7 @@ fn note_applied(what: &str, applied: Option<Applied>) {
     match applied {
         // People need to hear of nodes only if one lags.
         Some(Applied { nodes, of }) if nodes == of && of > 0 && error_columns().is_some() => {
-            note(what)
+            note(what);
         }
         Some(Applied { nodes, of }) => note(&format!("{what}: applied on {nodes} of {of} nodes")),
         None => note(&format!("{what}: committed")),

@@ -86,7 +86,7 @@ enum EventAction {
 }
 
 #[derive(Debug, clap::Args)]
-struct HeaderArgs {
+pub(super) struct HeaderArgs {
     /// Custom header as `NAME: VALUE`, or `@FILE` with one per line. Values cannot be shown again. Repeatable.
     #[arg(
         long = "header",
@@ -192,7 +192,7 @@ impl EventWebhookArgs {
 
 impl HeaderArgs {
     /// `None`: the webhook keeps its headers. No error repeats a line, which has a secret.
-    fn read(&self) -> anyhow::Result<Option<BTreeMap<String, Secret>>> {
+    pub(super) fn read(&self) -> anyhow::Result<Option<BTreeMap<String, Secret>>> {
         let wrong = |why: &str| WrongArgument(format!("--header {why}"));
         let mut headers = BTreeMap::new();
         for given in &self.lines {
@@ -214,7 +214,7 @@ impl HeaderArgs {
     }
 }
 
-fn note_former_secret(expires_at: Option<OffsetDateTime>) {
+pub(super) fn note_former_secret(expires_at: Option<OffsetDateTime>) {
     match expires_at.map(time_text) {
         Some(time) => note(&format!(
             "Requests are also signed with the previous secret until {time}."
