@@ -81,7 +81,12 @@ function TopicEntry({
   if (pages[0].title === title || !(listsPages || pages.some(isShown))) {
     return (
       <li>
-        <Link {...linkTo(pages[0], params)} activeOptions={EXACT} className={`${ENTRY} ${CURRENT}`}>
+        <Link
+          {...linkTo(pages[0], params)}
+          activeOptions={EXACT}
+          aria-current={isShown(pages[0]) ? "page" : undefined}
+          className={`${ENTRY} ${CURRENT}`}
+        >
           {label}
         </Link>
       </li>

@@ -1,10 +1,12 @@
 import type { LinkProps } from "@tanstack/react-router";
-import { Boxes, Building2, Cpu, KeyRound, type LucideIcon } from "lucide-react";
+import { Boxes, Building2, Cable, Cpu, KeyRound, type LucideIcon } from "lucide-react";
 import { useContext } from "react";
 import type { Tessera } from "tessera-sdk";
 import { type Caller, platformScopes } from "../api/caller";
 import { ScopesContext, TenantContext, useCaller } from "../api/context";
 import { useRead } from "../api/read";
+import { integrationLink } from "../parts/integrations/link";
+import { readIntegrations } from "../parts/integrations/read";
 import { useSettled } from "../ui/settled";
 import { ACCOUNT_TOPICS, type Area, allowedTopics, ORGANIZATION_TOPICS, PLATFORM_TOPICS } from "./navigation";
 import { ACTIONS, hasWords, SYNONYMS } from "./shortcuts";
@@ -21,7 +23,7 @@ export interface Match {
   link: LinkProps;
 }
 
-/** The pages, actions, organizations, tenants, clients and credentials that a text finds. */
+/** The pages, actions, organizations, tenants, clients, credentials and integrations that a text finds. */
 export function useMatches(area: Area, typed: string): { matches: Match[]; isSearching: boolean } {
   const caller = useCaller();
   const text = typed.trim();
@@ -119,9 +121,19 @@ async function search(api: Tessera, tenant: string | undefined, text: string, si
       icon: KeyRound,
       link: { to: "/tenants/$tenant/credentials", params: { tenant }, search: { credential: username } },
     }));
+  const integrations = async (tenant: string): Promise<Match[]> =>
+    (await readIntegrations(api, tenant, signal))
+      .filter(({ name }) => name.includes(text.toLowerCase()))
+      .slice(0, MATCHES_MAX)
+      .map(({ name }) => ({
+        group: "Open integration",
+        title: name,
+        icon: Cable,
+        link: integrationLink(tenant, name),
+      }));
   const lists = await Promise.allSettled([
     tenants(),
-    ...(tenant && text ? [clients(tenant), credentials(tenant)] : []),
+    ...(tenant && text ? [clients(tenant), credentials(tenant), integrations(tenant)] : []),
   ]);
   if (lists[0].status === "rejected" && lists.every(({ status }) => status === "rejected")) throw lists[0].reason;
   return lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));

@@ -3,6 +3,7 @@ import {
   Activity,
   Boxes,
   Building2,
+  Cable,
   ChartColumn,
   CircleUser,
   Cpu,
@@ -100,6 +101,11 @@ export const TENANT_TOPICS: readonly Topic[] = [
   },
   single("Topic explorer", ListTree, "/tenants/$tenant/explorer", "tokens:write"),
   single("Web client", FlaskConical, "/tenants/$tenant/workbench"),
+  {
+    title: "Integrations",
+    icon: Cable,
+    pages: [{ title: "Integrations", to: "/tenants/$tenant/integrations", itemPath: "integration" }],
+  },
   {
     title: "Events",
     icon: Activity,

@@ -45,6 +45,7 @@ export const ACTIONS: readonly Action[] = [
   creation("Connect device", "/tenants/$tenant/start", "credentials:write"),
   creation("Create credential", "/tenants/$tenant/credentials", "credentials:write", "device"),
   creation("Create policy", "/tenants/$tenant/policies", "credentials:write"),
+  creation("Create integration", "/tenants/$tenant/integrations", "tenants:write", "bridge"),
   creation("Create webhook", "/tenants/$tenant/webhooks", "tenants:write"),
   creation("Create API key", "/tenants/$tenant/keys", "api_keys:write"),
   creation("Create tenant", "/organizations/$organization", "tenants:create"),

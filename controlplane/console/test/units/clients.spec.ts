@@ -1,12 +1,12 @@
 import { expect, test } from "@playwright/test";
 import type { DeliveryCheck, TraceRecord } from "tessera-sdk";
 import { splitAtNames } from "../../app/format/text";
-import { dropInSteps } from "../../app/pages/clients/dropQueued";
 import { stagesOf, wayOf } from "../../app/pages/clients/explain/checks";
 import { topicMatching } from "../../app/pages/clients/names";
 import { EMPTY_LOG, isProblem, jsonLinesOf, RECORDS_MAX, withRecords } from "../../app/pages/clients/trace/log";
 import { LIVE_EVENTS_MAX, withStreamed } from "../../app/parts/events/merge";
 import { sentenceOf } from "../../app/parts/events/sentences";
+import { dropInSteps } from "../../app/parts/message/dropQueued";
 
 const record = (members: Partial<TraceRecord>) => ({
   at: "2027-01-01T00:00:00Z",

@@ -42,6 +42,8 @@ function actionOf({ operation, before }: AuditEntry, collection: string): string
 function nameOf({ operation, before, after }: AuditEntry, collection: string, path: string): string | undefined {
   if (operation === "drop_queued_messages") return path.replace(/\/queue$/, "");
   switch (collection) {
+    case "integrations":
+      return path.split("/")[0];
     case "sessions":
       return undefined;
     case "cluster":

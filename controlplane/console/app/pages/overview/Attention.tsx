@@ -3,6 +3,7 @@ import type { Quota } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { DropNotices } from "../../parts/drops/DropNotices";
 import { useDrops } from "../../parts/drops/reads";
+import { StalledIntegrations } from "../../parts/integrations/StalledIntegrations";
 import { formatShare, fullestFirst, shareOf } from "../../parts/limits/shares";
 import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
@@ -24,6 +25,7 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
   return (
     <section aria-label="Needs attention" className="flex flex-col gap-2 empty:hidden">
       <DropNotices drops={drops} />
+      <StalledIntegrations />
       {refusal && (
         <Notice
           tone="warn"

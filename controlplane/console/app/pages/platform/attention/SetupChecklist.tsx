@@ -55,11 +55,23 @@ function signInSteps({ public_url, mail }: SignInOptions): Step[] {
   ];
 }
 
+function workerStep(isDone: boolean): Step {
+  const advice = "No worker is running, so customers' integrations deliver nothing. Start `tessera integrate`.";
+  return { title: "Integration worker", isDone, advice };
+}
+
 /** What the operator has yet to configure. It goes away when all is done. */
 export function SetupChecklist(): ReactNode {
   const endpoints = useRead(["getEndpoints", "of any tenant"], readEndpoints).data;
   const options = useSignInOptions().data;
-  const steps = [...(endpoints === undefined ? [] : addressSteps(endpoints)), ...(options ? signInSteps(options) : [])];
+  const workers = useRead(["listIntegrationWorkers"], (api, signal) =>
+    api.listIntegrationWorkers({ limit: 1, signal }).page(),
+  ).data;
+  const steps = [
+    ...(endpoints === undefined ? [] : addressSteps(endpoints)),
+    ...(options ? signInSteps(options) : []),
+    ...(workers ? [workerStep(workers.data.length > 0)] : []),
+  ];
   if (steps.every(({ isDone }) => isDone)) return null;
   return (
     <Section title="Finish setup">

@@ -1,0 +1,2 @@
+export { IntegrationPage } from "./integrations/IntegrationPage";
+export { IntegrationsPage } from "./integrations/IntegrationsPage";

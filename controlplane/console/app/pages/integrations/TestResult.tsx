@@ -1,0 +1,38 @@
+import type { UseMutationResult } from "@tanstack/react-query";
+import type { ReactNode } from "react";
+import type { IntegrationTest } from "tessera-sdk";
+import { useTenant } from "../../api/context";
+import { describeFailure } from "../../api/failure";
+import { useWrite } from "../../api/write";
+import { sentence } from "../../format/text";
+import { formatTimeOfDay } from "../../format/time";
+import { Notice } from "../../ui/Notice";
+import { Prose } from "../../ui/Prose";
+
+export type Test = UseMutationResult<IntegrationTest, Error, void>;
+
+export function useTest(name: string): Test {
+  const tenant = useTenant();
+  return useWrite({ send: async (api) => (await api.testIntegration(tenant.id, name)).data });
+}
+
+/** The result has its time, since it stays on the page while the target may change. */
+export function TestResult({ test }: { test: Test }): ReactNode {
+  if (test.isIdle) return null;
+  if (test.isPending) return <Notice title="Testing the connection…" />;
+  if (test.isError)
+    return (
+      <Notice tone="bad" title="The test could not run">
+        {describeFailure(test.error).detail}
+      </Notice>
+    );
+  const { ok, message } = test.data;
+  return (
+    <Notice
+      tone={ok ? "good" : "bad"}
+      title={`Test ${ok ? "passed" : "failed"} at ${formatTimeOfDay(test.submittedAt)}`}
+    >
+      <Prose text={sentence(message)} />
+    </Notice>
+  );
+}
