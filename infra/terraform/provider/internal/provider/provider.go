@@ -75,6 +75,7 @@ func (tesseraProvider) Resources(context.Context) []func() resource.Resource {
 		newResource[certificateAuthority]("tessera_certificate_authority"),
 		newResource[credential]("tessera_credential"),
 		newResource[eventWebhook]("tessera_event_webhook"),
+		newResource[integration]("tessera_integration"),
 		newResource[loginWebhook]("tessera_login_webhook"),
 		newResource[member]("tessera_member"),
 		newResource[organization]("tessera_organization"),
