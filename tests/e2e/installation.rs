@@ -23,6 +23,8 @@ const WATCH: &str = r#""$@" & server=$!; read -r _; kill -INT "$server"; wait "$
 /// A PostgreSQL cluster with a socket of its own; stopped when dropped.
 pub(crate) struct Postgres {
     folder: TempDir,
+    /// Its TCP port on loopback.
+    port: Option<u16>,
     server: Option<Child>,
 }
 
@@ -46,7 +48,13 @@ impl Drop for Process {
 
 impl Postgres {
     pub(crate) async fn start() -> Self {
+        Self::start_on(None).await
+    }
+
+    /// With a port, it also listens on loopback, as the target of an integration must.
+    pub(crate) async fn start_on(port: Option<u16>) -> Self {
         let mut cluster = Self::folder();
+        cluster.port = port;
         let data = cluster.data();
         let made = ["--auth=trust", "--username=tess", "--no-sync", "--pgdata"];
         cluster.run("initdb", &[&made[..], &[&data]].concat());
@@ -82,6 +90,7 @@ impl Postgres {
         }
         Self {
             folder,
+            port: None,
             server: None,
         }
     }
@@ -94,14 +103,15 @@ impl Postgres {
             .args(["-c", WATCH, "watch"])
             .args(words)
             .args([
-                "-c",
-                "listen_addresses=",
+                "-h",
+                self.port.map_or("", |_| "127.0.0.1"),
                 "-c",
                 "fsync=off",
                 "-D",
                 &self.data(),
             ])
             .args(["-k", &self.socket()])
+            .envs(self.port_variable())
             .current_dir(self.folder.path())
             .stdin(Stdio::piped())
             .stdout(log.try_clone().unwrap())
@@ -194,7 +204,13 @@ impl Postgres {
             }
         };
         command.args(arguments).current_dir(self.folder.path());
+        command.envs(self.port_variable());
         command.stdin(Stdio::null()).output().unwrap()
+    }
+
+    /// The port is also part of the socket's name.
+    fn port_variable(&self) -> Option<(&'static str, String)> {
+        self.port.map(|port| ("PGPORT", port.to_string()))
     }
 
     fn socket(&self) -> String {

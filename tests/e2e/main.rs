@@ -28,6 +28,7 @@ mod http_messages;
 mod import;
 mod installation;
 mod integrations;
+mod integrations_page;
 mod isolation;
 mod lifecycle;
 mod limits;
