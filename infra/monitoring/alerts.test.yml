@@ -204,3 +204,40 @@ tests:
       - expr: *fired
         eval_time: 12m
         exp_samples: [{ labels: '{alertname="TesseraRangesAtRisk", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: tessera_integrations, values: "0x10 1x20" }
+      - { series: tessera_integration_workers, values: "0x30" }
+      - { series: 'up{job="tessera-integrate", instance="a"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: []
+      - expr: *fired
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TesseraNoIntegrationWorker"}', value: 1 }
+          - { labels: '{alertname="TesseraIntegrationWorkerDown", instance="a"}', value: 1 }
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_integration_control_plane_connected{instance="a"}', values: "0x30" }
+      - { series: 'tessera_integration_control_plane_connected{instance="b"}', values: "0x3 1x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraIntegrationWorkerDown", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_integration_consumers{instance="a", state="failing"}', values: "20x30" }
+      - { series: 'tessera_integration_consumers{instance="a", state="active"}', values: "5x30" }
+      - { series: 'tessera_integration_consumers{instance="b", state="failing"}', values: "20x30" }
+      - { series: 'tessera_integration_consumers{instance="b", state="active"}', values: "50x30" }
+      - { series: 'tessera_integration_consumers{instance="c", state="failing"}', values: "16x30" }
+      - { series: 'tessera_integration_consumers{instance="c", state="active"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraMostIntegrationsFail", instance="a"}', value: 1 }]

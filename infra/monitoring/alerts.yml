@@ -169,3 +169,33 @@ groups:
         annotations:
           summary: The source of tenant settings does not answer {{ $labels.instance }}.
           runbook: docs/alerts.md#tesserasettingssourcefails
+
+      - alert: TesseraNoIntegrationWorker
+        expr: max(tessera_integration_workers) == 0 and max(tessera_integrations) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Tenants have integrations, and no worker runs them.
+          runbook: docs/alerts.md#tesseranointegrationworker
+
+      # An installation without integrations needs no worker.
+      - alert: TesseraIntegrationWorkerDown
+        expr: |
+          (up{job="tessera-integrate"} == 0 or tessera_integration_control_plane_connected == 0)
+          unless on () max(tessera_integrations) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The integration worker {{ $labels.instance }} is down, or reaches no control plane.
+          runbook: docs/alerts.md#tesseraintegrationworkerdown
+
+      # A single target that fails is its tenant's concern. One integration has at most 16 consumers.
+      - alert: TesseraMostIntegrationsFail
+        expr: |
+          sum by (instance) (tessera_integration_consumers{state="failing"}) > 16
+          > sum by (instance) (tessera_integration_consumers{state="active"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Most integrations of the worker {{ $labels.instance }} fail.
+          runbook: docs/alerts.md#tesseramostintegrationsfail

@@ -18,6 +18,10 @@ scrape_configs:
     static_configs:
       - targets: &control ["127.0.0.1:7880"]
 
+  - job_name: tessera-integrate
+    static_configs:
+      - targets: ["127.0.0.1:7883"]
+
   # No metric says whether a process is ready, so the blackbox exporter asks /readyz.
   - job_name: tessera-ready
     metrics_path: /probe

@@ -78,6 +78,33 @@ ephemeral:
   nodeSelector: {}
   tolerations: []
 
+# The workers that run the tenants' integrations. docs/integration-workers.md shows how to create their Secrets.
+integrate:
+  enabled: false
+  replicas: 2
+  # Has integration.key.
+  keySecret: tessera-integration-key
+  # Has tls.crt, tls.key and ca.crt, for RELEASE-control.NAMESPACE.svc and RELEASE-internal-mqtt.NAMESPACE.svc.
+  tlsSecret: tessera-internal-tls
+  # An https:// address of the control plane. Set it if control.options has --tls-listen; the chart then adds no such port.
+  controlUrl: ""
+  # Private networks in which the targets of every tenant may be, such as 10.1.0.0/16.
+  allowedNetworks: []
+  networkPolicy:
+    enabled: true
+    # Further egress rules, for example for a proxy or for controlUrl.
+    extraEgress: []
+  # Further options of `tessera integrate`.
+  options: []
+  # Further variables of the container, for example TESSERA_EGRESS_PROXY from a Secret.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  podAnnotations: {}
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+
 # A CronJob that backs up the tenants and then PostgreSQL. It has the further volumes of the control plane.
 backup:
   enabled: false

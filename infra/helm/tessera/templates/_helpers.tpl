@@ -58,9 +58,13 @@ volumeClaimTemplates:
 
 {{/* For the containers of permanent and ephemeral nodes. */}}
 {{- define "tessera.nodePortsAndMounts" -}}
+{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
 ports:
   - { name: http, containerPort: 7881 }
   - { name: cluster, containerPort: 7882 }
+  {{- if $integrate.enabled }}
+  - { name: internal-mqtt, containerPort: 7884 }
+  {{- end }}
   {{- range $name, $listener := .Values.listeners }}
   - { name: {{ $name }}, containerPort: {{ $listener.containerPort }} }
   {{- end }}
@@ -69,6 +73,9 @@ volumeMounts:
   - { name: config, mountPath: /etc/tessera/config }
   - { name: keys, mountPath: /etc/tessera/keys }
   - { name: join, mountPath: /etc/tessera/join }
+  {{- if $integrate.enabled }}
+  - { name: internal-tls, mountPath: /etc/tessera/internal-tls }
+  {{- end }}
   {{- if .Values.secrets.tls }}
   - { name: tls, mountPath: /etc/tessera/tls }
   {{- end }}
@@ -79,8 +86,12 @@ volumeMounts:
 
 {{/* For their pods, without the volumes for data and for joining. */}}
 {{- define "tessera.nodeVolumes" -}}
+{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
 - { name: config, configMap: { name: {{ .Release.Name }}-node } }
 - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
+{{- if $integrate.enabled }}
+- { name: internal-tls, secret: { secretName: {{ quote $integrate.tlsSecret }} } }
+{{- end }}
 {{- with .Values.secrets.tls }}
 - { name: tls, secret: { secretName: {{ quote . }} } }
 {{- end }}
@@ -97,6 +108,13 @@ volumeMounts:
 {{- /* As a default of values.yaml, these would be mixed with the operator's limits, which may be lower. */}}
 {{- $resources := $values.resources | default (dict "requests" (dict "cpu" "1" "memory" "1Gi")) }}
 {{- toYaml (set $values "resources" $resources) }}
+{{- end }}
+
+{{/* The same for integration workers. */}}
+{{- define "tessera.integrateValues" -}}
+{{- $defaults := dict "enabled" false "replicas" 2 "networkPolicy" (dict "enabled" true) "resources" dict "nodeSelector" dict "tolerations" list }}
+{{- $secrets := dict "keySecret" "tessera-integration-key" "tlsSecret" "tessera-internal-tls" }}
+{{- toYaml (mergeOverwrite $defaults $secrets (.Values.integrate | default dict)) }}
 {{- end }}
 
 {{/* The component to which the Services for devices lead. They leave the permanent nodes only for an ephemeral one that is ready. */}}

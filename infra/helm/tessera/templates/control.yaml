@@ -1,5 +1,10 @@
 {{- $labels := include "tessera.labels" (list . "control") -}}
 {{- $platformKey := .Values.secrets.platformKey -}}
+{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
+{{- $hasWorkersPort := and $integrate.enabled (not $integrate.controlUrl) -}}
+{{- if and $hasWorkersPort (contains "--tls-listen" (join " " .Values.control.options)) }}
+  {{- fail "control.options has --tls-listen: set integrate.controlUrl to its address" }}
+{{- end -}}
 apiVersion: apps/v1
 # Without the Secret, a volume must keep the first platform key. Otherwise each start would create another one.
 kind: {{ if $platformKey }}Deployment{{ else }}StatefulSet{{ end }}
@@ -44,6 +49,17 @@ spec:
             - --listen=0.0.0.0:7880
             - --data-dir=/etc/tessera/keys
             - --bootstrap-platform-key-file=/var/lib/tessera/platform.key
+            {{- if $integrate.enabled }}
+            - --integration-key-file=/etc/tessera/integration/integration.key
+            {{- range $integrate.allowedNetworks }}
+            - {{ print "--egress-allow=" . | quote }}
+            {{- end }}
+            {{- end }}
+            {{- if $hasWorkersPort }}
+            - --tls-listen=0.0.0.0:7443
+            - --tls-certificate-file=/etc/tessera/internal-tls/tls.crt
+            - --tls-key-file=/etc/tessera/internal-tls/tls.key
+            {{- end }}
             {{- range .Values.control.options }}
             - {{ quote . }}
             {{- end }}
@@ -58,9 +74,16 @@ spec:
             {{- end }}
           ports:
             - { name: http, containerPort: 7880 }
+            {{- if $hasWorkersPort }}
+            - { name: https, containerPort: 7443 }
+            {{- end }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/tessera }
             - { name: keys, mountPath: /etc/tessera/keys }
+            {{- if $integrate.enabled }}
+            - { name: integration, mountPath: /etc/tessera/integration }
+            - { name: internal-tls, mountPath: /etc/tessera/internal-tls }
+            {{- end }}
             {{- with .Values.control.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -69,6 +92,10 @@ spec:
         - { name: data, secret: { secretName: {{ quote . }}, items: [{ key: platform.key, path: platform.key }] } }
         {{- end }}
         - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
+        {{- if $integrate.enabled }}
+        - { name: integration, secret: { secretName: {{ quote $integrate.keySecret }} } }
+        - { name: internal-tls, secret: { secretName: {{ quote $integrate.tlsSecret }} } }
+        {{- end }}
         {{- with .Values.control.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -95,3 +122,6 @@ spec:
   selector: {{- $labels | nindent 4 }}
   ports:
     - { name: http, port: 7880, targetPort: http }
+    {{- if $hasWorkersPort }}
+    - { name: https, port: 7443, targetPort: https }
+    {{- end }}

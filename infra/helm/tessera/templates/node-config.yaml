@@ -40,3 +40,9 @@ data:
     {{- include "tessera.tomlPairs" . | nindent 4 }}
     {{- end }}
     {{- end }}
+    {{- if (include "tessera.integrateValues" . | fromYaml).enabled }}
+
+    [[listener]]
+    on = "mqtts://0.0.0.0:7884"
+    certificates = [{ certificate-file = "/etc/tessera/internal-tls/tls.crt", key-file = "/etc/tessera/internal-tls/tls.key" }]
+    {{- end }}

@@ -34,7 +34,7 @@ locals {
 
   # The files of the package, so that both stay the same.
   systemd   = "${path.module}/../../../packages/systemd"
-  unit      = join("", [for name in ["tessera-node.service", "both-services.conf"] : file("${local.systemd}/${name}")])
+  unit      = join("", [for name in ["tessera-node.service", "all-servers.conf"] : file("${local.systemd}/${name}")])
   node_unit = replace(local.unit, "/usr/bin/tessera", coalesce(var.program, "/usr/bin/tessera"))
 
   files = merge({ "/etc/tessera/node.toml" = local.node_toml }, var.program == null ? {} : {
