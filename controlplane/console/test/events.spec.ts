@@ -119,14 +119,15 @@ test("a webhook is created, tested, sent again, changed, rotated and deleted", a
   const secret = await takeSecret(form);
 
   const panel = page.getByRole("dialog", { name: "Webhook backend" });
-  const sendTest = () => panel.getByRole("button", { name: "Send a test event" }).click();
+  const sendTest = () => panel.getByRole("button", { name: "Send test event" }).click();
   service.status = 500;
   await sendTest();
-  await expect(panel.getByRole("alert")).toContainText("The test has failed");
+  await expect(page.getByRole("dialog", { name: "Test delivery" })).toContainText("500 Failed");
+  await page.keyboard.press("Escape");
   service.status = 204;
   await connect(login, "sensor-1");
   await expect.poll(() => subjects(secret)).toContain("sensor-1");
-  await expect(rowsOf(page, "Last requests").first()).toContainText("Accepted");
+  await expect(rowsOf(page, "Recent deliveries").first()).toContainText("204 Delivered");
   await expect(panel.getByText("Up to date")).toBeVisible();
 
   service.accepted = [];

@@ -9,7 +9,11 @@ import { RadioField, TextField } from "../../ui/fields";
 import { Dialog } from "../../ui/Modal";
 
 const STARTS = [
-  { value: "time", label: "From a time", hint: "A later time skips events that your service cannot take." },
+  {
+    value: "time",
+    label: "From a specific time",
+    hint: "Choose a later time to skip events that your endpoint keeps rejecting.",
+  },
   { value: "oldest", label: "From the oldest event in the log" },
 ] as const;
 
@@ -43,13 +47,13 @@ function ResendDialog({ name, onClose }: { name: string; onClose: () => void }):
       <Form
         submit="Resend"
         send={(api) => api.resendEvents(tenant.id, name, resendOf(start, time))}
-        done="The webhook goes on from there."
+        done="Resending events."
         onDone={onClose}
         onCancel={onClose}
       >
         <p className="text-muted">
-          The webhook gets the events of the log again, each with its former id. Refusals and counts of messages are not
-          in the log.
+          Events from the event log are sent again with their original IDs. Refusals and message counts are not logged,
+          so they cannot be resent.
         </p>
         <RadioField label="Start" choices={STARTS} value={start} onChange={setStart} />
         {start === "time" && (

@@ -4,22 +4,23 @@ import type { EventWebhook, EventWebhookStatus, WebhookAttempt } from "tessera-s
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { formatCount, formatNumber } from "../../format/numbers";
-import { sentence, visible } from "../../format/text";
 import { TurnOnEventLog } from "../../parts/events/EventLogOff";
 import { titleOfType } from "../../parts/events/types";
 import { WebhookAddress } from "../../parts/WebhookAddress";
 import { Status } from "../../ui/Badge";
+import { Button } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { Fact, Facts, None } from "../../ui/Facts";
 import { ReadTable } from "../../ui/ListTable";
 import { NodesMissing } from "../../ui/NodesMissing";
-import { Notice } from "../../ui/Notice";
 import { Section, Toolbar } from "../../ui/Page";
 import { PauseButton } from "../../ui/PauseButton";
 import type { Column } from "../../ui/Table";
 import { Time } from "../../ui/Time";
 import { WriteButton } from "../../ui/WriteButton";
+import { DeliveryDialog, DeliveryDuration, DeliveryResult } from "./DeliveryDialog";
 import { ResendButton } from "./ResendButton";
+import { SampleEvent } from "./SampleEvent";
 
 const REFRESH_MS = 3_000;
 
@@ -28,28 +29,33 @@ type NumberedAttempt = WebhookAttempt & { position: number };
 
 const COLUMNS: readonly Column<NumberedAttempt>[] = [
   { title: "Sent", width: "w-28", cell: ({ time }) => <Time at={time} /> },
+  { title: "Status", cell: (attempt) => <DeliveryResult attempt={attempt} /> },
+  { title: "Events", width: "w-20", isNumber: true, from: "sm", cell: ({ events }) => formatNumber(events) },
   {
-    title: "Result",
-    wraps: true,
-    cell: (attempt) => (
-      <>
-        <Status tone={attempt.accepted ? "good" : "bad"}>{attempt.accepted ? "Accepted" : "Failed"}</Status>{" "}
-        <span className="ml-1 text-muted">{outcomeOf(attempt)}</span>
-      </>
-    ),
+    title: "Duration",
+    width: "w-24",
+    isNumber: true,
+    from: "sm",
+    cell: (attempt) => <DeliveryDuration attempt={attempt} />,
   },
-  { title: "Events", width: "w-20", isNumber: true, cell: ({ events }) => formatNumber(events) },
 ];
-
-function outcomeOf({ error, status }: WebhookAttempt): string {
-  return error ? visible(sentence(error)) : `The status is ${status}.`;
-}
 
 /** How far a webhook has got, and how its last requests went. */
 export function WebhookDeliveries({ webhook }: { webhook: EventWebhook }): ReactNode {
   const tenant = useTenant();
   const { name, url, events = [], event_log } = webhook;
-  const [test, setTest] = useState<WebhookAttempt>();
+  // It is a copy, so that it stays open when newer deliveries push it out of the list.
+  const [shown, setShown] = useState<{ title: string; attempt: WebhookAttempt }>();
+  const view: Column<NumberedAttempt> = {
+    title: "Details",
+    width: "w-20",
+    isActions: true,
+    cell: (attempt) => (
+      <Button isSmall onClick={() => setShown({ title: "Delivery", attempt })}>
+        View
+      </Button>
+    ),
+  };
   const read = useRead(
     ["getEventWebhookStatus", tenant.id, webhook.id],
     async (api, signal) => (await api.getEventWebhookStatus(tenant.id, name, { signal })).data,
@@ -58,10 +64,10 @@ export function WebhookDeliveries({ webhook }: { webhook: EventWebhook }): React
   return (
     <>
       <Facts>
-        <Fact name="Address">
+        <Fact name="URL">
           <WebhookAddress url={url} />
         </Fact>
-        <Fact name="Events">{events.map(titleOfType).join(", ") || "All types"}</Fact>
+        <Fact name="Events">{events.map(titleOfType).join(", ") || "All events"}</Fact>
         <Fact name="Backlog">{read.data ? <Backlog status={read.data} /> : <None>–</None>}</Fact>
       </Facts>
       <Toolbar>
@@ -69,31 +75,25 @@ export function WebhookDeliveries({ webhook }: { webhook: EventWebhook }): React
           icon={Send}
           needs="tenants:write"
           send={(api) => api.testEventWebhook(tenant.id, name)}
-          onDone={({ data }) => setTest(data)}
+          onDone={({ data }) => setShown({ title: "Test delivery", attempt: data })}
         >
-          Send a test event
+          Send test event
         </WriteButton>
         {event_log ? <ResendButton name={name} /> : <TurnOnEventLog />}
       </Toolbar>
-      {test && (
-        <Notice
-          tone={test.accepted ? "good" : "bad"}
-          title={`The test ${test.accepted ? "was accepted" : "has failed"}`}
-        >
-          {outcomeOf(test)}
-        </Notice>
-      )}
-      <Section title="Last requests" actions={<PauseButton />}>
-        <NodesMissing count={read.data?.nodes_missing} consequence="requests may be missing here" />
+      <SampleEvent webhook={webhook} />
+      {shown && <DeliveryDialog {...shown} onClose={() => setShown(undefined)} />}
+      <Section title="Recent deliveries" actions={<PauseButton />}>
+        <NodesMissing count={read.data?.nodes_missing} consequence="deliveries may be missing" />
         <ReadTable
-          label="Last requests"
+          label="Recent deliveries"
           read={read}
           rows={({ attempts }) => attempts.map((attempt, position) => ({ ...attempt, position }))}
-          columns={COLUMNS}
+          columns={[...COLUMNS, view]}
           rowKey={({ position }) => position}
           empty={
-            <Empty icon={Webhook} title="There are no recent requests">
-              Send a test event to see whether your service accepts it.
+            <Empty icon={Webhook} title="No recent deliveries">
+              Send a test event to check your endpoint.
             </Empty>
           }
         />
@@ -103,7 +103,7 @@ export function WebhookDeliveries({ webhook }: { webhook: EventWebhook }): React
 }
 
 function Backlog({ status: { event_log, backlog } }: { status: EventWebhookStatus }): ReactNode {
-  if (!event_log) return <None>Not kept, since the event log is off</None>;
+  if (!event_log) return <None>Requires the event log</None>;
   if (backlog === 0) return <Status tone="good">Up to date</Status>;
   return <Status tone="warn">{formatCount(backlog, "event")} behind</Status>;
 }

@@ -19,7 +19,7 @@ export function WebhookPanel({ name, onClose }: { name: string; onClose: () => v
       <Loaded read={read}>
         {(webhook) => (
           <Tabs
-            label="Views of the webhook"
+            label="Webhook views"
             tabs={[
               { id: "deliveries", title: "Deliveries", content: <WebhookDeliveries webhook={webhook.data} /> },
               { id: "settings", title: "Settings", content: <WebhookSettings webhook={webhook} onDeleted={onClose} /> },
