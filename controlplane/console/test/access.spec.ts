@@ -202,7 +202,7 @@ test("a login webhook shows each secret once", async ({ page, customer, platform
   const panel = dialog(page, "Login webhook logins");
   await button(panel, "Rotate secret").click();
   await button(page, "Create secret").click();
-  expect(await shownSecret(dialog(page, "The new secret"))).not.toBe(secret);
+  expect(await shownSecret(dialog(page, "New secret"))).not.toBe(secret);
   await button(page, "Done").click();
   await expect(page.getByText("whsec_")).toHaveCount(0);
 

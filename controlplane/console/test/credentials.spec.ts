@@ -33,7 +33,7 @@ test("a credential that the page creates connects, and is edited, rotated and de
   await field(form, "Label 1: name").fill("site");
   await button(form, "Create credential").click();
   const secret = await shownSecret(form);
-  await expect(form.getByText(/^mosquitto_pub/)).toContainText(secret);
+  await expect(form.locator("pre", { hasText: /^mosquitto_pub/ })).toContainText(secret);
   const device = await logIn(secret, "pump");
   await device.publishAsync("up/state", "on", { qos: 1, retain: true });
   expect(await stored()).toMatchObject({ policy_name: "open", labels: { site: "north" } });
@@ -50,7 +50,7 @@ test("a credential that the page creates connects, and is edited, rotated and de
   await button(panel, "Rotate secret").click();
   await page.getByRole("checkbox", { name: "Use short secret" }).check();
   await button(page, "Create secret").click();
-  const newSecret = await shownSecret(dialog(page, "The new secret"));
+  const newSecret = await shownSecret(dialog(page, "New secret"));
   expect(newSecret).toHaveLength(32);
   await logIn(newSecret, "second");
   await button(page, "Done").click();

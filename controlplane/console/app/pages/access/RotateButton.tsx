@@ -27,7 +27,7 @@ export function RotateButton({ label, send, children }: Props): ReactNode {
           <Form
             submit="Create secret"
             send={send}
-            done="The new secret is valid."
+            done="Secret created."
             onDone={({ data: { secret } }) => setStep(secret ? { secret } : "closed")}
             onCancel={close}
           >
@@ -36,7 +36,7 @@ export function RotateButton({ label, send, children }: Props): ReactNode {
         </Dialog>
       )}
       {typeof step === "object" && (
-        <Dialog title="The new secret" onClose={close}>
+        <Dialog title="New secret" onClose={close}>
           <SecretOnce secret={step.secret} what="the secret" />
           <Button variant="primary" className="w-fit" onClick={close}>
             Done

@@ -21,6 +21,7 @@ export const TENANT_OPERATIONS: Operations = {
   create_credential: ["Created", "credential"],
   import_credentials: ["Imported", "credentials"],
   patch_credential: ["Changed", "credential"],
+  revoke_credential_secret: ["Revoked a secret of", "credential"],
   rotate_credential: ["Rotated the secret of", "credential"],
   delete_credential: ["Deleted", "credential"],
   put_policy: [PUT, "policy"],

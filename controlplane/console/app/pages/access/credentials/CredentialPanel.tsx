@@ -3,6 +3,7 @@ import type { Credential } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { useChangeSearch } from "../../../api/search";
+import { BrokerUrlFact } from "../../../parts/broker/BrokerUrlFact";
 import { LabelBadges } from "../../../parts/labels/LabelBadges";
 import { PolicySection } from "../../../parts/policy/PolicySummary";
 import { ConfirmButton } from "../../../ui/ConfirmButton";
@@ -40,7 +41,8 @@ export function CredentialPanel({ username }: { username: string }): ReactNode {
               <DeleteButton username={credential.username} onDeleted={close} />
             </Toolbar>
             <Facts>
-              <Fact name="MQTT user name">
+              <BrokerUrlFact />
+              <Fact name="MQTT username">
                 <Copyable text={credential.mqtt_username} wraps />
               </Fact>
               <Fact name="Last used">
@@ -68,16 +70,16 @@ function RotateSecret({ credential: { username, secrets } }: { credential: Crede
   const [isShort, setIsShort] = useState(false);
   return (
     <RotateButton
-      label={secrets.length > 0 ? "Rotate secret" : "Generate a secret"}
+      label={secrets.length > 0 ? "Rotate secret" : "Generate secret"}
       send={(api) =>
         api.rotateCredentialByQuery(tenant.id, username, { ...APPLIED, secretForm: isShort ? "short" : undefined })
       }
     >
       <p className="text-muted">
         {secrets.length === 0
-          ? "A password or a certificate that the credential has stays valid beside it."
-          : "The newest secret stays valid until the next rotation, so rotate twice to end one that has leaked."}
-        {secrets.length > 1 && " The secret before it ends now."}
+          ? "Existing passwords and certificates stay valid."
+          : "The current secret stays valid until you revoke it or rotate again."}
+        {secrets.length > 1 && " The previous secret is revoked now, and devices that use it are disconnected."}
       </p>
       <ShortSecretField value={isShort} onChange={setIsShort} />
     </RotateButton>
@@ -96,14 +98,14 @@ function DeleteButton({ username, onDeleted }: { username: string; onDeleted: ()
       send={(api) =>
         api.deleteCredentialByQuery(tenant.id, username, { ...APPLIED, purge: purges ? "messages" : undefined })
       }
-      done="The credential is deleted."
+      done="Credential deleted."
       onDone={onDeleted}
     >
-      <p>Its devices are disconnected at once, and cannot log in with it again.</p>
+      <p>Devices that use it are disconnected immediately and cannot reconnect.</p>
       <div className="text-ink">
         <Checkbox
-          label="Also purge what its devices have published"
-          hint="Their retained messages, and their messages in the queues of other clients, are no longer delivered."
+          label="Also purge published messages"
+          hint="Retained and queued messages from these devices are no longer delivered."
           value={purges}
           onChange={setPurges}
         />
