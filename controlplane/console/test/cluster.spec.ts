@@ -49,15 +49,19 @@ test("the cluster shows its three nodes and where a tenant is, and a viewer can 
   await signInAs("platform-viewer");
   await page.goto("/console/platform/cluster");
   await expect(rowsOf(page, "Nodes")).toContainText(["Running", "Running", "Running"]);
+  const resources = /% [\d.]+ of \d+ cores?.*% .*iB of .*iB.*% .* free/;
+  await expect(rowsOf(page, "Nodes")).toContainText([resources, resources, resources]);
+  await expect(rowsOf(page, "Ranges").first()).toBeHidden();
+  await page.getByText("All ranges").click();
   await expect(rowsOf(page, "Ranges").first()).toBeVisible();
-  const search = page.getByRole("searchbox", { name: "Name or id of a tenant" });
+  const search = page.getByRole("searchbox", { name: "Tenant name or ID" });
   await search.fill("nobody");
-  await expect(page.getByText("No tenant has this name or id.")).toBeVisible();
+  await expect(page.getByText("Tenant not found.")).toBeVisible();
   await search.fill(ready.tenant);
   await expect(rowsOf(page, "Nodes of the tenant")).toContainText(["Serves", "Serves", "Serves"]);
   await expectAccessible(page);
   await rowsOf(page, "Nodes").first().getByRole("link").click();
-  await expect(page.getByRole("button", { name: "Let it leave" })).toBeDisabled();
+  await expect(page.getByRole("button", { name: "Drain node" })).toBeDisabled();
 });
 
 test("a dead node needs attention, also while the cluster does not answer, and can be removed", async ({
@@ -85,6 +89,21 @@ test("a dead node needs attention, also while the cluster does not answer, and c
   expect(writes).toEqual(['PUT cluster/members/3/state {"state":"removed"}']);
 });
 
+test("ranges at risk need attention, and a node that is old or down shows no figures", async ({ page, signInAs }) => {
+  await signInAs("platform-viewer");
+  const state = healthyCluster();
+  state.cluster.ranges_at_risk = 1;
+  const resources = { disk_bytes: { used: 9 * 2 ** 30, total: 10 * 2 ** 30 } };
+  state.nodes[0].resources = resources;
+  Object.assign(state.nodes[2], { resources, live: false });
+  state.members[2].is_reachable = false;
+  await mockPlatform(page, answersOf(state));
+  await page.goto("/console/platform/cluster");
+  await expect(rowsOf(page, "Nodes")).toContainText([/90% 1\sGiB free/, /(Not reported){3}/, /(Not reported){3}/]);
+  await expect(findings(page).filter({ hasText: "1 range at risk" })).toBeVisible();
+  await expect(page.getByText("Healthy", { exact: true })).toBeHidden();
+});
+
 test("each order reaches the node or the range that it was given for", async ({ page, signInAs }) => {
   await signInAs("platform-admin");
   const state = healthyCluster();
@@ -92,19 +111,20 @@ test("each order reaches the node or the range that it was given for", async ({ 
   state.nodes[1].problem = "the database has no tenant (`tessera platform allow-empty`)";
   const writes = await mockPlatform(page, { ...answersOf(state), "config-revisions/allow-empty": {} });
   await page.goto("/console/platform/cluster?node=2");
-  await clickAndConfirm(page, "Allow the empty database");
-  await clickAndConfirm(page, "Let it leave", "10.0.0.2:7882");
+  await clickAndConfirm(page, "Allow empty database");
+  await clickAndConfirm(page, "Drain node", "10.0.0.2:7882");
   state.members[1].state = "leaving";
   await page.reload();
-  await page.getByRole("button", { name: "Let it stay" }).click();
+  await page.getByRole("button", { name: "Cancel drain" }).click();
   await expect.poll(() => writes.length).toBe(3);
   await page.keyboard.press("Escape");
 
+  await page.getByText("All ranges").click();
   await page.getByRole("link", { name: state.range.id }).click();
   await page.getByRole("radio", { name: "10.0.0.3:7882" }).check();
-  await page.getByRole("button", { name: "Transfer the leadership" }).click();
+  await page.getByRole("button", { name: "Transfer leadership" }).click();
   await clickAndConfirm(page, "Raise to level 4");
-  await clickAndConfirm(page, "Replace the key");
+  await clickAndConfirm(page, "Rotate key");
   expect(writes).toEqual([
     "POST config-revisions/allow-empty",
     'PUT cluster/members/2/state {"state":"leaving"}',

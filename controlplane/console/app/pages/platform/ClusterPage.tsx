@@ -25,25 +25,25 @@ export function ClusterPage(): ReactNode {
   const cluster = latestOf(clusterRead);
   const machines = machinesOf(nodes, cluster);
   const findings = worstFirst([
-    ...findingsOfRead("The list of nodes", nodesRead),
+    ...findingsOfRead("Nodes", nodesRead),
     ...findingsOfClusterRead(clusterRead),
     ...findingsOf({ nodes, revision, cluster }),
   ]);
   const isReading = !nodesRead.isFetched || !clusterRead.isFetched;
   return (
-    <Page title="Cluster" description="The nodes that serve devices, and how the data is spread over them." isLive>
+    <Page title="Cluster" description="Node health, resource usage and data placement." isLive>
       <ClusterFigures {...{ nodes, cluster }} />
       <FindingList findings={findings} hasLinks={false} />
       <Section title="Nodes">
-        <NodeTable {...{ machines, revision, isReading }} />
+        <NodeTable {...{ machines, isReading }} />
       </Section>
       {!clusterRead.isFetched && (
-        <Section title="Ranges" description="The nodes are being asked for their state.">
-          <Skeleton className="h-72" />
+        <Section title="Data ranges" description="Loading cluster status…">
+          <Skeleton className="h-24" />
         </Section>
       )}
       {cluster && <TenantPlacement />}
-      {cluster && <Ranges ranges={cluster.ranges} machines={machines} />}
+      {cluster && <Ranges cluster={cluster} machines={machines} />}
       {cluster && <Maintenance cluster={cluster} />}
       {nodeId !== undefined && (
         <NodePanel id={nodeId} {...{ machines, revision, isReading }} onClose={() => setNodeId(undefined)} />

@@ -47,7 +47,7 @@ function noNode(known: number): Finding {
   };
 }
 
-function ofRanges({ ranges }: Cluster): Finding[] {
+function ofRanges({ ranges, ranges_at_risk }: Cluster): Finding[] {
   const leaderless = ranges.filter(({ leader }) => !leader).length;
   const moving = ranges.filter(({ leader, is_placed }) => leader && !is_placed).length;
   const findings: Finding[] = [];
@@ -57,6 +57,15 @@ function ofRanges({ ranges }: Cluster): Finding[] {
       title: `${formatCount(leaderless, "range has", "ranges have")} no leader`,
       advice:
         "Affected tenants are blocked until a majority of the range's voters respond. Start the nodes that are down. If they are permanently lost, use `tessera cluster recover`.",
+      place: CLUSTER_PAGE,
+    });
+  }
+  if (ranges_at_risk) {
+    findings.push({
+      tone: "warn",
+      title: `${formatCount(ranges_at_risk, "range")} at risk`,
+      advice:
+        "One more node failure would make this data unavailable. Start or replace the missing nodes before stopping any others.",
       place: CLUSTER_PAGE,
     });
   }

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { formatBytes, formatNumber } from "../../../format/numbers";
 import { Stat, Stats } from "../../../ui/Stat";
 import type { Observations } from "../attention/findings";
-import { isDown, isGone, machinesOf } from "./machines";
+import { healthOf, isDown, isGone, machinesOf } from "./machines";
 
 export function ClusterFigures({ nodes, cluster }: Pick<Observations, "nodes" | "cluster">): ReactNode {
   const machines = machinesOf(nodes, cluster).filter((machine) => !isGone(machine));
@@ -17,24 +17,21 @@ export function ClusterFigures({ nodes, cluster }: Pick<Observations, "nodes" | 
         {nodesFigure}
         <Stat
           name="Cluster"
-          value="None"
-          note={running > 0 ? "With three nodes, any one may fail" : "No node answers"}
+          value={running > 0 ? "Single node" : "Unavailable"}
+          note={running > 0 ? "Run three nodes for high availability" : "No nodes are responding"}
         />
       </Stats>
     );
   }
   const connections = cluster?.members.reduce((sum, member) => sum + member.connections, 0);
+  const health = cluster && healthOf(cluster);
   const bytes = cluster?.ranges.reduce((sum, range) => sum + (range.bytes ?? 0), 0);
   return (
     <Stats>
       {nodesFigure}
       <Stat name="Connections" value={connections === undefined ? undefined : formatNumber(connections)} note="" />
-      <Stat name="Stored data" value={bytes === undefined ? undefined : formatBytes(bytes)} note="Without its copies" />
-      <Stat
-        name="Cluster"
-        value={cluster && (cluster.is_settled ? "Settled" : "Not settled")}
-        note={cluster ? (cluster.is_settled ? "All data is in its place" : "Stop no node now") : ""}
-      />
+      <Stat name="Stored data" value={bytes === undefined ? undefined : formatBytes(bytes)} note="Excluding replicas" />
+      <Stat name="Cluster" value={health?.title} note={health?.note ?? ""} />
     </Stats>
   );
 }

@@ -10,17 +10,17 @@ export function Maintenance({ cluster }: { cluster: Cluster }): ReactNode {
   return (
     <Section title="Maintenance">
       <div className="divide-y rounded-lg border">
-        <Task title={`Level ${cluster.level}`} action={level !== undefined && <RaiseButton level={level} />}>
-          The level decides which features and formats the nodes use.{" "}
+        <Task title={`Cluster level ${cluster.level}`} action={level !== undefined && <RaiseButton level={level} />}>
+          Controls which features and storage formats are enabled.{" "}
           {level === undefined
-            ? "It can be raised once every node knows a higher one."
-            : `Every node knows level ${level}.`}
+            ? "You can raise it once all nodes support a higher level."
+            : `All nodes support level ${level}.`}
         </Task>
-        <Task title="Key of the cluster" action={<ReplaceKeyButton />}>
-          Nodes prove with it that they belong. Replace it if a disk or a join token got into the wrong hands.
+        <Task title="Cluster key" action={<ReplaceKeyButton />}>
+          Authenticates nodes to each other. Rotate it if a disk or a join token was compromised.
         </Task>
         <Task title="Add a node">
-          <Prose text="Run `tessera cluster token` on a member. Start the new node with an empty data folder, `--join` and `--join-token-file`." />
+          <Prose text="Run `tessera cluster token` on an existing node. Start the new node with an empty data folder, `--join` and `--join-token-file`." />
         </Task>
       </div>
     </Section>
@@ -43,16 +43,13 @@ function RaiseButton({ level }: { level: number }): ReactNode {
   return (
     <ConfirmButton
       label={`Raise to level ${level}`}
-      title="Raise the level of the cluster?"
+      title="Raise the cluster level?"
       variant="secondary"
       needs="tenants:manage"
       send={(api) => api.putClusterLevel({ level })}
-      done={`The cluster has level ${level}.`}
+      done={`Cluster level raised to ${level}.`}
     >
-      <p>
-        This cannot be undone. A version that does not know level {level} then refuses to start, so you cannot go back
-        to it.
-      </p>
+      <p>This cannot be undone. You can no longer downgrade to a version that does not support level {level}.</p>
     </ConfirmButton>
   );
 }
@@ -60,18 +57,18 @@ function RaiseButton({ level }: { level: number }): ReactNode {
 function ReplaceKeyButton(): ReactNode {
   return (
     <ConfirmButton
-      label="Replace the key"
-      title="Replace the key of the cluster?"
+      label="Rotate key"
+      title="Rotate the cluster key?"
       variant="secondary"
       needs="tenants:manage"
       send={(api) => api.replaceClusterKey()}
-      done="The key is replaced."
+      done="Cluster key rotated."
     >
       <p>
-        First remove every node that is not yours. Members that hold data must answer; others that are down are removed.
-        Devices notice nothing, and all join tokens stop working.
+        Remove any nodes you do not recognize first. All nodes with data must be reachable; other nodes that are down
+        are removed. All join tokens are revoked. Devices are not affected.
       </p>
-      <p>If it fails half way, repeat it, since no node can join until then.</p>
+      <p>If the rotation fails, try again. No node can join until it completes.</p>
     </ConfirmButton>
   );
 }

@@ -19,56 +19,54 @@ export function NodeActions({ machine }: { machine: Machine }): ReactNode {
     <Toolbar>
       {answers && member.state === "active" && (
         <ConfirmButton
-          label="Let it leave"
-          title="Let this node leave the cluster?"
+          label="Drain node"
+          title="Drain and remove this node?"
           name={name}
           needs={NEEDS}
           send={order("leaving")}
-          done="The node is leaving."
+          done="Draining node."
         >
           <p>
-            After 10 seconds it closes its ports, and its devices connect to other nodes within a minute. When its data
-            has moved, its process ends, and it cannot come back.
+            After 10 seconds it closes its ports, and its devices connect to other nodes within a minute. Once its data
+            has moved, the node shuts down and cannot rejoin.
           </p>
-          <p>You can take this back only in those 10 seconds. It is refused if only two nodes would be left.</p>
+          <p>You can cancel only within those 10 seconds. Draining is refused if only two nodes would remain.</p>
         </ConfirmButton>
       )}
       {answers && member.state === "leaving" && (
         <>
-          <WriteButton needs={NEEDS} send={order("active")} done="The node stays.">
-            Let it stay
+          <WriteButton needs={NEEDS} send={order("active")} done="Drain cancelled.">
+            Cancel drain
           </WriteButton>
-          <p className="text-muted">This works only in the first 10 seconds.</p>
+          <p className="text-muted">Only possible in the first 10 seconds.</p>
         </>
       )}
       {member && !answers && member.state !== "removed" && (
         <ConfirmButton
           label="Remove"
-          title="Remove this node for ever?"
+          title="Permanently remove this node?"
           name={name}
           needs={NEEDS}
           send={order("removed")}
-          done="The node is removed."
+          done="Node removed."
         >
           <p>
-            Do this only if its machine or its disk is lost. Other nodes take over its ranges, and it can never come
-            back with its data.
+            Do this only if its machine or its disk is lost. Other nodes take over its ranges, and it cannot rejoin with
+            its data.
           </p>
           <p>Add a new node afterwards, so that the cluster survives the next failure.</p>
         </ConfirmButton>
       )}
       {node?.problem?.includes(REFUSES_EMPTY) && (
         <ConfirmButton
-          label="Allow the empty database"
-          title="Is the empty database the right one?"
+          label="Allow empty database"
+          title="Use the empty database?"
           needs={NEEDS}
           send={(api) => api.allowEmptyConfig()}
-          done="The nodes may take the empty database."
+          done="Empty database allowed."
         >
-          <p>
-            All nodes then refuse the devices of every tenant that they serve now. The tenants' data stays on the nodes.
-          </p>
-          <p>If the control plane only has a wrong address for its database, correct that instead.</p>
+          <p>Devices of all current tenants will be unable to connect. The tenants' data stays on the nodes.</p>
+          <p>If the control plane points to the wrong database, fix its database URL instead.</p>
         </ConfirmButton>
       )}
     </Toolbar>

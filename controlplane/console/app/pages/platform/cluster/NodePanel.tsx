@@ -14,6 +14,7 @@ import { findingsOfNode } from "../attention/ofNode";
 import { NodeActions } from "./NodeActions";
 import type { NodesProps } from "./NodeTable";
 import { AppliedRevision, Disk, NodeState } from "./nodeFacts";
+import { RESOURCES, ResourceMeter } from "./resources";
 import { titleOfStore } from "./stores";
 
 export function NodePanel(props: NodesProps & { id: string; onClose: () => void }): ReactNode {
@@ -25,19 +26,24 @@ export function NodePanel(props: NodesProps & { id: string; onClose: () => void 
         <>
           <FindingList findings={findingsOfNode(machine, revision)} hasLinks={false} />
           <Facts>
-            <Fact name="State">
+            <Fact name="Status">
               <NodeState machine={machine} />
             </Fact>
-            <Fact name="Id">
+            {RESOURCES.map((resource) => (
+              <Fact key={resource.key} name={resource.title}>
+                <ResourceMeter {...{ machine, resource }} />
+              </Fact>
+            ))}
+            <Fact name="Node ID">
               <Copyable text={id} />
             </Fact>
             {machine.member?.is_reachable && <MemberFacts member={machine.member} />}
             {machine.node && (
               <>
-                <Fact name="Last report">
+                <Fact name="Last seen">
                   <Time at={machine.node.last_seen_at} />
                 </Fact>
-                <Fact name="Applied revision">
+                <Fact name="Configuration revision">
                   <AppliedRevision {...{ machine, revision }} />
                 </Fact>
                 <Fact name="Server keys">
@@ -54,7 +60,7 @@ export function NodePanel(props: NodesProps & { id: string; onClose: () => void 
       ) : isReading ? (
         <Skeleton />
       ) : (
-        <Notice>No node with this id is known.</Notice>
+        <Notice>Node not found.</Notice>
       )}
     </Panel>
   );
@@ -64,11 +70,11 @@ function MemberFacts({ member }: { member: ClusterMember }): ReactNode {
   return (
     <>
       <Fact name="Version">
-        {visible(member.version)}, which knows levels up to {member.level_max}
+        {visible(member.version)}, supports cluster level {member.level_max}
       </Fact>
       <Fact name="Roles">
         {member.roles.map(titleOfStore).join(", ")}
-        {member.is_ephemeral && ", as an ephemeral node"}
+        {member.is_ephemeral && " (ephemeral)"}
       </Fact>
       {member.zone ? <Fact name="Zone">{visible(member.zone)}</Fact> : null}
       {member.dedicated_to ? (
@@ -82,10 +88,10 @@ function MemberFacts({ member }: { member: ClusterMember }): ReactNode {
       <Fact name="Data">
         {formatBytes(member.bytes)} in {formatCount(member.replicas, "replica")}
       </Fact>
-      <Fact name="Disk">
+      <Fact name="Disk health">
         <Disk state={member.disk} />
       </Fact>
-      <Fact name="Lag">{formatCount(member.entries_behind, "log entry", "log entries")}</Fact>
+      <Fact name="Replication lag">{formatCount(member.entries_behind, "log entry", "log entries")}</Fact>
     </>
   );
 }

@@ -1,15 +1,15 @@
 import { Server } from "lucide-react";
 import type { ReactNode } from "react";
-import type { ClusterMember } from "tessera-sdk";
 import { searchLink } from "../../../api/search";
-import { formatCount, formatNumber } from "../../../format/numbers";
+import { formatNumber } from "../../../format/numbers";
 import { visible } from "../../../format/text";
 import { Empty } from "../../../ui/Empty";
 import { Skeleton } from "../../../ui/Loaded";
 import { Mono } from "../../../ui/Mono";
 import { type Column, Table } from "../../../ui/Table";
-import type { Machine } from "./machines";
-import { Answered, AppliedRevision, Disk, NodeState } from "./nodeFacts";
+import { answerOf, type Machine } from "./machines";
+import { Answered, NodeState } from "./nodeFacts";
+import { RESOURCES, ResourceMeter } from "./resources";
 
 export interface NodesProps {
   machines: readonly Machine[];
@@ -18,38 +18,39 @@ export interface NodesProps {
   isReading: boolean;
 }
 
-function answered(show: (member: ClusterMember) => ReactNode): Column<Machine>["cell"] {
-  return (machine) => <Answered {...{ machine, show }} />;
-}
-
-export function NodeTable({ machines, revision, isReading }: NodesProps): ReactNode {
-  const columns: readonly Column<Machine>[] = [
-    { title: "Node", cell: ({ name }) => <Mono text={name} /> },
-    { title: "State", width: "w-36", cell: (machine) => <NodeState machine={machine} /> },
-    { title: "Version", width: "w-36", from: "lg", cell: answered(({ version }) => visible(version)) },
-    { title: "Disk", width: "w-26", from: "md", cell: answered(({ disk }) => <Disk state={disk} />) },
-    {
-      title: "Connections",
-      width: "w-28",
-      isNumber: true,
-      from: "sm",
-      cell: answered(({ connections }) => formatNumber(connections)),
-    },
-    {
-      title: "Lag",
-      width: "w-28",
-      isNumber: true,
+const COLUMNS: readonly Column<Machine>[] = [
+  {
+    title: "Node",
+    cell: (machine) => (
+      <>
+        <Mono text={machine.name} />
+        <span className="block truncate font-normal text-muted text-xs">
+          {visible(answerOf(machine)?.version ?? "")}
+        </span>
+      </>
+    ),
+  },
+  { title: "Status", width: "w-36", cell: (machine) => <NodeState machine={machine} /> },
+  ...RESOURCES.map(
+    (resource): Column<Machine> => ({
+      title: resource.title,
       from: "md",
-      cell: answered(({ entries_behind }) => formatCount(entries_behind, "entry", "entries")),
-    },
-    {
-      title: "Applied revision",
-      width: "w-36",
-      isNumber: true,
-      from: "lg",
-      cell: (machine) => <AppliedRevision {...{ machine, revision }} />,
-    },
-  ];
+      cell: (machine) => <ResourceMeter {...{ machine, resource }} />,
+    }),
+  ),
+];
+
+/** Only the members of a cluster tell it. */
+const CONNECTIONS: Column<Machine> = {
+  title: "Connections",
+  width: "w-28",
+  isNumber: true,
+  from: "sm",
+  cell: (machine) => <Answered machine={machine} show={({ connections }) => formatNumber(connections)} />,
+};
+
+export function NodeTable({ machines, isReading }: Omit<NodesProps, "revision">): ReactNode {
+  const columns = machines.some(({ member }) => member) ? [...COLUMNS, CONNECTIONS] : COLUMNS;
   return (
     <Table
       label="Nodes"
@@ -61,8 +62,8 @@ export function NodeTable({ machines, revision, isReading }: NodesProps): ReactN
         isReading ? (
           <Skeleton className="m-4 h-22" />
         ) : (
-          <Empty icon={Server} title="No node is known">
-            A node is listed here once it has reached the control plane.
+          <Empty icon={Server} title="No nodes">
+            Nodes appear here when they connect to the control plane.
           </Empty>
         )
       }

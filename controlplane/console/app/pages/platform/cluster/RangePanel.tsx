@@ -34,22 +34,22 @@ export function RangePanel({ id, cluster, machines, onClose }: Props & { id: str
       {range ? (
         <>
           <Facts>
-            <Fact name="State">
+            <Fact name="Status">
               <RangeState range={range} />
             </Fact>
-            <Fact name="Holds">{titleOfStore(range.store)}</Fact>
-            <Fact name="Size">{range.bytes == null ? <None>Not known yet</None> : formatBytes(range.bytes)}</Fact>
+            <Fact name="Contents">{titleOfStore(range.store)}</Fact>
+            <Fact name="Size">{range.bytes == null ? <None>Calculating</None> : formatBytes(range.bytes)}</Fact>
             <Fact name="First key">
-              {range.first_key ? <Copyable text={range.first_key} wraps /> : <None>The start of the store</None>}
+              {range.first_key ? <Copyable text={range.first_key} wraps /> : <None>Start of store</None>}
             </Fact>
             <Fact name="Leader">{names(range.leader ? [range.leader] : [])}</Fact>
             <Fact name="Voters">{names(range.voters)}</Fact>
-            <Fact name="Copies without a vote">{names(range.learners)}</Fact>
+            <Fact name="Non-voting replicas">{names(range.learners)}</Fact>
           </Facts>
           <LeaderForm {...{ range, machines, onClose }} />
         </>
       ) : (
-        <Notice>No node that answers has a range with this id.</Notice>
+        <Notice>Range not found on any reachable node.</Notice>
       )}
     </Panel>
   );
@@ -64,15 +64,15 @@ function LeaderForm({ range, machines, onClose }: Props & { range: ClusterRange 
   if (!range.leader || !chosen) return null;
   return (
     <Form
-      submit="Transfer the leadership"
+      submit="Transfer leadership"
       needs="tenants:manage"
       send={(api) => api.putRangeLeader(range.id, { node: chosen.id })}
-      done={`Node ${chosen.name} leads the range.`}
+      done={`Leadership transferred to ${chosen.name}.`}
       onDone={onClose}
     >
       <RadioField
         label="New leader"
-        hint="Leaders spread by themselves, so this is rarely needed. Writes to the range wait for a moment. The node then leads until it restarts, or its disk gets full or slow."
+        hint="Leaders are balanced automatically, so this is rarely needed. Writes to the range pause briefly. The node then leads until it restarts, or its disk gets full or slow."
         pointer="/node"
         choices={candidates.map(({ id, name }) => ({ value: id, label: name }))}
         value={chosen.id}

@@ -1,14 +1,16 @@
 import { SearchX } from "lucide-react";
 import type { ReactNode } from "react";
-import type { ClusterRange } from "tessera-sdk";
+import type { Cluster, ClusterRange } from "tessera-sdk";
 import { searchLink, useFilter } from "../../../api/search";
-import { formatBytes, formatCount } from "../../../format/numbers";
+import { formatBytes, formatCount, formatNumber } from "../../../format/numbers";
 import { Status } from "../../../ui/Badge";
+import { Details } from "../../../ui/Details";
 import { Empty } from "../../../ui/Empty";
 import { None } from "../../../ui/Facts";
 import { Mono } from "../../../ui/Mono";
 import { Section, Toolbar } from "../../../ui/Page";
 import { SearchBox } from "../../../ui/SearchBox";
+import { Stat, Stats } from "../../../ui/Stat";
 import { type Column, Table } from "../../../ui/Table";
 import { type Machine, nameOfNode } from "./machines";
 import { titleOfStore } from "./stores";
@@ -25,7 +27,29 @@ export function RangeState({ range }: { range: ClusterRange }): ReactNode {
   return range.is_placed ? <Status tone="good">In place</Status> : <Status tone="info">Moving</Status>;
 }
 
-export function Ranges({
+/** Says how the ranges are. Their list, with its hexadecimal ids, is folded. */
+export function Ranges({ cluster, machines }: { cluster: Cluster; machines: readonly Machine[] }): ReactNode {
+  const { ranges, ranges_at_risk } = cluster;
+  return (
+    <Section title="Data ranges" description="Data is split into ranges, which are replicated across nodes.">
+      <Stats>
+        <Stat name="Ranges" value={formatNumber(ranges.length)} />
+        <Stat
+          name="At risk"
+          value={ranges_at_risk == null ? undefined : formatNumber(ranges_at_risk)}
+          note={ranges_at_risk == null ? "Not reported by older nodes" : "Ranges with no spare replica"}
+        />
+        <Stat name="Without leader" value={formatNumber(ranges.filter(({ leader }) => !leader).length)} />
+        <Stat name="Moving" value={formatNumber(ranges.filter(({ is_placed }) => !is_placed).length)} />
+      </Stats>
+      <Details summary="All ranges">
+        <RangeTable {...{ ranges, machines }} />
+      </Details>
+    </Section>
+  );
+}
+
+function RangeTable({
   ranges,
   machines,
 }: {
@@ -40,8 +64,8 @@ export function Ranges({
     .sort((one, other) => urgencyOf(other) - urgencyOf(one));
   const columns: readonly Column<ClusterRange>[] = [
     { title: "Range", cell: ({ id }) => <Mono text={id} /> },
-    { title: "State", width: "w-36", cell: (range) => <RangeState range={range} /> },
-    { title: "Holds", from: "md", cell: ({ store }) => titleOfStore(store) },
+    { title: "Status", width: "w-36", cell: (range) => <RangeState range={range} /> },
+    { title: "Contents", from: "md", cell: ({ store }) => titleOfStore(store) },
     { title: "Leader", from: "sm", cell: (range) => (range.leader ? <Mono text={leaderOf(range)} /> : <None />) },
     { title: "Voters", width: "w-20", isNumber: true, from: "lg", cell: ({ voters }) => voters.length },
     {
@@ -53,14 +77,11 @@ export function Ranges({
     },
   ];
   return (
-    <Section
-      title="Ranges"
-      description="The data is cut into ranges. Several nodes keep each one, and one of them leads it."
-    >
+    <div className="flex flex-col gap-3">
       <Toolbar>
-        <SearchBox label="Search by id, content or leader" value={q} onChange={setQ} />
+        <SearchBox label="Search by ID, contents or leader" value={q} onChange={setQ} />
         <p className="ml-auto text-muted">
-          {matches.length > RANGES_SHOWN_MAX && `The first ${RANGES_SHOWN_MAX} of `}
+          {matches.length > RANGES_SHOWN_MAX && `First ${RANGES_SHOWN_MAX} of `}
           {formatCount(matches.length, "range")}
         </p>
       </Toolbar>
@@ -71,11 +92,11 @@ export function Ranges({
         rowKey={({ id }) => id}
         rowLink={({ id }) => searchLink({ range: id })}
         empty={
-          <Empty icon={SearchX} title="Nothing matches">
+          <Empty icon={SearchX} title="No results">
             Change or clear the filter.
           </Empty>
         }
       />
-    </Section>
+    </div>
   );
 }

@@ -23,14 +23,11 @@ export function TenantPlacement(): ReactNode {
     async (api, signal) => (await unlessMissing(api.getTenantPlacement(tenant, { signal })))?.data ?? null,
     { refreshMs: REFRESH_MS, enabled: NAME.test(tenant) },
   );
-  const unknown = <Notice>No tenant has this name or id.</Notice>;
+  const unknown = <Notice>Tenant not found.</Notice>;
   return (
-    <Section
-      title="Where a tenant is"
-      description="The nodes that serve its devices or keep its data, and its load on each."
-    >
+    <Section title="Tenant placement" description="See which nodes host a tenant, and its load on each.">
       <Toolbar>
-        <SearchBox label="Name or id of a tenant" value={typed} onChange={setTyped} />
+        <SearchBox label="Tenant name or ID" value={typed} onChange={setTyped} />
       </Toolbar>
       {NAME.test(tenant) ? (
         <Loaded read={read}>{(placement) => (placement ? <Nodes placement={placement} /> : unknown)}</Loaded>
@@ -49,7 +46,7 @@ function NodeRole({ node }: { node: TenantNode }): ReactNode {
   return node.serves_devices ? (
     <Status tone="good">Serves devices</Status>
   ) : (
-    <Status tone="neutral">Only stores</Status>
+    <Status tone="neutral">Storage only</Status>
   );
 }
 
@@ -71,11 +68,11 @@ function Nodes({ placement: { nodes, ranges } }: { placement: Placement }): Reac
   });
   const columns: readonly Column<TenantNode>[] = [
     { title: "Node", width: "w-44", cell: ({ address }) => <Mono text={address} /> },
-    { title: "State", width: "w-36", cell: (node) => <NodeRole node={node} /> },
-    { title: "Holds", from: "lg", cell: storesOf },
+    { title: "Status", width: "w-36", cell: (node) => <NodeRole node={node} /> },
+    { title: "Contents", from: "lg", cell: storesOf },
     figure("Connections", "sm", ({ connections }) => formatNumber(connections)),
     figure(
-      "In, out per s",
+      "In/s, out/s",
       "md",
       (node) => `${formatNumber(node.received_per_second)}, ${formatNumber(node.delivered_per_second)}`,
     ),
@@ -88,7 +85,7 @@ function Nodes({ placement: { nodes, ranges } }: { placement: Placement }): Reac
       rows={nodes}
       rowKey={({ node }) => node}
       rowLink={({ node }) => searchLink({ node })}
-      empty={<Notice tone="warn">No node with data of this tenant answers.</Notice>}
+      empty={<Notice tone="warn">None of this tenant's nodes are responding.</Notice>}
     />
   );
 }

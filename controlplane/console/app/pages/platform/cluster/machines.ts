@@ -45,14 +45,23 @@ export function answerOf({ member }: Machine): ClusterMember | undefined {
 
 export function stateOf(machine: Machine): { tone: "neutral" | "good" | "warn" | "bad"; title: string } {
   const { node, member } = machine;
-  if (isGone(machine)) return node?.live ? { tone: "bad", title: "Refused" } : { tone: "neutral", title: "Gone" };
+  if (isGone(machine)) return node?.live ? { tone: "bad", title: "Refused" } : { tone: "neutral", title: "Removed" };
   if (isDown(machine)) return { tone: "bad", title: "Down" };
-  if (member?.is_reachable === false) return { tone: "bad", title: "Cut off" };
-  if (node?.problem) return { tone: "bad", title: "Has a problem" };
-  if (member?.state === "leaving") return { tone: "warn", title: "Leaving" };
+  if (member?.is_reachable === false) return { tone: "bad", title: "Unreachable" };
+  if (node?.problem) return { tone: "bad", title: "Error" };
+  if (member?.state === "leaving") return { tone: "warn", title: "Draining" };
   if (node?.live === false) return { tone: "warn", title: "Not reporting" };
-  if (member?.is_behind) return { tone: "warn", title: "Behind" };
+  if (member?.is_behind) return { tone: "warn", title: "Lagging" };
   return { tone: "good", title: "Running" };
+}
+
+/** Even a settled cluster may have no copy to spare: after a lost node was removed, or while it has fewer than three. */
+export function healthOf({ is_settled, ranges_at_risk, ranges }: Cluster): { title: string; note: string } {
+  const note = "Do not stop any nodes";
+  if (ranges_at_risk) return { title: "At risk", note };
+  if (!is_settled) return { title: "Degraded", note };
+  const hasSingleVoter = ranges.some(({ voters }) => voters.length === 1);
+  return { title: "Healthy", note: hasSingleVoter ? "Run three nodes for high availability" : "All data is in place" };
 }
 
 /** The level that all members know, if it is above that of the cluster. A member that does not answer may know none. */
