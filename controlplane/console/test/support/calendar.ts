@@ -1,12 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import type { Ready } from "./installation";
+import { databaseUrlOf, type Ready } from "./installation";
 
 /** Chooses the date of billing in an installation that no other test uses. */
-export function billingCalendar({ control_pid }: Ready) {
-  const environment = readFileSync(`/proc/${control_pid}/environ`, "utf8");
-  const url = /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment)?.[1] ?? "";
+export function billingCalendar(ready: Ready) {
+  const url = databaseUrlOf(ready);
   const sql = (text: string) => execFileSync("psql", [url, "-XAtqc", text], { encoding: "utf8" }).trim();
   sql(readFileSync("../api/tests/api/billing/calendar.sql", "utf8"));
 

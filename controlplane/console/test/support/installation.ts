@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { startMailServer } from "./mail";
 
+export const PROGRAM = process.env.TESSERA_PROGRAM ?? "../../target/release/tessera";
+
 /** The members of the ready file of `tessera dev` that tests use. */
 export interface Ready {
   api_url: string;
@@ -15,10 +17,16 @@ export interface Ready {
   admin: { email: string };
   mqtt_ports: number[];
   control_pid: number;
+  node_pids: number[];
 }
 
 export function readReadyFile(path = process.env.TESSERA_TEST_READY_FILE ?? ""): Ready {
   return JSON.parse(readFileSync(path, "utf8"));
+}
+
+export function databaseUrlOf({ control_pid }: Ready): string {
+  const environment = readFileSync(`/proc/${control_pid}/environ`, "utf8");
+  return /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment)?.[1] ?? "";
 }
 
 /** Starts the one installation that all tests share, unless `TESSERA_TEST_READY_FILE` names one that runs. */
@@ -39,8 +47,7 @@ export async function startDev(moreOptions: string) {
   const mail = await startMailServer(mailFolder);
   // If a port is in use, dev takes the next free one.
   const options = `--ephemeral ${moreOptions} --smtp-url ${mail.url}`.split(" ");
-  const program = process.env.TESSERA_PROGRAM ?? "../../target/release/tessera";
-  const dev = spawn(program, ["dev", ...options, "--ready-file", readyFile], {
+  const dev = spawn(PROGRAM, ["dev", ...options, "--ready-file", readyFile], {
     stdio: ["ignore", "ignore", "inherit"],
   });
   await once(dev, "spawn");
