@@ -28,6 +28,7 @@ REAL: dict[str, dict[str, Any]] = {
     "login-webhooks": {"url": "https://example.com/login"},
     # Events and tests are really sent there, so this is the API of the product under test, which refuses them.
     "event-webhooks": {"url": "http://127.0.0.1:17840/healthz", "headers": {"X-Key": "7"}},
+    "integrations": {"filters": ["a/#"], "target": {"http": {"url": "http://127.0.0.1:17840/healthz"}}},
 }
 
 

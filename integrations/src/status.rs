@@ -166,7 +166,7 @@ pub(crate) mod tests {
             "integration": ObjectId::from_bytes([2; 16]), "name": "archive", "revision": 1,
             "consumer": 0, "consumers": 1, "filters": ["a/#"], "former_filters": ["b/#"], "paused": false,
             "target": {"mqtt": {"url": "mqtt://127.0.0.1"}},
-            "login": {"username": "u", "password": "p"}, "packet_bytes_max": 1024,
+            "login": {"username": "u", "password": "p"},
         });
         serde_json::from_value(assignment).unwrap()
     }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use tessera_api::options::read_integration_key;
 use tessera_api::time_limits::DATABASE_LIMIT;
 use tessera_api::{
     CertificateFiles, ControlOptions, MailOptions, OutboundProxy, PublicUrl, TENANT_IN_HOST,
@@ -57,6 +58,10 @@ pub struct ControlArgs {
     /// The key with which secrets are hashed: 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
     server_key_file: Option<PathBuf>,
+    /// The key of the workers that run integrations: 64 hexadecimal digits. Default: integration.key in --data-dir, if it
+    /// exists. Without a key, no worker is accepted.
+    #[arg(long, value_name = "FILE")]
+    integration_key_file: Option<PathBuf>,
     /// The file with the API key of a platform administrator. Created if it does not exist.
     #[arg(long, value_name = "FILE")]
     bootstrap_platform_key_file: Option<PathBuf>,
@@ -105,6 +110,13 @@ impl ControlArgs {
     /// Serves until a signal ends the process. `version` is that of the program.
     pub async fn run(self, version: &'static str) -> anyhow::Result<()> {
         let (_traces, shutdown) = self.process.begin("tessera-control", version)?;
+        let usual = self
+            .data_dir
+            .as_ref()
+            .map(|folder| folder.join("integration.key"));
+        let integration_key_file = self
+            .integration_key_file
+            .or_else(|| usual.filter(|file| file.exists()));
         // Without the folder, both files are named.
         let data_dir = self.data_dir.unwrap_or_default();
         let key_file =
@@ -135,6 +147,10 @@ impl ControlArgs {
             sign_in_proxy: proxy.transpose().context("--sign-in-proxy")?,
             push_key_file: key_file(self.push_key_file, "push.key"),
             server_key_file: key_file(self.server_key_file, "server.key"),
+            integration_key: integration_key_file
+                .as_deref()
+                .map(read_integration_key)
+                .transpose()?,
             bootstrap_platform_key_file: self.bootstrap_platform_key_file,
             endpoints: self.device_url,
             public_url: self.public_url,

@@ -47,6 +47,10 @@ pub struct Integration {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub paused_reason: Option<String>,
+    /// What it does, as in its status. Only lists have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub state: Option<IntegrationState>,
     /// The system at the other end, without its secrets.
     pub target: IntegrationTarget,
     /// The write-only members of the target that have a value, such as `password`.
@@ -85,6 +89,7 @@ impl Integration {
             consumers: put.consumers.unwrap_or(1),
             paused: put.paused.unwrap_or(false),
             paused_reason: None,
+            state: None,
             target: put.target,
             stored_secrets: Vec::new(),
             missing_secrets: Vec::new(),

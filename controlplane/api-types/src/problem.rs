@@ -179,6 +179,8 @@ error_codes! {
         "The request topic has no subscribers. Try again when the device has subscribed.";
     UpgradeNeeded = "upgrade_needed", 409, "Upgrade needed",
         "This feature is not available until the operator has upgraded all nodes.";
+    IntegrationConflict = "integration_conflict", 409, "Integration conflict",
+        "The integration does not allow this in its current state. `detail` says what to do.";
     EventLogOff = "event_log_off", 409, "Event log off",
         "Set the tenant's setting `event_log` to `on`. The log has the events from then on.";
     EventsGone = "events_gone", 410, "Events gone",
@@ -214,6 +216,8 @@ error_codes! {
          result, or retry if that is safe.";
     ListNotReady = "list_not_ready", 503, "List not ready",
         "A large list takes a few seconds to prepare. Retry after `Retry-After`.";
+    NoWorker = "no_worker", 503, "No worker",
+        "No integration worker is available. Try again later. The operator starts one with `tessera integrate`.";
     Overloaded = "overloaded", 503, "Overloaded",
         "Too many concurrent requests. Nothing was changed. Retry after `Retry-After`.";
     OutcomeUnknown = "outcome_unknown", 504, "Outcome unknown",

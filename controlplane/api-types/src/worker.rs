@@ -123,7 +123,7 @@ pub struct Assignment {
     pub integration: ObjectId,
     /// Its name.
     pub name: ObjectName,
-    /// Grows when its settings change. `former_filters`, `login`, `packet_bytes_max` and `resend` can change without it.
+    /// Grows when its settings change. Only `resend` can change without it.
     pub revision: u64,
     /// The index of this consumer. From `consumers` on, it is a removed one: see [`ConsumerState::Ended`].
     pub consumer: u8,
@@ -141,8 +141,6 @@ pub struct Assignment {
     pub signing_secret: Option<WebhookSecret>,
     /// The managed credential.
     pub login: MqttLogin,
-    /// The largest packet that the tenant's devices may send.
-    pub packet_bytes_max: u32,
     /// For consumer 0, until it reports the number as `resent`.
     pub resend: Option<ResendOrder>,
 }
@@ -201,6 +199,9 @@ pub struct ConsumerStatus {
     pub subscribed: bool,
     /// The total of this run.
     pub delivered: u64,
+    /// How many messages the worker itself has dropped in this run.
+    #[serde(default)]
+    pub dropped: u64,
     /// Since its last status. A consumer that becomes idle reports 0 once.
     pub messages_per_second: f64,
     /// In Unix milliseconds.
@@ -224,6 +225,7 @@ impl ConsumerStatus {
             state: ConsumerState::Starting,
             subscribed: false,
             delivered: 0,
+            dropped: 0,
             messages_per_second: 0.0,
             last_delivered_ms: None,
             last_error: None,

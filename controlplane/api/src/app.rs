@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tessera_api_types::Endpoint;
+use tessera_api_types::worker::IntegrationKey;
 use tessera_domain::CursorKey;
 use tessera_egress::{AllowedNetworks, IpNet};
 use tessera_outage::Outage;
@@ -39,6 +40,8 @@ pub(crate) const EXPORTS_MAX: usize = 32;
 const EVENT_STREAMS_MAX: (usize, usize) = (10, 200);
 /// The same for tests of webhooks. Each holds one of the requests to nodes for as long as its webhook takes.
 const WEBHOOK_TESTS_MAX: (usize, usize) = (1, 8);
+/// The same for tests of integrations.
+const INTEGRATION_TESTS_MAX: (usize, usize) = (4, 32);
 /// The same for traces. Each sends a request to the nodes every second.
 const TRACES_MAX: (usize, usize) = (2, 32);
 /// The same for previews of policies.
@@ -49,6 +52,8 @@ const ORGANIZATION_LOG_READS_MAX: usize = 16;
 const TENANT_LOG_READS_MAX: usize = 24;
 /// Streams whose caller is checked again at once. So a slow database delays these checks, and they keep no request waiting.
 const CALLER_CHECKS_MAX: usize = 2;
+/// Requests that look into the database at once while they wait for a worker.
+const INTEGRATION_WAITS_MAX: usize = 2;
 /// Streams to nodes at once.
 pub(crate) const STREAMS_MAX: usize = 1_024;
 /// Work on the database that fails for this time is logged. An outage of the whole database is noticed sooner.
@@ -68,6 +73,7 @@ pub(crate) struct App {
     pub(crate) server_key: ServerKey,
     pub(crate) device_secret_key: DeviceSecretKey,
     pub(crate) push_key: FrameKey,
+    pub(crate) integration_key: Option<IntegrationKey>,
     /// Where devices connect. A host may have a placeholder for the tenant.
     pub(crate) endpoints: Vec<Endpoint>,
     pub(crate) allowed_networks: AllowedNetworks,
@@ -81,7 +87,7 @@ pub(crate) struct App {
     pub(crate) document: String,
     pub(crate) contract: Contract,
     pub(crate) requests: Arc<Semaphore>,
-    /// The permits of nodes that have signed the head of their request.
+    /// The permits of nodes that have signed the head of their request, and of workers.
     pub(crate) signed_node_requests: Arc<Semaphore>,
     /// The permits of other requests to the paths of nodes. Older nodes sign only the body, so anybody can hold one until that has arrived.
     pub(crate) unsigned_node_requests: Arc<Semaphore>,
@@ -96,6 +102,8 @@ pub(crate) struct App {
     pub(crate) tenant_log_reads: Semaphore,
     pub(crate) caller_checks: Semaphore,
     pub(crate) webhook_tests: FairPermits,
+    pub(crate) integration_tests: FairPermits,
+    pub(crate) integration_waits: Semaphore,
     pub(crate) traces: FairPermits,
     pub(crate) previews: FairPermits,
     pub(crate) password_hashing: PasswordHashing,
@@ -143,6 +151,7 @@ impl App {
             device_secret_key: DeviceSecretKey::new(server_key.clone()),
             server_key,
             push_key,
+            integration_key: options.integration_key.clone(),
             endpoints: options.endpoints.clone(),
             allowed_networks: options.allowed_networks.clone(),
             public_url: options.public_url.clone(),
@@ -170,6 +179,12 @@ impl App {
                 WEBHOOK_TESTS_MAX,
                 Sharing::LeaveRoom,
             ),
+            integration_tests: FairPermits::new(
+                "integration tests",
+                INTEGRATION_TESTS_MAX,
+                Sharing::LeaveRoom,
+            ),
+            integration_waits: Semaphore::new(INTEGRATION_WAITS_MAX),
             traces: FairPermits::new("traces", TRACES_MAX, Sharing::LeaveRoom),
             previews: FairPermits::new("previews", PREVIEWS_MAX, Sharing::LeaveRoom),
             password_hashing: PasswordHashing::new(cores),

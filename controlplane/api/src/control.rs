@@ -162,6 +162,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .merge(routes::meter_reports::router())
         .merge(routes::node_requests::router())
         .merge(routes::backups::router())
+        .merge(routes::integration_workers::router())
         .merge(query_routes::refusals())
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)

@@ -25,9 +25,13 @@ impl DeviceSecretKey {
         }
     }
 
+    /// The position of the chosen key in the file, from 0.
+    pub(crate) fn position(&self) -> usize {
+        self.chosen.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn digest(&self, secret: &[u8]) -> SecretDigest {
-        let chosen = self.chosen.load(Ordering::Relaxed);
-        let digest = self.keys.digests(secret).nth(chosen);
+        let digest = self.keys.digests(secret).nth(self.position());
         digest.unwrap_or_else(|| self.keys.digest(secret))
     }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use serde_json::{Value, json};
-use tessera_api_types::{NewOverride, Problem};
+use tessera_api_types::{IntegrationBatch, IntegrationMessage, NewOverride, Problem};
 use utoipa::OpenApi as _;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -25,7 +25,7 @@ use crate::{query_routes, routes};
         description = "Multi-tenant MQTT as a service: tenants, credentials, quotas.",
         license(name = "Apache-2.0", identifier = "Apache-2.0")
     ),
-    components(schemas(Problem, NewOverride)),
+    components(schemas(Problem, NewOverride, IntegrationBatch, IntegrationMessage)),
     security(("api_key" = []), ("user_session" = []))
 )]
 struct Frame;

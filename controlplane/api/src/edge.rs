@@ -32,7 +32,7 @@ use crate::time_limits::DatabaseDeadline;
 const REQUEST_ID_LEN_MAX: usize = 128;
 /// Longest path that a problem repeats.
 const INSTANCE_LEN_MAX: usize = 256;
-/// The one path below `/internal/` that is not for nodes. It checks an API key before it reads the body.
+/// The one path below `/internal/` that is not for nodes or workers. It checks an API key before it reads the body.
 pub(crate) const BACKUPS_PATH: &str = "/internal/v1/backups";
 
 /// Gives the request an id, limits its time, and writes its refusal.
@@ -145,6 +145,9 @@ fn permits_for<'a>(app: &'a App, request: &Request) -> &'a Arc<Semaphore> {
     if !uri.path().starts_with("/internal/") || uri.path() == BACKUPS_PATH {
         return &app.requests;
     }
+    if is_from_worker(app, request.headers()) {
+        return &app.signed_node_requests;
+    }
     let target = uri.path_and_query().map_or("", |target| target.as_str());
     let signature = request.headers().get(FrameKey::HEAD_SIGNATURE_HEADER);
     let verifies = |given: &str| app.push_key.verifies_head(method.as_str(), target, given);
@@ -152,6 +155,17 @@ fn permits_for<'a>(app: &'a App, request: &Request) -> &'a Arc<Semaphore> {
         true => &app.signed_node_requests,
         false => &app.unsigned_node_requests,
     }
+}
+
+/// Whether a request has the token of the workers of integrations.
+pub(crate) fn is_from_worker(app: &App, headers: &HeaderMap) -> bool {
+    let token = headers
+        .get(header::AUTHORIZATION)
+        .and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+    app.integration_key
+        .as_ref()
+        .zip(token)
+        .is_some_and(|(key, token)| key.accepts(token))
 }
 
 /// Refuses headers that no route accepts.

@@ -12,6 +12,7 @@ use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
 use crate::audit::{Audit, Auditor};
+use crate::integrations::recovery;
 use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
@@ -30,16 +31,18 @@ enum Job {
     PurgeDeletedTenants,
     Prune,
     ResealSecondFactors,
+    ResealIntegrations,
     EnforceSpendLimits,
     CloseInvoices,
 }
 
 impl Job {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
         Self::ResealSecondFactors,
+        Self::ResealIntegrations,
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
     ];
@@ -51,6 +54,7 @@ impl Job {
             Self::PurgeDeletedTenants => "purge_deleted_tenants",
             Self::Prune => "prune",
             Self::ResealSecondFactors => "reseal_second_factors",
+            Self::ResealIntegrations => "reseal_integrations",
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
         }
@@ -62,9 +66,10 @@ impl Job {
             Self::EndOverrides | Self::PurgeDeletedTenants | Self::EnforceSpendLimits => {
                 Duration::from_secs(1)
             }
-            Self::Prune | Self::ResealSecondFactors | Self::CloseInvoices => {
-                Duration::from_secs(60)
-            }
+            Self::Prune
+            | Self::ResealSecondFactors
+            | Self::ResealIntegrations
+            | Self::CloseInvoices => Duration::from_secs(60),
         }
     }
 
@@ -75,6 +80,7 @@ impl Job {
             Self::PurgeDeletedTenants => tx.purge_deleted_tenant().await,
             Self::Prune => tx.prune().await,
             Self::ResealSecondFactors => second_factor::reseal(tx, app).await,
+            Self::ResealIntegrations => recovery::reseal(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
         }

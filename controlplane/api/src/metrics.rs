@@ -121,6 +121,8 @@ pub(crate) struct PlatformFigures {
     pub(crate) invoice_delay: f64,
     pub(crate) mail_attempts: MailAttempts,
     pub(crate) mail_backlog: MailBacklog,
+    pub(crate) integrations: u64,
+    pub(crate) integration_workers: usize,
 }
 
 impl PlatformFigures {
@@ -150,6 +152,14 @@ impl PlatformFigures {
         gauge("tessera_mail_waiting", help, mail.count as f64)?;
         let help = "how long the oldest waiting mail has waited";
         gauge("tessera_mail_delay_seconds", help, mail.oldest_seconds)?;
+        let help = "integrations of all tenants";
+        gauge("tessera_integrations", help, self.integrations as f64)?;
+        let help = "workers that have asked for integrations in the last five seconds";
+        gauge(
+            "tessera_integration_workers",
+            help,
+            self.integration_workers as f64,
+        )?;
         for (code, name, help) in TOTALS {
             gauge(
                 name,

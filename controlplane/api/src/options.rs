@@ -10,6 +10,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use tessera_api_types::worker::IntegrationKey;
 use tessera_api_types::{Endpoint, Secret};
 use tessera_egress::{AllowedNetworks, IpNet, OutboundProxy};
 use tessera_http_server::CertificateFiles;
@@ -37,6 +38,8 @@ pub struct ControlOptions {
     pub push_key_file: PathBuf,
     /// 64 hexadecimal digits: what secrets are digested under. The nodes have the same.
     pub server_key_file: PathBuf,
+    /// What the workers of integrations prove themselves with. Without it, none is accepted.
+    pub integration_key: Option<IntegrationKey>,
     /// A `tsk_…` that is a platform administrator's. Where the file does not exist it is written,
     /// readable for its owner only. While it is named, its key exists.
     pub bootstrap_platform_key_file: Option<PathBuf>,
@@ -77,6 +80,11 @@ pub(crate) fn read_push_key(path: &Path) -> anyhow::Result<FrameKey> {
 }
 
 pub(crate) fn read_server_key(path: &Path) -> anyhow::Result<ServerKey> {
+    read_key(path)
+}
+
+/// Reads the file `integration.key`.
+pub fn read_integration_key(path: &Path) -> anyhow::Result<IntegrationKey> {
     read_key(path)
 }
 

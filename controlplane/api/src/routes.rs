@@ -26,6 +26,8 @@ pub(crate) mod events;
 pub(crate) mod explanations;
 pub(crate) mod identities;
 pub(crate) mod identity_providers;
+pub(crate) mod integration_workers;
+pub(crate) mod integrations;
 pub(crate) mod invitations;
 pub(crate) mod invoice_files;
 pub(crate) mod invoice_parties;
@@ -104,6 +106,11 @@ pub(crate) fn resources() -> Vec<Resource> {
         objects::event_webhooks::resource(),
         event_deliveries::resource(),
         events::resource(),
+        integrations::resource(),
+        integrations::status::resource(),
+        integrations::actions::resource(),
+        integrations::dead_letters::resource(),
+        integration_workers::resource(),
         presence::resource(),
         connect_attempts::resource(),
         clients::resource(),

@@ -180,6 +180,8 @@ pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> sh
             quota.peak = Some(used.map_or(0, |used| used.peak));
         } else if limit.code == LimitCode::Credentials {
             quota.usage = Some(rows.credentials);
+        } else if limit.code == LimitCode::Integrations {
+            quota.usage = Some(rows.integrations);
         }
         if limit.kind.is_counted() || used.is_some_and(|used| used.exceeded > 0) {
             quota.exceeded = Some(used.map_or(0, |used| used.exceeded));

@@ -135,6 +135,11 @@ impl Write {
         self.precondition.clone()
     }
 
+    /// Whether the caller has asked for `wait=applied`.
+    pub(crate) const fn waits(&self) -> bool {
+        self.wait.is_some()
+    }
+
     /// Gives the database its whole time again, after the request has waited for something else.
     pub(crate) fn renew_deadline(&mut self) {
         self.deadline = Instant::now() + self.app.database_limit;

@@ -18,13 +18,14 @@ pub const RESOURCE_LEN_MAX: usize = 1_024;
 pub const OPERATION_LEN_MAX: usize = 64;
 
 /// Members in which responses show a secret once. No state should have them; if one does, they are removed.
-const SECRET_MEMBERS: [&str; 7] = [
+const SECRET_MEMBERS: [&str; 8] = [
     "client_secret",
     "code",
     "link",
     "password",
     "password_hash",
     "secret",
+    "signing_secret",
     "token",
 ];
 /// The secret members of a JSON Web Key (RFC 7518, section 6). A customer may have sent a private key for a public one.

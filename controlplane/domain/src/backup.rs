@@ -11,6 +11,7 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 
+use crate::integration::Definition;
 use crate::labels::{Labels, violations_of_credential};
 use crate::quota::Overrides;
 use crate::role::Role;
@@ -125,6 +126,19 @@ pub struct SavedCredential {
     /// Its labels.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: Labels,
+    /// The integration that manages it. It stands here, so that both are read at the same moment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub integration: Option<SavedIntegration>,
+}
+
+/// An integration, without any secret.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedIntegration {
+    /// Its id, which the names of its sessions contain.
+    pub id: ObjectId,
+    /// What it is.
+    pub definition: Definition,
 }
 
 /// A deleted credential.
@@ -302,6 +316,10 @@ impl SavedCredential {
             && record.passwords.len() <= CredentialRecord::PASSWORDS_MAX
             && record.certificates.len() <= CredentialRecord::CERTIFICATES_MAX
             && violations_of_credential(&self.labels).is_empty()
+            && self
+                .integration
+                .as_ref()
+                .is_none_or(|saved| saved.definition.is_within_bounds())
     }
 }
 
@@ -373,6 +391,7 @@ mod tests {
         let certificates = certificates.iter();
         let certificates = certificates.map(|byte| CertificateFingerprint::from_bytes([*byte; 32]));
         CredentialPage::Live(vec![SavedCredential {
+            integration: None,
             id: CredentialId::from_bytes([3; 16]),
             record: CredentialRecord {
                 certificates: certificates.collect(),

@@ -10,6 +10,7 @@
 //! - [`delivery`]: why a client would not get a message. [`trace`]: puts the nodes' records of a trace together.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
+//! - [`integration`]: what is stored of an integration, and which worker runs it.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
 //! - [`browser_sign_in`]: the code and the bounds of a sign-in that a user approves in a browser.
@@ -27,7 +28,7 @@
 //! - [`cursor`]: opaque, signed list positions.
 //! - [`idempotency`]: keys of repeatable requests, and how a stored answer is sealed.
 //! - [`second_factor`]: the codes of authenticator apps, recovery codes, and how often they may be guessed.
-//! - [`seal`]: encrypts waiting mail, second factors and the cookie of a sign-in at an identity provider.
+//! - [`seal`]: encrypts waiting mail, second factors, the secrets of integrations, and the cookie of a sign-in at a provider.
 //! - [`secrets`]: which live secrets a credential keeps when it is rotated.
 //!
 //! # Invariants
@@ -57,6 +58,7 @@ pub mod custom_domain;
 pub mod delivery;
 pub mod explain;
 pub mod idempotency;
+pub mod integration;
 pub mod labels;
 pub mod login;
 pub mod object;

@@ -21,6 +21,8 @@ pub enum Purpose {
     OidcChallenge,
     /// The key of a second factor in the database.
     SecondFactor,
+    /// The secrets of an integration in the database.
+    IntegrationSecrets,
 }
 
 impl Purpose {
@@ -60,6 +62,7 @@ impl Purpose {
             Self::OidcSignIn => "OIDC sign-in",
             Self::OidcChallenge => "OIDC challenge",
             Self::SecondFactor => "second factor",
+            Self::IntegrationSecrets => "integration secrets",
         };
         [format!("{label} {purpose}\0").as_bytes(), bytes].concat()
     }

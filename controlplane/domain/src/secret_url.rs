@@ -30,8 +30,7 @@ pub fn given_or_kept(
     match stored {
         Some(stored) if given == stored || plain == redacted(stored) => Ok(stored.to_owned()),
         _ if plain.contains(MARK.trim_end_matches(']')) => {
-            let detail =
-                "is redacted, and does not match this webhook's current URL; enter the full URL";
+            let detail = "is redacted, and does not match the current URL; enter the full URL";
             Err(Violation::new(pointer, "url_redacted", detail))
         }
         _ => Ok(given),

@@ -4,9 +4,10 @@
 
 use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
-    SavedCredential, SavedTenant, SmallConfig,
+    SavedCredential, SavedIntegration, SavedTenant, SmallConfig,
 };
 use tessera_domain::{KeyOwner, Scopes};
+use tessera_tenancy::integration::manager_of;
 use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, Policy, TenantId, TenantObject};
 
 use crate::api_keys::{API_KEYS_MAX, ApiKeyRow};
@@ -103,7 +104,9 @@ impl Tx {
                 let rows = self
                     .credentials(tenant, after, CREDENTIALS_PER_PAGE)
                     .await?;
-                CredentialPage::Live(rows.iter().map(saved_credential).collect())
+                let mut page: Vec<SavedCredential> = rows.iter().map(saved_credential).collect();
+                self.attach_integrations(&mut page).await?;
+                CredentialPage::Live(page)
             }
             CredentialsAfter::Deleted(after) => {
                 CredentialPage::Deleted(self.deleted_credentials(tenant, *after).await?)
@@ -111,7 +114,29 @@ impl Tx {
         })
     }
 
-    /// Deletes the API keys of a tenant, and some of its stored answers and credentials. Returns whether there are more.
+    /// Gives each managed credential its integration in place of its login, which a restore generates anew.
+    async fn attach_integrations(
+        &mut self,
+        page: &mut [SavedCredential],
+    ) -> Result<(), StoreError> {
+        let ids = page
+            .iter()
+            .filter_map(|one| Some(manager_of(&one.record)?.as_bytes().to_vec()));
+        let ids: Vec<Vec<u8>> = ids.collect();
+        for row in self.integrations_at(&ids).await? {
+            if let Some(managed) = page.iter_mut().find(|one| one.id == row.credential) {
+                managed.record.secrets.clear();
+                managed.secrets_created_at.clear();
+                managed.integration = Some(SavedIntegration {
+                    id: row.id,
+                    definition: row.definition,
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes a tenant's API keys and integrations, and some of its stored answers and credentials. Returns whether there are more.
     pub async fn clear_credentials(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
         self.prefer_index_scans().await?;
         self.run(sqlx::query!(
@@ -121,6 +146,11 @@ impl Tx {
         .await?;
         // A stored answer would tell of a write that the restore undoes.
         if self.delete_some_answers(tenant).await? > 0 {
+            return Ok(true);
+        }
+        let managed = self.delete_integrations(tenant).await?;
+        if !managed.is_empty() {
+            self.record_all(tenant, &removals_of(managed)).await?;
             return Ok(true);
         }
         // Nodes judge stored messages by these records, so they must learn that they are gone.
@@ -235,7 +265,9 @@ impl Tx {
         page: &[SavedCredential],
     ) -> Result<(), WriteCredentialError> {
         self.plan_for_many_credentials().await?;
-        let new: Vec<CredentialNew> = page.iter().map(without_proofs).collect();
+        // A managed credential is created with its integration.
+        let unmanaged = page.iter().filter(|one| one.integration.is_none());
+        let new: Vec<CredentialNew> = unmanaged.map(without_proofs).collect();
         let inserted = self.insert_credentials(tenant, &new).await?;
         let page = page.iter().filter(|one| inserted.contains(&one.id));
         let page: Vec<&SavedCredential> = page.collect();
@@ -445,6 +477,7 @@ fn saved_credential(row: &CredentialRow) -> SavedCredential {
         created_at: Moment(row.created_at),
         secrets_created_at: secrets.map(|secret| Moment(secret.created_at)).collect(),
         labels: row.labels.clone(),
+        integration: None,
     }
 }
 

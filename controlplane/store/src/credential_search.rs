@@ -48,7 +48,8 @@ impl Tx {
             r#"select credential_id as "credential_id!", username as "username!", matches as "matches!",
                 place = $7 as "is_last!"
             from (select credential_id, username, row_number() over (order by username rows unbounded preceding) as place,
-                    $5::text is null or coalesce(labels ->> $5::text = coalesce($6::text, labels ->> $5::text), false) as matches
+                    not integration and ($5::text is null
+                        or coalesce(labels ->> $5::text = coalesce($6::text, labels ->> $5::text), false)) as matches
                 from credentials where tenant_id = $1 and username > $2 and username between $3 and $4
                 order by username limit $7) examined
             where matches or place = $7

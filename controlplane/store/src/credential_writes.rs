@@ -299,7 +299,7 @@ impl Tx {
         Ok(())
     }
 
-    async fn set_policy(
+    pub(crate) async fn set_policy(
         &mut self,
         tenant: TenantId,
         id: CredentialId,

@@ -34,6 +34,8 @@ pub struct CredentialRow {
     pub certificates: Vec<CertificateRow>,
     /// Its labels.
     pub labels: Labels,
+    /// Whether an integration manages it.
+    pub integration: bool,
     /// When it was last used, as far as nodes have reported it.
     pub last_used_at: Option<OffsetDateTime>,
     /// Its revision: the `ETag`.
@@ -111,6 +113,7 @@ struct Row {
     passwords: serde_json::Value,
     certificates: serde_json::Value,
     labels: serde_json::Value,
+    integration: bool,
     last_used_at: Option<OffsetDateTime>,
     revision: i64,
     config_revision: i64,
@@ -119,7 +122,7 @@ struct Row {
 }
 
 impl Tx {
-    /// The credential of `tenant` that `reference` names.
+    /// The credential of `tenant` that `reference` names, unless an integration manages it.
     pub async fn credential(
         &mut self,
         tenant: TenantId,
@@ -138,7 +141,8 @@ impl Tx {
             }
         };
         let keys = CredentialKeys::of_tenant(tenant, found.into_iter().collect());
-        Ok(self.credentials_at(&keys).await?.pop().map(|(_, row)| row))
+        let found = self.credentials_at(&keys).await?.pop().map(|(_, row)| row);
+        Ok(found.filter(|row| !row.integration))
     }
 
     /// At most `limit` credentials of `tenant` whose user name comes after `after`, by user name.
@@ -197,7 +201,7 @@ impl Tx {
                 (select coalesce(jsonb_agg(jsonb_build_object('fingerprint', encode(f.fingerprint, 'hex'),
                         'created_at', f.created_at) order by f.fingerprint), '[]') from credential_certificates f
                     where f.tenant_id = c.tenant_id and f.credential_id = c.credential_id) as "certificates!",
-                c.labels, c.last_used_at, c.revision, c.config_revision, c.created_at, c.updated_at
+                c.labels, c.integration, c.last_used_at, c.revision, c.config_revision, c.created_at, c.updated_at
             from unnest($1::bytea[], $2::bytea[]) with ordinality as asked (tenant_id, credential_id, place)
             join credentials c on c.tenant_id = asked.tenant_id and c.credential_id = asked.credential_id
             order by asked.place"#,
@@ -238,6 +242,7 @@ impl CredentialRow {
             secrets: secrets.collect(),
             passwords: passwords.map(|password| password.hash.clone()).collect(),
             certificates: certificates.map(|one| one.fingerprint).collect(),
+            integration: self.integration,
             ..CredentialRecord::new(self.username.clone(), self.policy.clone())
         }
     }
@@ -290,6 +295,7 @@ impl TryFrom<Row> for CredentialRow {
             passwords: from_json(row.passwords, "passwords")?,
             certificates: from_json(row.certificates, "certificates")?,
             labels: from_json(row.labels, "labels")?,
+            integration: row.integration,
             last_used_at: row.last_used_at,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,

@@ -91,9 +91,14 @@ impl Tx {
             tenant.as_bytes()
         ))
         .await?;
+        // Their secrets go at once too, and a restore may need their ids.
+        let had_integrations = !self.delete_integrations(tenant).await?.is_empty();
         // For most tenants, the first step is also the last.
         let is_purged = self.purge_step(tenant).await?;
         let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;
+        if had_integrations {
+            self.renew_assignments().await?;
+        }
         self.run(sqlx::query!(
             r#"insert into deleted_tenants (tenant_id, operation_id, config_revision, purged_at, organization_id)
             values ($1, $2, $3, case when $4 then now() end, $5)"#,

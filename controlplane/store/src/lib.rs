@@ -7,6 +7,7 @@
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
 //!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved, `credential_uses` when they were
 //!   last used. [`credential_imports`] creates many at once, and [`credential_search`] finds them by a filter.
+//! - [`integrations`], each with its managed credential; [`integration_workers`]: who runs them.
 //! - People: [`users`], [`user_sessions`], [`members`], [`links`]. [`attempts`] counts what may happen only so often.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
 //!   configuration at one revision.
@@ -36,11 +37,11 @@
 //! - Nothing is kept in a session of PostgreSQL but LISTEN, and cached statements where no pooler is in between. Each
 //!   transaction sets its role and its time-outs.
 //! - A change that nodes need takes the next revision in the same transaction. Locks are taken in the order
-//!   organization, tenant, credential, counter, write budget.
+//!   organization, tenant, integration, credential, counter, version of the assignments, write budget.
 //! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
 //!   to an unbounded number of rows.
 //! - Of a secret only the digest is stored, of a password only the hash. The secrets of webhooks are stored whole:
-//!   nodes sign with them.
+//!   nodes sign with them. Those of integrations are sealed.
 //!
 //! # Decisions
 //! - A change is stored whole, as it is pushed, so that what a node gets is what was committed. The changes of an import
@@ -73,6 +74,8 @@ mod event_logs;
 pub mod forwarded;
 pub mod idempotency;
 pub mod identity_providers;
+pub mod integration_workers;
+pub mod integrations;
 pub mod jobs;
 mod last_backup;
 pub mod links;
@@ -132,6 +135,8 @@ pub use error::StoreError;
 pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
 pub use identity_providers::{IdentityOwner, IdentityRow, ProviderRow, ProviderSettings};
+pub use integration_workers::WorkerRow;
+pub use integrations::{IntegrationNew, IntegrationRow, SecretsAtRest};
 pub use jobs::ClaimedJob;
 pub use links::{InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow};
 pub use listen::{News, NewsListener};

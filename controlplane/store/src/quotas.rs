@@ -20,6 +20,8 @@ pub struct QuotaRows {
     pub plan_version: u64,
     /// How many credentials it has.
     pub credentials: u64,
+    /// How many integrations it has.
+    pub integrations: u64,
     /// What that version grants.
     pub granted: LimitValues,
     /// What overrides it.
@@ -101,6 +103,7 @@ impl Tx {
     pub async fn find_quotas(&mut self, tenant: TenantId) -> Result<Option<QuotaRows>, StoreError> {
         let row = sqlx::query!(
             r#"select t.plan, plan_version, credential_count, quotas_revision, quotas_config_revision,
+                (select count(*) from integrations i where i.tenant_id = t.tenant_id) as "integrations!",
                 t.limits, coalesce(f.limits, p.limits) as "granted!"
             from tenants t join plans p on p.slug = t.plan
             left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
@@ -115,6 +118,7 @@ impl Tx {
             plan: parsed(&row.plan, "plan")?,
             plan_version: unsigned(row.plan_version)?,
             credentials: unsigned(row.credential_count)?,
+            integrations: unsigned(row.integrations)?,
             granted: from_json(row.granted, "limits of a plan")?,
             overrides: overrides_of(row.limits)?,
             revision: unsigned(row.quotas_revision)?,

@@ -332,15 +332,18 @@ impl Tx {
     /// Records for the nodes what the tenant is now.
     pub(crate) async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
         let tenant = self.known_tenant(id).await?;
-        let limits = self.quotas(id).await?.effective();
+        let quotas = self.quotas(id).await?;
         let record = TenantRecord {
             status: tenant.effective_status(),
             slug: tenant.slug,
             plan: tenant.plan,
-            limits,
+            limits: quotas.effective(),
             settings: tenant.settings,
         };
         let number = self.record(id, &ChangeBody::Tenant(record)).await?;
+        if quotas.integrations > 0 {
+            self.renew_assignments().await?;
+        }
         self.run(sqlx::query!(
             "update tenants set config_revision = $2 where tenant_id = $1",
             id.as_bytes(),

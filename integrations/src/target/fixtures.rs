@@ -50,7 +50,7 @@ pub(super) fn assignment(target: &Value) -> Assignment {
         "integration": ObjectId::from_bytes([2; 16]), "name": "archive", "revision": 1,
         "consumer": 0, "consumers": 1, "filters": ["#"], "former_filters": [], "paused": false,
         "target": target, "signing_secret": SIGNING_SECRET,
-        "login": {"username": "", "password": ""}, "packet_bytes_max": 1_024,
+        "login": {"username": "", "password": ""},
     });
     serde_json::from_str(&assignment.to_string()).unwrap()
 }

@@ -26,7 +26,7 @@ pub(super) fn add(document: &mut Value) {
             // A second DELETE would report that nothing was found, or remove what has taken the name since.
             "delete" => false,
             // Only the first response has the secret of a new resource.
-            "put" => member("secret").is_none(),
+            "put" => member("secret").is_none() && member("signing_secret").is_none(),
             _ => true,
         };
         if let Some(items) = items {

@@ -23,6 +23,7 @@ use tessera_tenancy::{
     CLIENT_ID_LEN_MAX, CredentialRecord, LIMITS, SETTINGS, SettingRow, Statements,
 };
 
+use crate::integrations::target::MQTT_VERSIONS;
 use crate::resource::named_schema;
 
 /// The name of a page's schema begins with this; the name of its items follows.
@@ -93,6 +94,7 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     }
     add_bounds(schemas);
     add_bounds_of_bans(schemas);
+    add_bounds_of_integrations(schemas);
     add_bounds_of_money(schemas);
     add_bounds_of_questions(schemas);
     name_items_of_pages(schemas);
@@ -211,6 +213,25 @@ fn add_bounds_of_bans(schemas: &mut Map<String, Value>) {
         "reason",
         &json!({"maxLength": REASON_LEN_MAX}),
     );
+}
+
+fn add_bounds_of_integrations(schemas: &mut Map<String, Value>) {
+    bound(
+        schemas,
+        "MqttTarget",
+        "version",
+        &json!({"type": "string", "enum": MQTT_VERSIONS}),
+    );
+    // Their types also read responses, and so ignore unknown members. A request must not have any.
+    for schema in [
+        "IntegrationTarget",
+        "HttpTarget",
+        "PostgresqlTarget",
+        "KafkaTarget",
+        "MqttTarget",
+    ] {
+        schemas[schema]["additionalProperties"] = false.into();
+    }
 }
 
 fn add_bounds_of_questions(schemas: &mut Map<String, Value>) {

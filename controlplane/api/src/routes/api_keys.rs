@@ -251,7 +251,7 @@ async fn delete_organization_api_key(
 
 /// Deletes an API key of the platform: requests with it are refused from then on.
 ///
-/// Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created stay.
+/// Its open links end too, and so do the sessions of its sign-in links. Keys, credentials and integrations that it has created stay.
 /// The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 #[utoipa::path(delete, path = "/v1/platform/api-keys/{api_key}", tag = "api keys",
     params(("api_key" = String, Path, description = "Its id"), WriteParams,

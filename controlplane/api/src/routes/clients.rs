@@ -107,7 +107,9 @@ async fn list_clients(
     };
     let (known, nodes_missing) = request_clients(&read.app, tenant, kind).await?;
     let key_of = |client: &KnownClient| client.state.client_id.clone();
-    let page = paging.page_until(known.clients, known.end, key_of, shape);
+    let mut page = paging.page_until(known.clients, known.end, key_of, shape);
+    page.data
+        .retain(|client| !is_of_integration(&client.client_id));
     let page = ClientPage::new(page.data, page.next_cursor, nodes_missing);
     Ok(Json(page).into_response())
 }
@@ -220,9 +222,17 @@ pub(super) fn unknown_client(client_id: &str, nodes_missing: u32) -> ApiError {
     ApiError::new(ErrorCode::NodesUnavailable, detail)
 }
 
+/// The sessions of integrations are no clients: whoever could change them could lose or read the backlog.
+pub(super) fn is_of_integration(client_id: &str) -> bool {
+    tessera_tenancy::integration::owner_of(client_id.as_bytes()).is_some()
+}
+
 /// No client has an identifier that is too long, or that MQTT does not allow.
 pub(super) fn check_client_id(client_id: &str) -> Result<(), ApiError> {
-    if client_id.len() > CLIENT_ID_LEN_MAX || client_id.contains('\0') {
+    if client_id.len() > CLIENT_ID_LEN_MAX
+        || client_id.contains('\0')
+        || is_of_integration(client_id)
+    {
         return Err(ApiError::no_such("client", client_id));
     }
     Ok(())

@@ -58,6 +58,8 @@ async fn get_platform_metrics(
         invoice_delay: tx.invoice_delay().await?,
         mail_attempts: read.app.mail_attempts.clone(),
         mail_backlog: tx.mail_backlog().await?,
+        integrations: tx.count_integrations().await?,
+        integration_workers: tx.workers().await?.len(),
     };
     tx.commit().await?;
     answer(figures.page(Instant::now()))

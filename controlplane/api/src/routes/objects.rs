@@ -8,7 +8,7 @@ pub(crate) mod event_webhooks;
 pub(crate) mod login_webhooks;
 pub(crate) mod shared_policies;
 pub(crate) mod token_issuers;
-mod webhook_secret;
+pub(crate) mod webhook_secret;
 
 use std::sync::Arc;
 
@@ -406,7 +406,7 @@ fn show<T: ObjectResource>(row: ObjectRow, how: &ShowContext<'_>) -> Option<T> {
     T::shown(info, row.object, how)
 }
 
-fn checked_name(name: &str) -> Result<ObjectName, Violation> {
+pub(super) fn checked_name(name: &str) -> Result<ObjectName, Violation> {
     name.parse().map_err(|error: tessera_tenancy::NameError| {
         Violation::new("", "invalid_name", format!("its name in the path: {error}"))
     })

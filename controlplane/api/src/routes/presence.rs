@@ -8,7 +8,7 @@ use tessera_tenancy::TenantId;
 use tessera_tenancy::event_request::{EventRequest, EventResponse, ListedPresence, PresencePage};
 use utoipa_axum::router::OpenApiRouter;
 
-use super::clients::{check_client_id, find_tenant};
+use super::clients::{check_client_id, find_tenant, is_of_integration};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::event_requests::{time_of, unexpected_response};
@@ -65,7 +65,9 @@ async fn list_presence(
     };
     let found = request_presence(&read.app, tenant, request).await?;
     let key_of = |client: &ListedPresence| client.client_id.clone();
-    let page = paging.page_until(found.clients, found.examined_until, key_of, shape);
+    let mut page = paging.page_until(found.clients, found.examined_until, key_of, shape);
+    page.data
+        .retain(|client| !is_of_integration(&client.client_id));
     Ok(Json(page).into_response())
 }
 

@@ -26,9 +26,9 @@ pub(crate) fn resource() -> Resource {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-struct DropParams {
+pub(super) struct DropParams {
     /// The `sequence` of the last message to drop; that of the newest one unless given.
-    through: Option<u64>,
+    pub(super) through: Option<u64>,
 }
 
 /// Lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its payload.

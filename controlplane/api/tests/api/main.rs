@@ -38,6 +38,7 @@ mod history;
 mod hostile;
 mod idempotency;
 mod identity;
+mod integrations;
 mod issuers;
 mod jobs;
 mod logical_replication;

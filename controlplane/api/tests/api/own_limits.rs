@@ -32,6 +32,9 @@ impl Case {
 
     /// Uses more than 1 of the limit. Returns the status of a refusal.
     async fn refusal(&mut self, rig: &Rig) -> Option<u16> {
+        if self.code == LimitCode::Integrations {
+            return self.refusal_of_two_integrations(rig).await;
+        }
         let calls: Vec<_> = if self.code == LimitCode::Credentials {
             let path = format!("/v1/tenants/{}/credentials", self.tenant.slug);
             self.credentials += 2;
@@ -49,8 +52,21 @@ impl Case {
         statuses.find(|status| *status >= 400)
     }
 
+    /// It deletes them again, because the plan has room for no more.
+    async fn refusal_of_two_integrations(&self, rig: &Rig) -> Option<u16> {
+        let paths = ["one", "two"]
+            .map(|name| format!("/v1/tenants/{}/integrations/{name}", self.tenant.slug));
+        let body = crate::integrations::body("http", json!({}));
+        let answers = join_all(paths.iter().map(|path| rig.put(path, &body).send())).await;
+        join_all(paths.iter().map(|path| rig.delete(path).send())).await;
+        answers
+            .iter()
+            .map(|answer| answer.status)
+            .find(|status| *status >= 400)
+    }
+
     async fn expect(&mut self, rig: &Rig, situation: &str, is_refused: bool) {
-        let status = if self.code == LimitCode::Credentials {
+        let status = if matches!(self.code, LimitCode::Credentials | LimitCode::Integrations) {
             403
         } else {
             429

@@ -7,6 +7,7 @@ use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
 use tessera_api::{Control, ControlOptions, MailOptions};
 use tessera_api_types::Endpoint;
+use tessera_api_types::worker::IntegrationKey;
 use tessera_domain::Role;
 use tessera_domain::api_key::organization_key_scopes;
 use tessera_egress::AllowedNetworks;
@@ -19,6 +20,7 @@ use crate::people_rig::{COOKIE_START, ORIGIN};
 use crate::postgres::Database;
 
 pub(crate) const PUSH_KEY: [u8; 32] = [0x11; 32];
+pub(crate) const INTEGRATION_KEY: [u8; 32] = [0x44; 32];
 /// Thirty times the default, so that a busy machine fails no test.
 const DATABASE_LIMIT: Duration = Duration::from_secs(57);
 
@@ -295,6 +297,7 @@ pub(crate) fn options(folder: &Path, database_url: String) -> ControlOptions {
         sign_in_proxy: None,
         push_key_file: folder.join("push.key"),
         server_key_file: folder.join("server.key"),
+        integration_key: Some(IntegrationKey::from_bytes(INTEGRATION_KEY)),
         bootstrap_platform_key_file: Some(folder.join("platform.key")),
         endpoints: vec![endpoint],
         public_url: Some(ORIGIN.parse().unwrap()),

@@ -118,6 +118,8 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "credential_passwords",
         "credential_certificates",
         "tenant_objects",
+        "integrations",
+        "integration_tests",
         "refused_connections",
         "quota_usage",
         "tenant_invoices",
@@ -383,6 +385,13 @@ pub(crate) async fn fill(rig: Rig) -> Rig {
             .header("idempotency-key", slug)
             .expect(201)
             .await;
+        let integration = crate::integrations::body("http", serde_json::json!({}));
+        rig.put(
+            &format!("/v1/tenants/{slug}/integrations/main"),
+            &integration,
+        )
+        .expect(201)
+        .await;
         let quotas = serde_json::json!({"quotas": {"connections": {"limit": 3}}});
         let path = format!("/v1/platform/tenants/{slug}/quotas");
         rig.put(&path, &quotas)
@@ -403,6 +412,8 @@ async fn insert_other_rows(rig: &Rig) {
     let mut owner = rig.database.owner().await;
     for row in [
         "insert into nodes (node_id, incarnation) values ('1', 1)",
+        "insert into integration_workers (worker_id, name) values (1, 'worker')",
+        "insert into integration_tests select revision, tenant_id, integration_id, false, null, 'infinity' from integrations",
         "insert into attempts values ('kind', '', '{}', now() + interval '1 hour')",
         "insert into node_check_ins (node_id, incarnation, profile) values ('1', 1, '{}')",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
@@ -442,15 +453,15 @@ async fn insert_other_rows(rig: &Rig) {
             select tenant_id, false, '2027-01', 50, false, 'infinity' from tenants",
         "insert into tenant_erasures select tenant_id, '1' from deleted_tenants",
         "insert into former_credentials select tenant_id, credential_id, username, '[]'
-            from credentials",
+            from credentials where not integration",
         "insert into tenant_restores select tenant_id, tenant_id, 'node', '1', tenant_id, 'finished', 'active'
             from tenants",
         "insert into refused_connections
-            select tenant_id, 'r', now(), now(), 1, 'c', 'sensor', '', '', '' from credentials",
-        "insert into tenant_objects select tenant_id, credential_id, 'policy', 'p', '{}' from credentials",
-        "insert into credential_passwords select tenant_id, credential_id, 1, '$' from credentials",
+            select tenant_id, 'r', now(), now(), 1, 'c', 'sensor', '', '', '' from credentials where not integration",
+        "insert into tenant_objects select tenant_id, credential_id, 'policy', 'p', '{}' from credentials where not integration",
+        "insert into credential_passwords select tenant_id, credential_id, 1, '$' from credentials where not integration",
         "insert into credential_certificates select tenant_id, decode(repeat('03', 32), 'hex'), credential_id
-            from credentials",
+            from credentials where not integration",
         "insert into browser_sign_ins values ('BCDF-GHJK', sha256(''), '', '', null, null, now() + interval '1 hour')",
         "insert into waiting_mail (sealed, expires_at) values ('', now())",
         "insert into identity_providers select slug, name, 'https://sso.example.com', 'c', 's', organization_id

@@ -48,7 +48,7 @@ enum Action {
         /// The new role.
         role: RoleName,
     },
-    /// Remove a member. The API keys that the member has created stay valid.
+    /// Remove a member. The API keys and integrations that the member has created keep working.
     Remove {
         /// Member email or ID.
         member: String,

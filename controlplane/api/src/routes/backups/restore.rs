@@ -16,6 +16,7 @@ use tessera_tenancy::{
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
+use crate::integrations::recovery;
 use crate::random::random_bytes;
 use crate::restoring::refuse_while_restoring;
 use crate::routes::credentials::check_nodes_read;
@@ -160,6 +161,7 @@ pub(super) async fn add_credentials(
         return Err(replaced());
     }
     tx.add_saved_credentials(tenant.id, page).await?;
+    recovery::restore(app, &mut tx, tenant.id, page).await?;
     commit(app, tx).await
 }
 

@@ -24,7 +24,7 @@ use crate::write::{Wait, Write};
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(super) struct RotateParams {
+pub(crate) struct RotateParams {
     /// `applied` waits up to five seconds until every live node has applied the write; 202 if one
     /// has not.
     #[param(value_type = Option<String>, inline)]
@@ -35,9 +35,9 @@ pub(super) struct RotateParams {
 }
 
 /// A request to rotate the secret of a webhook.
-pub(super) struct Rotation {
-    write: Write,
-    overlap_seconds: Option<u32>,
+pub(crate) struct Rotation {
+    pub(crate) write: Write,
+    pub(crate) overlap_seconds: Option<u32>,
 }
 
 impl FromRequestParts<Arc<App>> for Rotation {

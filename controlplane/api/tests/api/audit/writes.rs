@@ -7,12 +7,14 @@ use tessera_domain::backup::CredentialsAfter;
 use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse};
 use tessera_tenancy::event_request::{EventRequest, EventResponse, WebhookAttempt};
+use tessera_tenancy::integration::Backlog;
 use tessera_tenancy::{BackupId, NodeId, NodeRequest, NodeRequestKind, NodeResponse, TenantId};
 
 use super::trial::Trial;
 use crate::browser_sign_in::Program;
 use crate::clients::{AnsweringNode, answer_from, connected};
 use crate::deletions::{report, unknown};
+use crate::integrations::mock_worker::MockWorker;
 use crate::mail::send_to;
 use crate::mailbox::Mailbox;
 use crate::objects::authority;
@@ -65,6 +67,7 @@ async fn every_write_has_its_entries_and_none_has_a_secret() {
     let _node = AnsweringNode::start(&setup.rig, 1, member_of_a_cluster()).await;
     orders_to_nodes(&mut trial).await;
     stored_messages_and_bans(&mut trial).await;
+    integrations(&mut trial).await;
     backups_and_restores(&mut trial).await;
     unknown_tenants_and_deletions(&mut trial).await;
     trial.assert_complete(&EXEMPT.map(|(id, _reason)| id));
@@ -126,6 +129,21 @@ async fn policies_and_issuers(t: &mut Trial<'_>) {
     t.write("create_token", &format!("{T}/tokens"), token.clone(), &["TO +token-issuers/tessera"]).await;
     assert_eq!(t.last["after"]["keys"]["keys"][0].get("k"), None);
     t.write("create_token", &format!("{T}/tokens"), token, &[]).await;
+}
+
+#[rustfmt::skip]
+async fn integrations(t: &mut Trial<'_>) {
+    let (rig, path) = (t.rig, format!("{T}/integrations/main"));
+    let target = json!({"url": "https://example.com", "headers": {"X-Key": t.secret("header of the integration")}});
+    t.write("put_integration", &path, crate::integrations::body("http", target), &["TO +integrations/main"]).await;
+    t.write("pause_integration", &format!("{path}/pause"), NONE, &["TO ~integrations/main"]).await;
+    t.write("resume_integration", &format!("{path}/resume"), NONE, &["TO ~integrations/main"]).await;
+    t.write("rotate_integration_secret", &format!("{path}/rotate"), NONE, &["TO ~integrations/main"]).await;
+    let mut worker = MockWorker::join(rig, 1).await;
+    worker.serve_during(rig, "", t.write("test_integration", &format!("{path}/test"), NONE, &["TO =integrations/main"])).await;
+    t.write("resend_dead_letters", &format!("{path}/dead-letters/resend"), NONE, &["TO +integrations/main/dead-letters"]).await;
+    t.write("delete_dead_letters", &format!("{path}/dead-letters"), NONE, &["TO =integrations/main/dead-letters"]).await;
+    t.write("delete_integration", &path, NONE, &["TO -integrations/main"]).await;
 }
 
 #[rustfmt::skip]
@@ -379,6 +397,7 @@ async fn unknown_tenants_and_deletions(t: &mut Trial<'_>) {
 fn member_of_a_cluster() -> impl Fn(&NodeRequest) -> NodeResponse + Send + Sync {
     let about_clients = answer_from(vec![connected("pump-1")]);
     move |request| match request.kind {
+        NodeRequestKind::Backlog { .. } => NodeResponse::Backlog(Backlog::default()),
         NodeRequestKind::Cluster { .. } => NodeResponse::Cluster { status: NONE },
         NodeRequestKind::Stored { ref request } => crate::stored::respond(request),
         NodeRequestKind::Publish(_) => NodeResponse::Published {

@@ -1,7 +1,7 @@
 //! A restore changes neither plan nor bill.
 
 use serde_json::{Value, json};
-use tessera_domain::backup::SavedTenant;
+use tessera_domain::backup::{CredentialPage, SavedTenant};
 use tessera_domain::backup_call::{Attempt, BackupCall, Restore, RestoreScope};
 use tessera_tenancy::{BackupId, Meters, NodeId};
 use time::OffsetDateTime;
@@ -13,7 +13,7 @@ use super::{
 use crate::rig::{Rig, Tenant};
 use crate::usage::report;
 
-async fn call(rig: &Rig, call: BackupCall) -> Value {
+pub(crate) async fn call(rig: &Rig, call: BackupCall) -> Value {
     rig.post("/internal/v1/backups", &json!(call))
         .expect(200)
         .await
@@ -27,6 +27,15 @@ pub(crate) async fn back_up(rig: &Rig, tenant: &Tenant) -> SavedTenant {
 
 /// Returns the id that the tenant has then.
 pub(crate) async fn restore(rig: &Rig, saved: &SavedTenant) -> String {
+    restore_with(rig, saved, &[]).await
+}
+
+/// The same with pages of credentials.
+pub(crate) async fn restore_with(
+    rig: &Rig,
+    saved: &SavedTenant,
+    pages: &[CredentialPage],
+) -> String {
     let wanted = Restore {
         backup: BackupId::from_bytes([7; 16]),
         scope: RestoreScope::Tenant,
@@ -36,6 +45,9 @@ pub(crate) async fn restore(rig: &Rig, saved: &SavedTenant) -> String {
     let attempt: Attempt = serde_json::from_value(attempt).unwrap();
     while call(rig, BackupCall::Clear(attempt)).await == true {}
     call(rig, BackupCall::SetTenant(attempt, Box::new(saved.clone()))).await;
+    for page in pages {
+        call(rig, BackupCall::AddCredentials(attempt, page.clone())).await;
+    }
     call(rig, BackupCall::Finish(attempt)).await;
     attempt.tenant.to_string()
 }

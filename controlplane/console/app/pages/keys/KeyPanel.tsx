@@ -71,7 +71,8 @@ function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): Rea
           onDone={onClose}
         >
           <p>
-            Applications that use this key lose access immediately. Credentials and keys created with it keep working.
+            Applications that use this key lose access immediately. Credentials, integrations and keys created with it
+            keep working.
           </p>
           {owner === PLATFORM_KEYS && (
             <p>Its unused invitations and links are revoked, and sessions opened with its sign-in links end.</p>

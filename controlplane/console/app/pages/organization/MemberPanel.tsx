@@ -81,7 +81,7 @@ function MemberDetails(props: Props): ReactNode {
             <p className="wrap-anywhere">
               {member.email} loses access immediately, and their pending invitations are revoked.
             </p>
-            <p>API keys and credentials they created keep working. Delete any they have access to.</p>
+            <p>API keys, credentials and integrations they created keep working. Delete any they have access to.</p>
           </ConfirmButton>
         )}
       </Toolbar>

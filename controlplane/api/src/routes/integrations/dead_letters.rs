@@ -1,0 +1,185 @@
+//! The messages that the target of an integration has refused. They wait in the queue of a session that the nodes keep.
+
+use std::sync::Arc;
+
+use axum::response::{IntoResponse, Json, Response};
+use serde_json::json;
+use tessera_api_types::worker::DeadLetterNote;
+use tessera_api_types::{DeadLetter, DeadLetterResend, DroppedMessages, Page, StoredMessage};
+use tessera_domain::Scope;
+use tessera_tenancy::integration::dead_letter_client_id;
+use tessera_tenancy::stored::{StoredRequest, StoredResponse};
+use utoipa_axum::router::OpenApiRouter;
+
+use super::lookup::{Found, change, find};
+use super::status::backlog;
+use crate::audit::Audit;
+use crate::error::ApiError;
+use crate::event_requests::time_of;
+use crate::extract::{At, NoBody, Params};
+use crate::handler::routes;
+use crate::integrations::opened::Opened;
+use crate::list::{ListParams, Paging};
+use crate::outcome::Outcome;
+use crate::read::Read;
+use crate::resource::Resource;
+use crate::routes::queues::DropParams;
+use crate::stored::{no_response, shape};
+use crate::write::Write;
+
+pub(crate) fn resource() -> Resource {
+    let operations = OpenApiRouter::new()
+        .routes(routes!(list_dead_letters, delete_dead_letters))
+        .routes(routes!(resend_dead_letters));
+    Resource::new(operations)
+}
+
+/// Lists the messages that the target of an integration has rejected, the oldest first.
+///
+/// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name"), ListParams),
+    responses((status = 200, body = Page<DeadLetter>, description = "A page")))]
+async fn list_dead_letters(
+    read: Read,
+    At((tenant, name)): At<(String, String)>,
+    Params(params): Params<ListParams>,
+) -> Result<Response, ApiError> {
+    let integration = find(&read, Scope::MessagesRead, &tenant, &name)
+        .await?
+        .integration;
+    read.begin_reading_payloads(&tenant).await?;
+    let row = &integration.row;
+    let paging = Paging::new(&read.app, format!("dead letters of {}", row.id), params)?;
+    let request = StoredRequest::ListQueue {
+        client_id: dead_letter_client_id(row.id),
+        from: paging.after.parse().unwrap_or(0),
+        limit: paging.limit(),
+    };
+    let response = read.app.read_stored(row.tenant, request).await?;
+    let StoredResponse::Queue { messages, next } = response else {
+        expect_no_session(&response)?;
+        return Ok(Json(paging.page_with_next(Vec::<DeadLetter>::new(), None)).into_response());
+    };
+    let data = messages
+        .into_iter()
+        .map(|(sequence, message)| dead_letter(&integration, sequence, shape(message)));
+    let page = paging.page_with_next(data.collect(), next.map(|sequence| sequence.to_string()));
+    Ok(Json(page).into_response())
+}
+
+/// Deletes up to 1,000 of the oldest dead letters of an integration.
+///
+/// While `more` is true, call again. It needs the scopes `messages:read` and `messages:write`.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name"), DropParams),
+    responses((status = 200, body = DroppedMessages, description = "What was deleted")))]
+async fn delete_dead_letters(
+    read: Read,
+    At((tenant, name)): At<(String, String)>,
+    Params(params): Params<DropParams>,
+) -> Result<Response, ApiError> {
+    let Found {
+        tenant,
+        integration,
+        ..
+    } = find(&read, Scope::MessagesRead, &tenant, &name).await?;
+    read.caller
+        .require_in_tenant(&tenant, Scope::MessagesWrite.into())?;
+    read.record_order(audit_of(&integration).in_tenant(&tenant))
+        .await?;
+    let request = StoredRequest::DropQueued {
+        client_id: dead_letter_client_id(integration.row.id),
+        through: params.through,
+    };
+    let response = read.app.request_stored(tenant.id, request).await?;
+    let mut result = DroppedMessages::default();
+    if let StoredResponse::Dropped {
+        dropped,
+        remaining,
+        more,
+    } = response
+    {
+        (result.dropped, result.remaining, result.more) = (dropped, remaining, more);
+    } else {
+        expect_no_session(&response)?;
+    }
+    Ok(Outcome::shown(&result, integration.row.config_revision).into_answer(None))
+}
+
+/// Sends the dead letters of an integration to its target again, with their former ids.
+///
+/// That happens in the background, once the integration runs. It needs the scopes `messages:read` and `tenants:write`.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters/resend", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name")),
+    responses((status = 200, body = DeadLetterResend, description = "They will be sent")))]
+async fn resend_dead_letters(
+    mut write: Write,
+    At((tenant, name)): At<(String, String)>,
+    body: NoBody,
+) -> Result<Response, ApiError> {
+    let read = Read {
+        app: Arc::clone(&write.app),
+        caller: write.caller.clone(),
+    };
+    let found = find(&read, Scope::MessagesRead, &tenant, &name).await?;
+    let backlog = backlog(&read.app, &found.integration.row).await;
+    write.renew_deadline();
+    change(write, &tenant, name, body, move |_, tx, mut integration| {
+        Box::pin(async move {
+            let mut resend = DeadLetterResend::default();
+            resend.messages = backlog.ok_or_else(no_response)?.dead_letters;
+            if resend.messages > 0 {
+                integration.progress.order_resend(resend.messages);
+                tx.set_integration_progress(vec![(
+                    integration.row.id,
+                    json!(integration.progress),
+                )])
+                .await?;
+                tx.renew_assignments().await?;
+            }
+            Ok(Outcome::shown(&resend, integration.row.config_revision)
+                .audited(audit_of(&integration).after(&resend)))
+        })
+    })
+    .await
+}
+
+/// An integration that has never had a dead letter may lack the session for them.
+fn expect_no_session(response: &StoredResponse) -> Result<(), ApiError> {
+    matches!(response, StoredResponse::NoSession)
+        .then_some(())
+        .ok_or_else(no_response)
+}
+
+fn audit_of(integration: &Opened) -> Audit {
+    Audit::of(
+        "integrations",
+        format!("{}/dead-letters", integration.row.definition.name),
+    )
+}
+
+fn dead_letter(integration: &Opened, sequence: u64, message: StoredMessage) -> DeadLetter {
+    let mut shown = DeadLetter::new(sequence, message.stored_at);
+    (shown.size, shown.payload, shown.payload_base64) =
+        (message.size, message.payload, message.payload_base64);
+    // An earlier property of that name is the device's own.
+    let note = message
+        .user_properties
+        .iter()
+        .rfind(|property| property.name == DeadLetterNote::PROPERTY);
+    let Some(Ok(note)) = note.map(|note| serde_json::from_str::<DeadLetterNote>(&note.value))
+    else {
+        shown.error.push_str(
+            "The details cannot be shown, because the properties of this message are too large.",
+        );
+        return shown;
+    };
+    (shown.id, shown.time, shown.topic) = (note.id, time_of(note.time_ms), note.topic);
+    (shown.client_id, shown.username) = (note.client_id, note.username);
+    shown.error = integration.cleaned(&note.error);
+    shown
+}

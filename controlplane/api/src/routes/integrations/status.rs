@@ -1,0 +1,157 @@
+//! Whether an integration works: its status, and a test of its target.
+
+use std::sync::Arc;
+
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Json, Response};
+use tessera_api_types::{ErrorCode, IntegrationStatus, IntegrationTest};
+use tessera_domain::Scope;
+use tessera_store::{IntegrationRow, View};
+use tessera_tenancy::integration::Backlog;
+use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantStatus};
+use tokio::time::timeout;
+use utoipa_axum::router::OpenApiRouter;
+
+use super::lookup::{Found, find};
+use crate::app::App;
+use crate::error::ApiError;
+use crate::event_requests::time_of;
+use crate::extract::{At, NoBody};
+use crate::fair_permits::Holder;
+use crate::handler::routes;
+use crate::integrations::opened::Opened;
+use crate::integrations::waiting::{self, Subscription, TEST_LIMIT};
+use crate::node_requests::ALL_NODES_LIMIT;
+use crate::outcome::Outcome;
+use crate::permits::RequestPermits;
+use crate::random::random_bytes;
+use crate::read::Read;
+use crate::resource::Resource;
+use crate::write::idempotency_key;
+
+pub(crate) fn resource() -> Resource {
+    Resource::new(
+        OpenApiRouter::new()
+            .routes(routes!(get_integration_status))
+            .routes(routes!(test_integration)),
+    )
+}
+
+/// Gets the state of an integration, with its backlog, its rate and its last error.
+///
+/// What was delivered is counted a few seconds later.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/status", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name")),
+    responses((status = 200, body = IntegrationStatus, description = "Its status")))]
+async fn get_integration_status(
+    read: Read,
+    At((tenant, name)): At<(String, String)>,
+) -> Result<Response, ApiError> {
+    let Found {
+        tenant,
+        integration,
+        workers,
+    } = find(&read, Scope::TenantsRead, &tenant, &name).await?;
+    let mut status = integration.status(&tenant, &workers);
+    if let Some(backlog) = backlog(&read.app, &integration.row).await {
+        status.backlog_messages = Some(backlog.messages);
+        status.backlog_bytes = Some(backlog.bytes);
+        status.oldest_message_at = backlog.oldest_ms.map(time_of);
+        status.dropped = Some(backlog.dropped.saturating_add(integration.progress.dropped));
+        status.dead_letters = Some(backlog.dead_letters);
+    }
+    Ok(Json(status).into_response())
+}
+
+/// `None` if no node responds in time.
+pub(super) async fn backlog(app: &App, row: &IntegrationRow) -> Option<Backlog> {
+    let asking = app.request_serving_node(
+        row.tenant,
+        NodeRequestKind::Backlog {
+            integration: row.id,
+        },
+    );
+    let Ok(Ok(NodeResponse::Backlog(backlog))) = timeout(ALL_NODES_LIMIT, asking).await else {
+        return None;
+    };
+    Some(backlog)
+}
+
+/// Tests the target of an integration, without delivering a message.
+///
+/// The status is 200 also if the test has failed: see `ok`. After a successful test the integration has subscribed, so it
+/// gets every message that is published from then on. 429: too many tests are running. 503 `no_worker`: no worker is running.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/integrations/{integration}/test", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name")),
+    responses((status = 200, body = IntegrationTest, description = "The result")))]
+async fn test_integration(
+    read: Read,
+    parts: Parts,
+    At((tenant, name)): At<(String, String)>,
+    _: NoBody,
+) -> Result<Response, ApiError> {
+    idempotency_key(&parts)?;
+    let Found {
+        tenant,
+        integration,
+        workers,
+    } = find(&read, Scope::TenantsWrite, &tenant, &name).await?;
+    if tenant.effective_status() == TenantStatus::Suspended {
+        return Err(ApiError::new(
+            ErrorCode::Suspended,
+            "integrations do not run while their tenant is suspended",
+        ));
+    }
+    if workers.is_empty() {
+        return Err(ApiError::new(
+            ErrorCode::NoWorker,
+            "the test cannot run, because no integration worker is running",
+        ));
+    }
+    let permit = read
+        .app
+        .integration_tests
+        .try_acquire(Holder::from(&tenant))?;
+    read.record_order(integration.audit().in_tenant(&tenant))
+        .await?;
+    if let Some(permits) = parts.extensions.get::<RequestPermits>() {
+        permits.release();
+    }
+    let (app, config) = (Arc::clone(&read.app), integration.row.config_revision);
+    // A caller that hangs up does not end the test on the worker, so it must not free the permit.
+    let testing = read.app.tasks.spawn(async move {
+        let _permit = permit;
+        run_test(&app, &integration).await
+    });
+    let result = testing.await.map_err(|_| ApiError::internal())??;
+    Ok(Outcome::shown(&result, config).into_answer(None))
+}
+
+async fn run_test(app: &App, integration: &Opened) -> Result<IntegrationTest, ApiError> {
+    if let Some(advice) = integration.secrets_advice() {
+        return Ok(IntegrationTest::new(false, advice, 0));
+    }
+    let (row, test) = (&integration.row, u64::from_be_bytes(random_bytes()?));
+    let ordering = async {
+        let mut tx = app.store.begin(View::Tenant(row.tenant)).await?;
+        tx.order_test(test, row, TEST_LIMIT).await?;
+        tx.commit().await
+    };
+    timeout(app.database_limit, ordering)
+        .await
+        .map_err(|_| ApiError::unavailable())??;
+    let Some(mut result) = waiting::test_result(app, row.tenant, test).await else {
+        let detail = format!(
+            "no integration worker has finished the test within {} seconds",
+            TEST_LIMIT.as_secs()
+        );
+        return Err(ApiError::new(ErrorCode::NoWorker, detail));
+    };
+    if result.ok && waiting::subscription(app, row.tenant, row.id).await == Subscription::Missing {
+        let message = "The target works, but the integration has not subscribed to its topics yet. Check its status.";
+        result = IntegrationTest::new(false, message.to_owned(), result.duration_ms);
+    }
+    Ok(result)
+}

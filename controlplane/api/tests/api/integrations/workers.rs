@@ -1,0 +1,295 @@
+//! What workers are assigned, and what follows from their reports.
+
+use std::collections::BTreeSet;
+
+use reqwest::Method;
+use serde_json::json;
+use tessera_api_types::worker::{
+    ConsumerError, ConsumerState, IntegrationKey, POLL_PATH, PollRequest,
+};
+use tessera_tenancy::ObjectId;
+
+use super::mock_worker::MockWorker;
+use super::{ALL, MAIN, T, act, body, http_with, pushed_credentials, start, status};
+use crate::rig::INTEGRATION_KEY;
+
+fn consumers(worker: &MockWorker) -> BTreeSet<(ObjectId, u8)> {
+    worker
+        .assignments
+        .iter()
+        .map(|one| (one.integration, one.consumer))
+        .collect()
+}
+
+#[tokio::test]
+async fn only_the_key_of_workers_gets_assignments() {
+    let mut rig = start().await;
+    let (token, poll) = (
+        |key| IntegrationKey::from_bytes(key).token(),
+        json!(PollRequest::default()),
+    );
+    for wrong in [rig.admin.as_str(), token([9; 32]).expose(), ""] {
+        rig.call(Method::POST, POLL_PATH)
+            .by(wrong)
+            .json(&poll)
+            .expect(401)
+            .await;
+    }
+    let rotated = format!(
+        "{}\n{}",
+        "09".repeat(32),
+        tessera_tenancy::encode_hex(&INTEGRATION_KEY)
+    );
+    for (key, status) in [(Some(rotated.parse().unwrap()), 200), (None, 401)] {
+        rig.restart_with(|options| options.integration_key = key)
+            .await;
+        rig.call(Method::POST, POLL_PATH)
+            .by(token(INTEGRATION_KEY).expose())
+            .json(&poll)
+            .expect(status)
+            .await;
+    }
+}
+
+#[tokio::test]
+async fn two_workers_at_two_control_planes_share_the_consumers_and_take_over() {
+    let rig = start().await;
+    let other = rig.start_another(&rig.database, rig.database.url()).await;
+    for name in 0..4 {
+        rig.put(
+            &format!("{ALL}/i{name}"),
+            &http_with("consumers", json!(16)),
+        )
+        .expect(201)
+        .await;
+    }
+    let mut one = MockWorker::join(&rig, 1).await;
+    let all = consumers(&one);
+    let mut two = MockWorker::join(&other, 2).await;
+    one.poll(&rig).await;
+    let shares = (consumers(&one), consumers(&two));
+    assert!(!shares.0.is_empty() && !shares.1.is_empty() && shares.0.is_disjoint(&shares.1));
+    assert_eq!((all.len(), &shares.0 | &shares.1), (64, all.clone()));
+    let listed = rig
+        .get("/v1/platform/integration-workers")
+        .expect(200)
+        .await;
+    assert_eq!(listed.number("/data/1/consumers"), shares.1.len() as u64);
+    let metrics = rig.get("/v1/platform/metrics").expect(200).await.text;
+    assert!(
+        metrics.contains("tessera_integration_workers 2\n")
+            && metrics.contains("tessera_integrations 4\n")
+    );
+
+    // Neither the change of a device nor an outage of all control planes moves a consumer.
+    rig.post(&format!("{T}/credentials"), &json!({"username": "pump"}))
+        .expect(201)
+        .await;
+    one.be_silent_for(&rig, 60).await;
+    two.be_silent_for(&rig, 60).await;
+    assert_eq!((one.poll(&other).await, two.poll(&rig).await), (0, 0));
+
+    two.be_silent_for(&rig, 6).await;
+    one.poll(&rig).await;
+    assert_eq!(consumers(&one), all);
+    // It has lost its connections meanwhile, and must be told to take the same consumers again.
+    assert_eq!((two.poll(&other).await, one.poll(&rig).await), (1, 1));
+    assert_eq!((consumers(&one), consumers(&two)), shares);
+
+    one.be_silent_for(&rig, 0).await;
+    one.request.leaving = true;
+    one.poll(&rig).await;
+    two.poll(&other).await;
+    assert_eq!(consumers(&two), all);
+}
+
+#[tokio::test]
+async fn many_or_large_assignments_come_in_pages() {
+    let long: Vec<String> = (0..16)
+        .map(|at| format!("{at}/{}", "a".repeat(1_000)))
+        .collect();
+    let mut large = http_with("filters", json!(long));
+    large["consumers"] = json!(16);
+    for (count, body, expected) in [(201, body("http", json!({})), 201), (10, large, 160)] {
+        let rig = start().await;
+        let mut worker = MockWorker::join(&rig, 1).await;
+        let quotas = json!({"quotas": {"integrations": {"limit": count}}});
+        rig.patch("/v1/platform/tenants/acme/quotas", &quotas)
+            .header("if-match", "*")
+            .expect(200)
+            .await;
+        for name in 0..count {
+            rig.put(&format!("{ALL}/i{name}"), &body).expect(201).await;
+        }
+        assert_eq!((worker.poll(&rig).await, worker.poll(&rig).await), (2, 0));
+        assert_eq!(
+            (consumers(&worker).len(), worker.assignments.len()),
+            (expected, expected)
+        );
+    }
+}
+
+#[tokio::test]
+async fn assignments_follow_their_tenant() {
+    let rig = start().await;
+    rig.put(MAIN, &body("http", json!({}))).expect(201).await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    for (action, count, state) in [("suspend", 0, "paused"), ("resume", 1, "starting")] {
+        rig.post(&format!("{T}/{action}"), &json!({}))
+            .expect(200)
+            .await;
+        worker.poll(&rig).await;
+        assert_eq!(worker.assignments.len(), count);
+        assert_eq!(status(&rig).await["state"], state);
+    }
+    rig.delete(T).expect(204).await;
+    worker.report(&rig, |_| ()).await;
+    assert!(worker.assignments.is_empty() && pushed_credentials(&rig).await.is_empty());
+    assert!(
+        rig.get("/v1/platform/metrics")
+            .expect(200)
+            .await
+            .text
+            .contains("tessera_integrations 0\n")
+    );
+}
+
+#[tokio::test]
+async fn a_report_counts_once_and_only_for_the_settings_that_it_is_about() {
+    let rig = start().await;
+    rig.put(MAIN, &body("http", json!({}))).expect(201).await;
+    assert_eq!(
+        status(&rig).await,
+        json!({"state": "no_worker", "delivered": 0, "messages_per_second": 0.0})
+    );
+    let mut worker = MockWorker::join(&rig, 1).await;
+    for (run, delivered, total) in [
+        (1, 10, 10),
+        (1, 10, 10),
+        (1, 4, 10),
+        (2, 5, 15),
+        (1, 11, 16),
+    ] {
+        worker
+            .report(&rig, |status| {
+                (status.run, status.delivered) = (run, delivered);
+            })
+            .await;
+        assert_eq!(status(&rig).await["delivered"], total);
+    }
+    assert_eq!(status(&rig).await["state"], "active");
+    let error = ConsumerError {
+        at_ms: 1_000,
+        message: format!("\0{}", "é".repeat(2_000)),
+    };
+    worker
+        .report(&rig, |status| {
+            (status.state, status.last_error) = (ConsumerState::Failing, Some(error.clone()));
+        })
+        .await;
+    let failing = status(&rig).await;
+    assert_eq!(failing["state"], "failing");
+    assert_eq!(
+        failing["last_error"]["message"],
+        format!(" {}", "é".repeat(511))
+    );
+
+    worker
+        .report(&rig, |status| status.state = ConsumerState::Refused)
+        .await;
+    assert!(worker.assignments[0].paused);
+    assert!(
+        rig.get(MAIN)
+            .expect(200)
+            .await
+            .field("/paused_reason")
+            .contains("rejected")
+    );
+    let log = rig
+        .get(&format!("{T}/audit-log?actor=system"))
+        .expect(200)
+        .await;
+    assert_eq!(log.field("/data/0/operation"), "pause_integration");
+    act(&rig, "resume").expect(200).await;
+    worker
+        .report(&rig, |status| status.state = ConsumerState::Refused)
+        .await;
+    assert_eq!(status(&rig).await["state"], "starting");
+    worker.be_silent_for(&rig, 6).await;
+    assert_eq!(status(&rig).await["state"], "no_worker");
+}
+
+#[tokio::test]
+async fn removed_filters_and_consumers_are_assigned_until_they_have_ended() {
+    let rig = start().await;
+    let put = |consumers: u8, round: u8| {
+        let mut body = http_with("consumers", json!(consumers));
+        body["filters"] = (0..16).map(|at| format!("{round}/{at}")).collect();
+        rig.put(MAIN, &body)
+    };
+    put(4, 0).expect(201).await;
+    for (consumers, round) in [(2, 1), (2, 2), (3, 3)] {
+        put(consumers, round).expect(200).await;
+    }
+    put(3, 4).refused(409, "integration_conflict").await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    assert_eq!(
+        (
+            worker.assignments.len(),
+            worker.assignments[0].former_filters.len()
+        ),
+        (4, 48)
+    );
+    worker
+        .report(&rig, |status| status.state = ConsumerState::Ended)
+        .await;
+    assert_eq!(worker.assignments.len(), 3);
+    put(3, 4).expect(200).await;
+    assert_eq!(worker.first(&rig).await.former_filters[0], "3/0");
+    assert!(
+        json!(pushed_credentials(&rig).await)
+            .to_string()
+            .contains("4/15")
+    );
+}
+
+#[tokio::test]
+async fn waiting_and_a_successful_test_mean_that_it_has_subscribed() {
+    let rig = start().await;
+    let other = rig.start_another(&rig.database, rig.database.url()).await;
+    let put = |filter: &str| {
+        rig.put(
+            &format!("{MAIN}?wait=applied"),
+            &http_with("filters", json!([filter])),
+        )
+    };
+    put("a").expect(201).await;
+    act(&rig, "test").refused(503, "no_worker").await;
+
+    let mut worker = MockWorker::join(&other, 1).await;
+    worker.serve_during(&other, "", put("b").expect(200)).await;
+    assert_eq!(status(&rig).await["state"], "active");
+    let tested = worker
+        .serve_during(&other, "It works.", act(&rig, "test").expect(200))
+        .await;
+    assert_eq!(
+        tested.json(),
+        json!({"ok": true, "message": "It works.", "duration_ms": 7})
+    );
+
+    rig.put(MAIN, &http_with("filters", json!(["c"])))
+        .expect(200)
+        .await;
+    let only_testing = async {
+        while !worker.pass_tests("It works.") {
+            worker.poll(&other).await;
+        }
+        worker.poll(&other).await
+    };
+    let (tested, ..) = tokio::join!(
+        act(&rig, "test").expect(200),
+        put("c").expect(202),
+        only_testing
+    );
+    assert_eq!(tested.json()["ok"], false);
+}
