@@ -36,11 +36,10 @@ pub struct ControlArgs {
     /// The address of the API over TLS. --listen stays open for plain HTTP: let it name a loopback address.
     #[arg(long, value_name = "ADDRESS", requires = "tls_certificate_file")]
     tls_listen: Option<SocketAddr>,
-    /// The certificate for --tls-listen, followed by its intermediate certificates (PEM). Read again when the file
-    /// changes.
+    /// The certificate for --tls-listen, followed by its intermediate certificates (PEM). Reloaded when the file changes.
     #[arg(long, value_name = "FILE", requires_all = ["tls_key_file", "tls_listen"])]
     tls_certificate_file: Option<PathBuf>,
-    /// The private key of the certificate (PEM).
+    /// Private key of the client certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     tls_key_file: Option<PathBuf>,
     /// The PostgreSQL database. The user must own it, because the control plane updates its schema. For TLS, add
@@ -65,24 +64,24 @@ pub struct ControlArgs {
     /// The file with the API key of a platform administrator. Created if it does not exist.
     #[arg(long, value_name = "FILE")]
     bootstrap_platform_key_file: Option<PathBuf>,
-    /// An address that tenants are told for their devices, such as `mqtts://{tenant}.mqtt.example.com:8883`, where `{tenant}`
-    /// stands for the tenant's slug. May be given several times. It opens no port.
+    /// A broker URL to show to tenants, such as `mqtts://{tenant}.mqtt.example.com:8883`, where `{tenant}` stands for the
+    /// tenant's slug. Repeatable. It opens no port.
     #[arg(long, value_name = "URL", value_parser = endpoint)]
     device_url: Vec<Endpoint>,
-    /// A private network, such as 10.1.0.0/16, in which webhooks and the key addresses of token issuers may be, on any port.
-    /// Every tenant can then have requests sent there. May be given several times. The nodes need the same list.
+    /// Allow webhooks and JWKS URLs in this private network, such as 10.1.0.0/16, on any port. Every tenant can then have
+    /// requests sent there. Repeatable. The nodes need the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     egress_allow: Vec<IpNet>,
-    /// The address at which people reach the API and the console, such as `https://cloud.example.com`. Without it, nobody can
-    /// sign in, and only API keys work.
+    /// Public URL of the API and the console, such as `https://cloud.example.com`. Without it, nobody can sign in, and only
+    /// API keys work.
     #[arg(long, value_name = "URL")]
     public_url: Option<PublicUrl>,
-    /// The network of a proxy in front of the API, such as 10.2.0.0/24. Only such a proxy is believed when it names a caller's
-    /// address, in X-Forwarded-For or by the PROXY protocol. May be given several times.
+    /// The network of a proxy in front of the API, such as 10.2.0.0/24. Only these proxies are trusted to pass on a
+    /// client's IP address, in X-Forwarded-For or by the PROXY protocol. Repeatable.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     trusted_proxy: Vec<IpNet>,
-    /// The outbound HTTP proxy through which identity providers are reached: `http://HOST:PORT`. With `USER:PASSWORD@` before the
-    /// host, use the variable, so that the list of processes does not show the password.
+    /// The outbound HTTP proxy through which identity providers are reached: `http://HOST:PORT`. With `USER:PASSWORD@`
+    /// before the host, use the variable, so that the process list does not show the password.
     #[arg(
         long,
         value_name = "URL",
@@ -90,8 +89,8 @@ pub struct ControlArgs {
         hide_env_values = true
     )]
     sign_in_proxy: Option<String>,
-    /// The SMTP server through which mail is sent: `smtps://USER:PASSWORD@HOST`, or with STARTTLS
-    /// `smtp://USER:PASSWORD@HOST?tls=required`. Use the variable, so that the list of processes does not show the password.
+    /// SMTP server for outgoing email: `smtps://USER:PASSWORD@HOST`, or with STARTTLS
+    /// `smtp://USER:PASSWORD@HOST?tls=required`. Use the variable, so that the process list does not show the password.
     #[arg(
         long,
         value_name = "URL",
@@ -99,7 +98,7 @@ pub struct ControlArgs {
         hide_env_values = true
     )]
     smtp_url: Option<String>,
-    /// The sender of mail, such as `cloud@example.com`. Default: `tessera@` and the host of --public-url.
+    /// Sender address for email, such as `cloud@example.com`. Default: `tessera@` and the host of --public-url.
     #[arg(long, value_name = "ADDRESS")]
     mail_from: Option<String>,
     #[command(flatten)]

@@ -15,38 +15,37 @@ use crate::process::{ProcessArgs, notify_ready, read_key};
 /// Run an integration worker.
 #[derive(Debug, clap::Args)]
 pub struct IntegrateArgs {
-    /// The address of a control plane. It needs https:// unless it is on this machine. May be given several times: one that
-    /// responds is enough.
+    /// URL of a control plane. It needs https:// unless it is on this machine. Repeatable: one that responds is enough.
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:7880")]
     control_url: Vec<String>,
-    /// The authorities that the certificate of an https:// control plane must come from (PEM). Default: those of the system.
+    /// CA certificates to trust for an https:// control plane (PEM). Default: the system's.
     #[arg(long, value_name = "FILE")]
     control_ca_file: Option<PathBuf>,
     /// The control plane's integration.key: 64 hexadecimal digits. The first line is used.
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
-    /// A node's port for devices: mqtt://, mqtts://, ws:// or wss://, then a host and a port. May be given several times: one
-    /// that responds is enough.
+    /// A node's port for devices: mqtt://, mqtts://, ws:// or wss://, then a host and a port. Repeatable: one that responds
+    /// is enough.
     #[arg(long, value_name = "URL", default_value = "mqtt://127.0.0.1:1883")]
     mqtt_url: Vec<ServerUrl>,
-    /// The authorities that the certificates of the nodes must come from (PEM). Default: those of the system.
+    /// CA certificates to trust for the nodes (PEM). Default: the system's.
     #[arg(long, value_name = "FILE")]
     mqtt_ca_file: Option<PathBuf>,
     /// The address for /healthz, /readyz and /metrics.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7883")]
     admin_listen: SocketAddr,
-    /// What the list of workers calls this one. Default: the name of the host.
+    /// Name in the list of workers. Default: the host name.
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// A private network, such as 10.1.0.0/16, in which targets may be, on any port. Every tenant can then have
-    /// connections opened there. May be given several times. The control plane needs the same list.
+    /// Allow targets in this private network, such as 10.1.0.0/16, on any port. Every tenant can then have connections
+    /// opened there. Repeatable. The control plane needs the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     egress_allow: Vec<IpNet>,
-    /// Further authorities that the certificates of targets may come from (PEM). Those of the system stay trusted.
+    /// Additional CA certificates to trust for targets (PEM). The system's stay trusted.
     #[arg(long, value_name = "FILE")]
     egress_ca_file: Option<PathBuf>,
-    /// The outbound HTTP proxy through which public targets are reached: `http://HOST:PORT`. With `USER:PASSWORD@` before the
-    /// host, use the variable, so that the list of processes does not show the password.
+    /// The outbound HTTP proxy through which public targets are reached: `http://HOST:PORT`. With `USER:PASSWORD@` before
+    /// the host, use the variable, so that the process list does not show the password.
     #[arg(
         long,
         value_name = "URL",

@@ -20,10 +20,10 @@ use crate::traces::Traces;
 /// Options that the servers share.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ProcessArgs {
-    /// Stops when standard input closes. That happens when the process that started this one ends.
+    /// Stop when standard input closes. That happens when the parent process exits.
     #[arg(long)]
     pub(crate) exit_with_parent: bool,
-    /// What is logged: a level, or a comma-separated list of MODULE=LEVEL.
+    /// Log filter: a level, or a comma-separated list of MODULE=LEVEL.
     #[arg(
         long,
         value_name = "FILTER",
@@ -31,7 +31,7 @@ pub(crate) struct ProcessArgs {
         default_value = LOG_DEFAULT
     )]
     pub(crate) log: String,
-    /// How the log is written. With json, each line is one object.
+    /// Log format. With json, each line is one object.
     #[arg(
         long,
         value_name = "FORMAT",
@@ -40,8 +40,8 @@ pub(crate) struct ProcessArgs {
         default_value_t
     )]
     pub(crate) log_format: LogFormat,
-    /// Sends traces to this collector, by OTLP over HTTP. Give the whole address, such as
-    /// `http://127.0.0.1:4318/v1/traces`. Without it, nothing is traced.
+    /// Send traces to this collector, by OTLP over HTTP. Give the full URL, such as `http://127.0.0.1:4318/v1/traces`.
+    /// Without it, nothing is traced.
     #[arg(
         long,
         value_name = "URL",
@@ -49,7 +49,7 @@ pub(crate) struct ProcessArgs {
         hide_env_values = true
     )]
     pub(crate) traces_url: Option<String>,
-    /// How many of 100 traces are sent.
+    /// Percentage of traces to send.
     #[arg(long, value_name = "PERCENT", default_value_t = 100)]
     pub(crate) traces_percent: u8,
 }

@@ -42,60 +42,58 @@ http-messages = true"#;
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = FILE_HELP)]
 pub(super) struct Flags {
-    /// Reads options from a file (TOML). Its keys are the names of these options, and each [[listener]] in it is a port
-    /// for devices. An option of the command line comes before the file's.
+    /// Read options from a file (TOML). Keys are the names of these options, and each [[listener]] is a port for devices.
+    /// Command-line options take precedence.
     #[arg(long, value_name = "FILE")]
     pub(super) config: Option<PathBuf>,
-    /// Prints the options that hold, as such a file, and ends.
+    /// Print the effective configuration as TOML and exit.
     #[arg(long)]
     pub(super) print_config: bool,
     /// The folder for the node's data.
     #[arg(long, value_name = "FOLDER", required_unless_present = "config")]
     pub(super) data_dir: Option<PathBuf>,
-    /// The address for MQTT over plain TCP. If the file has ports, the default does not hold.
+    /// The address for MQTT over plain TCP. The default does not apply if the file has listeners.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:1883")]
     pub(super) mqtt_listen: SocketAddr,
-    /// A further address for MQTT: mqtt://, mqtts://, ws:// or wss://, then an IP address and a port. May be
-    /// given several times. mqtts:// and wss:// both serve MQTT and WebSocket. WebSocket clients may use any path.
+    /// An additional address for MQTT: mqtt://, mqtts://, ws:// or wss://, then an IP address and a port. Repeatable.
+    /// mqtts:// and wss:// both serve MQTT and WebSocket. WebSocket clients may use any path.
     #[arg(long, value_name = "URL")]
     pub(super) listen: Vec<ListenOn>,
-    /// The node's certificate and its intermediate certificates (PEM). Read again when the file changes.
+    /// The node's certificate and its intermediate certificates (PEM). Reloaded when the file changes.
     #[arg(long, value_name = "FILE", requires = "tls_key_file")]
     pub(super) tls_certificate_file: Option<PathBuf>,
-    /// The private key of the certificate (PEM).
+    /// Private key of the client certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     pub(super) tls_key_file: Option<PathBuf>,
     /// For `tessera dev`: the key of its authority. The node issues a certificate with it for each name under .localhost
     /// that a client asks for.
     #[arg(long, value_name = "FILE")]
     pub(super) dev_ca_key_file: Option<PathBuf>,
-    /// Asks devices on mqtts:// ports for a certificate. They may have none. Who issued it is judged at login, by the
-    /// tenant's authorities. Not on wss:// ports: browsers without a certificate would not connect.
+    /// Ask devices on mqtts:// ports for an optional client certificate, which is verified against the tenant's CAs at
+    /// login. Not on wss:// ports: browsers without a certificate would not connect.
     #[arg(long)]
     pub(super) ask_client_certificates: bool,
-    /// Whether the ports that serve WebSocket also take messages in HTTP requests. Default: true.
+    /// Whether the ports that serve WebSocket also accept messages over HTTP. Default: true.
     #[arg(long, value_name = "BOOL")]
     pub(super) http_messages: Option<bool>,
-    /// The domain in which each tenant has a server name: with mqtt.example.com, the devices of tenant acme may
-    /// connect to acme.mqtt.example.com and leave the tenant out of their user names.
+    /// The domain in which each tenant has a server name: with mqtt.example.com, the devices of tenant acme may connect to
+    /// acme.mqtt.example.com and leave the tenant out of their usernames.
     #[arg(long, value_name = "DOMAIN")]
     pub(super) device_domain: Option<String>,
-    /// A private network, such as 10.1.0.0/16, in which webhooks and the key addresses of token issuers may be, on any port.
-    /// Every tenant can then have requests sent there. May be given several times. The control plane needs the same list.
+    /// Allow webhooks and JWKS URLs in this private network, such as 10.1.0.0/16, on any port. Every tenant can then have
+    /// requests sent there. Repeatable. The control plane needs the same list.
     #[arg(long, value_name = "NETWORK", value_parser = network)]
     pub(super) egress_allow: Vec<IpNet>,
-    /// Further authorities that the certificates of webhooks and key addresses may come from (PEM). Those of the system
-    /// stay trusted.
+    /// Additional CA certificates to trust for webhooks and JWKS URLs (PEM). The system's stay trusted.
     #[arg(long, value_name = "FILE")]
     pub(super) egress_ca_file: Option<PathBuf>,
     /// The address for /healthz, /readyz and /metrics.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7881")]
     pub(super) admin_listen: SocketAddr,
-    /// The address of the control plane.
+    /// URL of the control plane.
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:7880")]
     pub(super) control_url: String,
-    /// The authorities that the certificate of an https:// control plane must come from (PEM). Default: those of the
-    /// system.
+    /// CA certificates to trust for an https:// control plane (PEM). Default: the system's.
     #[arg(long, value_name = "FILE")]
     pub(super) control_ca_file: Option<PathBuf>,
     /// The key with which the control plane signs configuration changes: 64 hexadecimal digits. Further lines hold
@@ -106,37 +104,38 @@ pub(super) struct Flags {
     /// secrets from their time are still accepted.
     #[arg(long, value_name = "FILE", required_unless_present = "config")]
     pub(super) server_key_file: Option<PathBuf>,
-    /// Says that the disk has power-loss protection: a power failure cannot spoil a physical sector that is being written. Then a
-    /// small commit writes as little as 512 bytes instead of 4,096. On another disk, this can lose acknowledged messages.
+    /// Declare that the disk has power-loss protection: a power failure cannot corrupt a physical sector that is being
+    /// written. Then a small commit writes as little as 512 bytes instead of 4,096. On another disk, this can lose
+    /// acknowledged messages.
     #[arg(long)]
     pub(super) power_loss_protection: bool,
-    /// Creates a new cluster if the data folder has none.
+    /// Create a new cluster if the data folder has none.
     #[arg(long)]
     pub(super) init_cluster: bool,
-    /// The address for the other nodes of a cluster, usually with port 7882. Without it the node is alone. A node that
-    /// had it once always needs it.
+    /// The address for the other nodes of a cluster, usually with port 7882. Without it, the node runs standalone. Once
+    /// set, it is always required.
     #[arg(long, value_name = "ADDRESS")]
     pub(super) cluster_listen: Option<SocketAddr>,
     /// The address at which other nodes reach this one. Default: that of --cluster-listen.
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) cluster_advertise: Option<String>,
-    /// The address of a member. A node with an empty data folder joins its cluster. A member asks there for the addresses of
-    /// members that it cannot reach. May be given several times: one node that answers is enough.
+    /// The address of a member. A node with an empty data folder joins its cluster. A member asks there for the addresses
+    /// of members that it cannot reach. Repeatable: one node that answers is enough.
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "init_cluster")]
     pub(super) join: Vec<String>,
     /// The file with the token to join with, if the data folder is empty. `tessera cluster token` makes one.
     #[arg(long, value_name = "FILE")]
     pub(super) join_token_file: Option<PathBuf>,
     /// What this member of a cluster may do, separated by commas: serve `devices`, and vote for routes (`dist`), sessions
-    /// (`inbox`) or retained messages (`retain`). Default: all of it.
+    /// (`inbox`) or retained messages (`retain`). Default: all.
     #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
     pub(super) roles: Vec<Role>,
-    /// Makes this an ephemeral node, which can be added and taken away in seconds. It serves the devices of all tenants, and
+    /// Make this an ephemeral node, which can be added and removed in seconds. It serves the devices of all tenants, and
     /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join and --join-token-file.
     #[arg(long)]
     pub(super) ephemeral: bool,
-    /// Gives this node to one tenant, which moves to it and its other dedicated nodes. No other tenant gets a share of it. This
-    /// needs the tenant's id, and cannot be changed after the node has joined.
+    /// Dedicate this node to one tenant, which moves to it and its other dedicated nodes. No other tenant gets a share of
+    /// it. This needs the tenant's id, and cannot be changed after the node has joined.
     #[arg(long, value_name = "TENANT_ID")]
     pub(super) dedicated_to: Option<TenantId>,
     /// The zone of this member of a cluster, such as `eu-central-1a`. The three copies of each tenant's data are kept in
@@ -144,7 +143,7 @@ pub(super) struct Flags {
     #[arg(long, value_name = "ZONE")]
     pub(super) zone: Option<tessera_tenancy::Zone>,
     /// The highest level of the cluster at which this node works. At level 1, every node has all data. Default: the highest
-    /// that this version knows.
+    /// that this version supports.
     #[arg(long, value_name = "LEVEL")]
     pub(super) cluster_level_max: Option<u16>,
     /// The number of key ranges in a new cluster, for each kind of store.
