@@ -23,6 +23,12 @@ impl Frontend {
             return Ok(without_data(&request.kind));
         }
         match request.kind {
+            // Its replica would still show the clients as online, and the broker as working.
+            NodeRequestKind::Clients { .. } | NodeRequestKind::FindClients { .. }
+                if self.state.dist.has_lost_lease(tenant) =>
+            {
+                Err(RequestError::NoLease)
+            }
             NodeRequestKind::Clients { after, limit } => {
                 let after = after.as_deref().map(ClientId::try_from).transpose()?;
                 let page = self.clients(tenant, after, items(limit)).await?;

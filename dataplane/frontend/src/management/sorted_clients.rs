@@ -36,7 +36,8 @@ impl Frontend {
         query: ClientQuery,
     ) -> Result<ClientListing, RequestError> {
         let state = &self.state;
-        if !state.lists_stored_data(tenant) && state.connections.clients(tenant) == 0 {
+        let has_none = !state.lists_stored_data(tenant) && state.connections.clients(tenant) == 0;
+        if has_none || state.dist.has_lost_lease(tenant) {
             return Ok(ClientListing::Ready(NodeClients::default()));
         }
         // The configuration of a new tenant may not have arrived yet.

@@ -117,6 +117,11 @@ impl Dist {
         self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
     }
 
+    /// The same, but not while the node waits for its first lease, as when it is being given the tenant.
+    pub fn has_lost_lease(&self, tenant: TenantId) -> bool {
+        self.own.get(tenant.as_bytes()).lease_until.is_some() && self.is_cut_off(tenant)
+    }
+
     /// Whether this node has given up its replica and its session for a tenant. Before it acts for the tenant again, it gets
     /// all routes that are committed by then.
     pub fn has_given_up(&self, tenant: TenantId) -> bool {
