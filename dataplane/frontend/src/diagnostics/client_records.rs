@@ -10,6 +10,7 @@ use tessera_mqtt::ClientId;
 use tessera_shard::StepBudget;
 use tessera_tenancy::client_activity::{EndedConnection, LossCount, LossCounts, LossKind};
 use tessera_tenancy::diagnosis::RecentDrop;
+use tessera_tenancy::integration::owner_of;
 
 use super::client_table::ClientTable;
 use super::loss_tally::{Incident, LossTally};
@@ -43,7 +44,11 @@ impl ClientRecords {
         self.connections_peak.fetch_max(count, Ordering::Relaxed);
     }
 
-    pub(super) fn note_incident(&self, incident: Incident<'_>) {
+    pub(super) fn note_incident(&self, mut incident: Incident<'_>) {
+        // The sessions of integrations are no clients, so their losses are only in the total.
+        if owner_of(incident.client.as_bytes()).is_some() {
+            incident.client = "";
+        }
         let mut stripe = self.stripe_of(incident.client).lock();
         stripe.total.add(incident);
         if !incident.client.is_empty() {

@@ -9,7 +9,8 @@ use std::time::Duration;
 use tessera_mqtt::ClientId;
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::client_list::{ClientListing, ClientQuery, NodeClients, SORTED_CLIENTS_MAX};
-use tessera_tenancy::{Presence, TenantId};
+use tessera_tenancy::integration::owner_of;
+use tessera_tenancy::{ClientState, NodeId, Presence, TenantId};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -109,9 +110,9 @@ impl Frontend {
             let mut window = self.clients(tenant, after, WINDOW_LEN).await?;
             after = window.end().map(ClientId::try_from).transpose()?;
             count += window.clients.len();
-            window.clients.retain(|client| {
-                !matches!(client.presence, Presence::Elsewhere { node } if node != state.dist.node())
-            });
+            window
+                .clients
+                .retain(|client| is_listed_by(state.dist.node(), client));
             parts.push(window.clients);
             if count > SORTED_CLIENTS_MAX {
                 free_in_steps(parts).await;
@@ -129,4 +130,10 @@ impl Frontend {
             ended_at: Instant::now(),
         })
     }
+}
+
+/// Other nodes list their own connections. The sessions of integrations are no clients, and must not count for the total.
+fn is_listed_by(own: NodeId, client: &ClientState) -> bool {
+    !matches!(client.presence, Presence::Elsewhere { node } if node != own)
+        && owner_of(client.client_id.as_bytes()).is_none()
 }

@@ -12,6 +12,7 @@ use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 use super::diagnose_on;
 use crate::client::Hello;
 use crate::harness::{ACME, BETA, Harness, set_tenant};
+use crate::integrations::{consumer, set_filters};
 
 /// Waits until the node has read the clients.
 pub(crate) async fn list(node: &Frontend, tenant: u8, query: &ClientQuery) -> NodeClients {
@@ -46,6 +47,8 @@ pub(crate) fn names(page: &SortedClients) -> Vec<&str> {
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_are_sorted_searched_and_counted_in_their_own_tenant() {
     let harness = Harness::start().await;
+    harness.change(set_filters(ACME, &["t/#"]));
+    let _no_client = harness.connected(&consumer(ACME, 0)).await;
     for (name, filter) in [
         ("Pump-10", "#"),
         ("pump-2", "x"),
