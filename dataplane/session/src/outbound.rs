@@ -61,8 +61,15 @@ pub struct Outbound {
     queue: Queue,
     loans: Loans,
     kept: Kept,
-    closed: bool,
-    sends_expired: bool,
+    sending: Sending,
+}
+
+/// Which messages are sent. Two flags would cost each connection eight bytes more.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Sending {
+    Unexpired,
+    All,
+    Closed,
 }
 
 impl Outbound {
@@ -79,8 +86,7 @@ impl Outbound {
             queue: Queue::new(bounds),
             loans: Loans::default(),
             kept: Kept::default(),
-            closed: false,
-            sends_expired: false,
+            sending: Sending::Unexpired,
         }
     }
 
@@ -126,7 +132,7 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
-        if self.closed {
+        if self.is_closed() {
             return Delivery::Closed;
         }
         match grant.qos {
@@ -209,14 +215,14 @@ impl Outbound {
     /// not matter. Returns `false` if nothing was done, because the connection has ended or the
     /// number is too far ahead ([`SPAN_MAX`]). A later delivery will then skip it.
     pub fn skip(&mut self, sequence: Sequence) -> bool {
-        !self.closed && self.window.skip(sequence)
+        !self.is_closed() && self.window.skip(sequence)
     }
 
     /// Writes waiting messages, as far as window and buffer allow. Call it when the buffer was
     /// flushed. Returns how many messages were written.
     pub fn flush(&mut self, now: Duration, out: &mut BytesMut) -> usize {
         let mut written = 0;
-        while !self.closed && !self.is_full(out) && !self.has_lent_enough() {
+        while !self.is_closed() && !self.is_full(out) && !self.has_lent_enough() {
             let Some(front) = self.queue.front() else {
                 break;
             };
@@ -298,7 +304,17 @@ impl Outbound {
 
     /// From now on expired messages are sent too. For a caller that must know of each dropped message, and so drops them itself.
     pub const fn send_expired(&mut self) {
-        self.sends_expired = true;
+        if !self.is_closed() {
+            self.sending = Sending::All;
+        }
+    }
+
+    const fn sends_expired(&self) -> bool {
+        matches!(self.sending, Sending::All)
+    }
+
+    const fn is_closed(&self) -> bool {
+        matches!(self.sending, Sending::Closed)
     }
 
     /// The limits that hold now.
@@ -349,7 +365,7 @@ impl Outbound {
         grant: &Grant<'_>,
         terms: Option<&Arc<LoanTerms>>,
     ) -> Option<QueuePosition> {
-        let may_hold = !self.closed && self.queue.may_hold(message);
+        let may_hold = !self.is_closed() && self.queue.may_hold(message);
         may_hold.then(|| self.queue.push(queued_of(message, grant, terms)))
     }
 
@@ -378,7 +394,7 @@ impl Outbound {
     /// The connection has ended, or its DISCONNECT was written. Drops what waits, and writes
     /// nothing more.
     pub fn close(&mut self) {
-        self.closed = true;
+        self.sending = Sending::Closed;
         self.queue.clear();
     }
 

@@ -37,7 +37,7 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Result<AckOutcome, Violation> {
-        if self.closed {
+        if self.is_closed() {
             return Ok(AckOutcome::Nothing);
         }
         let before = self.window.acknowledged_below();
@@ -147,7 +147,7 @@ impl Outbound {
     }
 
     pub(super) fn write_pubrel(&self, packet_id: PacketId, reason: ReasonCode, out: &mut BytesMut) {
-        if self.closed {
+        if self.is_closed() {
             return;
         }
         let ack = Ack::with_reason(packet_id, reason);

@@ -25,7 +25,7 @@ impl Outbound {
         now: Duration,
         out: &mut BytesMut,
     ) -> Delivery {
-        if grant.has_expired(now) && !self.sends_expired {
+        if grant.has_expired(now) && !self.sends_expired() {
             sequence
                 .into_iter()
                 .for_each(|sequence| self.pass_over(sequence));
