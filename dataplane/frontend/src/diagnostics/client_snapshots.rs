@@ -19,6 +19,8 @@ const REUSE_MAX: Duration = Duration::from_secs(30);
 pub(crate) struct ClientSnapshot {
     /// In parts, so that they can be freed in steps. `None`: there are too many.
     pub(crate) parts: Option<Vec<Vec<ClientState>>>,
+    /// How many clients were read, with those that other nodes list.
+    pub(crate) examined: usize,
     /// Whether this node had the tenant's sessions all the time.
     pub(crate) has_offline: bool,
     pub(crate) begun_at: Instant,

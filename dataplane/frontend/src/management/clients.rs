@@ -1,5 +1,7 @@
 //! What this node knows of a tenant's clients: those that are connected to it, and all stored sessions.
 
+pub(super) mod reader;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;

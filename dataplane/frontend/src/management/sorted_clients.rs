@@ -6,7 +6,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_mqtt::ClientId;
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::client_list::{ClientListing, ClientQuery, NodeClients, SORTED_CLIENTS_MAX};
 use tessera_tenancy::integration::owner_of;
@@ -15,14 +14,13 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::client_selection::Selection;
+use super::clients::reader::ClientReader;
 use super::error::RequestError;
 use crate::diagnostics::client_snapshots::{ClientSnapshot, ClientSnapshots, free_in_steps};
 use crate::frontend::Frontend;
 
-/// Clients that are read at once.
-const WINDOW_LEN: usize = 256;
-/// A tenant with no more windows is read anew for each request.
-const UNCACHED_WINDOWS_MAX: usize = 4;
+/// A tenant with no more clients is read anew for each request.
+const UNCACHED_CLIENTS_MAX: usize = 1_000;
 /// How long a request waits for a new snapshot. The control plane waits about twice as long.
 const WAIT_MAX: Duration = Duration::from_millis(700);
 /// How long a snapshot is kept. It serves requests while the next one is being read.
@@ -88,10 +86,7 @@ impl Frontend {
         let read = self.read_snapshot(tenant).await.map(Arc::new);
         let snapshot = read.as_ref().ok().cloned();
         let is_late = reply.send(read).is_err();
-        let kept = snapshot.filter(|snapshot| {
-            let windows = snapshot.parts.as_ref().map_or(usize::MAX, Vec::len);
-            is_late || windows > UNCACHED_WINDOWS_MAX
-        });
+        let kept = snapshot.filter(|snapshot| is_late || snapshot.examined > UNCACHED_CLIENTS_MAX);
         let ended_at = kept.as_ref().map(|kept| kept.ended_at);
         snapshots.replace(kept).await;
         drop(permit);
@@ -103,28 +98,27 @@ impl Frontend {
 
     async fn read_snapshot(&self, tenant: TenantId) -> Result<ClientSnapshot, RequestError> {
         let (state, begun_at) = (&self.state, Instant::now());
-        let (mut parts, mut after, mut count, mut has_offline) = (Vec::new(), None, 0, true);
+        let mut has_offline = state.lists_stored_data(tenant);
+        let mut reader = ClientReader::new(self, tenant, has_offline);
+        let (mut parts, mut examined) = (Vec::new(), 0);
         let parts = loop {
             // Without its lease, a node may lack the latest sessions.
-            has_offline &= state.lists_stored_data(tenant) && state.dist.holds_lease(tenant);
-            let mut window = self.clients(tenant, after, WINDOW_LEN).await?;
-            after = window.end().map(ClientId::try_from).transpose()?;
-            count += window.clients.len();
-            window
-                .clients
-                .retain(|client| is_listed_by(state.dist.node(), client));
-            parts.push(window.clients);
-            if count > SORTED_CLIENTS_MAX {
+            has_offline &= state.dist.holds_lease(tenant);
+            let Some(mut window) = reader.next_window().await? else {
+                break Some(parts);
+            };
+            examined += window.len();
+            window.retain(|client| is_listed_by(state.dist.node(), client));
+            parts.push(window);
+            if examined > SORTED_CLIENTS_MAX {
                 free_in_steps(parts).await;
                 break None;
-            }
-            if after.is_none() {
-                break Some(parts);
             }
             tokio::task::yield_now().await;
         };
         Ok(ClientSnapshot {
             parts,
+            examined,
             has_offline,
             begun_at,
             ended_at: Instant::now(),

@@ -15,7 +15,9 @@ async fn each_node_reports_its_own_connections_and_only_replicas_report_offline_
     for tenant in [ACME, WIDE] {
         let (hello, ephemeral) = (Hello::persistent(tenant, "far").watched(), EPHEMERAL[0]);
         let _far = cluster.connected(ephemeral, &hello).await;
-        let _near = cluster.connected(1, &hello.named("near")).await;
+        let _near = cluster
+            .connected(1, &Hello::new(tenant, "near").watched())
+            .await;
         for name in ["z", "away-10", "away-9"] {
             cluster
                 .connected(1, &hello.named(name))
@@ -30,7 +32,10 @@ async fn each_node_reports_its_own_connections_and_only_replicas_report_offline_
             let node = cluster.frontend(node);
             let found = list(node, tenant, &first(9, ClientOrder::Natural)).await;
             assert_eq!(names(&found.online), [online]);
-            assert_eq!(found.online.clients[0].session_expiry_seconds, 3_600);
+            assert_eq!(
+                found.online.clients[0].session_expiry_seconds > 0,
+                online == "far"
+            );
             assert_eq!(found.offline.as_ref().map(names), offline);
             let will = activity(node, tenant, online, false).await.will;
             assert_eq!(will.unwrap().topic, "left");

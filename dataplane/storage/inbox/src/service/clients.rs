@@ -76,7 +76,8 @@ impl Inbox {
         Ok(found)
     }
 
-    async fn clients_of(
+    /// The same for one of the tenant's [partitions](TenantId::partitions).
+    pub async fn clients_of(
         &self,
         partition: TenantId,
         after: Option<&ClientId>,
