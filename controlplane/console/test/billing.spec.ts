@@ -39,6 +39,7 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("Price of messages").fill("1.0050");
   await panel.getByRole("button", { name: "Create plan" }).click();
   await expect(panel.getByRole("table", { name: "Prices" })).toContainText("€1.005 per 1,000 messages");
+  await expect(page.locator("tr", { hasText: plan })).toContainText("€8.20 per month plus usage");
   expect((await platform.getPlanPrices(plan)).data.prices).toMatchObject({
     base: 8_200_000,
     messages: { price: 1_005_000, per: 1_000 },
@@ -48,7 +49,9 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("Retained message storage").fill("2 GiB");
   await panel.getByLabel("Charge for this plan").uncheck();
   await panel.getByRole("button", { name: "Create version" }).click();
-  await expect(panel.getByRole("row", { name: /^Retained message storage/ })).toContainText("2 GiB1.5 GiB in version 1");
+  await expect(panel.getByRole("row", { name: /^Retained message storage/ })).toContainText(
+    "2 GiB1.5 GiB in version 1",
+  );
   await expect(panel).toContainText("This version is free");
   expect((await platform.getPlanPrices(plan)).data).toMatchObject({ version: 2, prices: null });
 
@@ -176,7 +179,7 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
   await page.goto(customer.path("limits"));
   await page.getByRole("link", { name: "View credit limit" }).click();
   await expect(page.getByText("€5.00 of €4.00 for base prices and usage")).toBeVisible();
-  await expect(page.getByRole("button", { name: /credit|Withdraw|customer ID/ })).toHaveCount(0);
+  await expect(page.getByRole("button", { name: /credit|Revoke|customer ID/ })).toHaveCount(0);
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
   await page.getByRole("link", { name: "Print or download" }).click();
   const invoice = page.getByRole("article");

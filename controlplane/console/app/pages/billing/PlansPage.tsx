@@ -6,6 +6,7 @@ import { searchLink, useChangeSearch, useSearchParam } from "../../api/search";
 import { formatLimit } from "../../parts/limits/amounts";
 import { usePlans } from "../../parts/limits/reads";
 import { titleOfLimit } from "../../parts/limits/titles";
+import { monthlyPriceOf } from "../../parts/tenants/plans";
 import { ButtonLink } from "../../ui/Button";
 import { ReadTable } from "../../ui/ListTable";
 import { Mono } from "../../ui/Mono";
@@ -15,7 +16,7 @@ import { PlanEditor } from "./PlanEditor";
 import { PlanPanel } from "./PlanPanel";
 
 /** The registry begins with the limits that matter most. The list shows as many as there is room for. */
-const LIMITS_SHOWN_FROM = [undefined, "md", "lg", "lg"] as const;
+const LIMITS_SHOWN_FROM = ["md", "lg", "lg"] as const;
 
 export function PlansPage(): ReactNode {
   const read = usePlans();
@@ -57,6 +58,7 @@ function columnsLike(sample: Plan | undefined): Column<Plan>[] {
   const limits = sample?.limits.slice(0, LIMITS_SHOWN_FROM.length) ?? [];
   return [
     { title: "Plan", cell: ({ slug }) => <Mono text={slug} /> },
+    { title: "Price", wraps: true, cell: monthlyPriceOf },
     { title: "Version", width: "w-20", isNumber: true, cell: ({ version }) => version },
     ...limits.map(({ name, unit }, index) => ({
       title: titleOfLimit(name),
