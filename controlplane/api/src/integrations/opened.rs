@@ -235,7 +235,7 @@ impl Opened {
 
     fn running_state(&self, current: &[&ConsumerStatus]) -> IntegrationState {
         let count = |state| current.iter().filter(|one| one.state == state).count();
-        if count(ConsumerState::Failing) > 0 {
+        if count(ConsumerState::Failing) > 0 || self.progress.has_failed_test(self.row.revision) {
             IntegrationState::Failing
         } else if count(ConsumerState::Active) == usize::from(self.row.definition.consumers)
             && self.has_subscribed()

@@ -1,6 +1,7 @@
 //! What the consumers of an integration have reported.
 
 use serde::{Deserialize, Serialize};
+use tessera_api_types::IntegrationTest;
 use tessera_api_types::worker::{ConsumerError, ConsumerStatus, ResendOrder};
 
 /// Runs of one consumer that are remembered. During a takeover, the former worker still reports.
@@ -18,6 +19,7 @@ pub(crate) struct Progress {
     /// The order that is not completed yet.
     pub(crate) resend: Option<ResendOrder>,
     resends_ordered: u64,
+    failed_test: Option<FailedTest>,
     /// The one that began last comes first.
     runs: Vec<Run>,
 }
@@ -26,6 +28,12 @@ pub(crate) struct Progress {
 struct Run {
     worker: u64,
     status: ConsumerStatus,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+struct FailedTest {
+    revision: u64,
+    at_ms: u64,
 }
 
 impl Progress {
@@ -81,6 +89,22 @@ impl Progress {
         let mut statuses = self.runs.iter().map(|run| &run.status);
         statuses.any(|status| {
             status.subscribed && (status.consumer, status.revision) == (consumer, revision)
+        })
+    }
+
+    /// Takes the result of a test. While no messages come, nothing else shows that a target is wrong.
+    pub(crate) fn take_test(&mut self, revision: u64, result: &IntegrationTest, at_ms: u64) {
+        self.failed_test = (!result.ok).then_some(FailedTest { revision, at_ms });
+        if !result.ok {
+            let message = result.message.clone();
+            self.last_error = Some(ConsumerError { at_ms, message });
+        }
+    }
+
+    /// Whether the last test of this revision has failed, and nothing was delivered since.
+    pub(crate) fn has_failed_test(&self, revision: u64) -> bool {
+        self.failed_test.is_some_and(|test| {
+            test.revision == revision && self.last_delivered_ms < Some(test.at_ms)
         })
     }
 

@@ -1,12 +1,14 @@
 //! Whether an integration works: its status, and a test of its target.
 
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Json, Response};
+use serde_json::json;
 use tessera_api_types::{ErrorCode, IntegrationStatus, IntegrationTest};
 use tessera_domain::Scope;
-use tessera_store::{IntegrationRow, View};
+use tessera_store::{IntegrationRow, StoreError, View};
 use tessera_tenancy::integration::Backlog;
 use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantStatus};
 use tokio::time::timeout;
@@ -149,9 +151,31 @@ async fn run_test(app: &App, integration: &Opened) -> Result<IntegrationTest, Ap
         );
         return Err(ApiError::new(ErrorCode::NoWorker, detail));
     };
+    timeout(app.database_limit, record_test(app, row, &result))
+        .await
+        .map_err(|_| ApiError::unavailable())??;
     if result.ok && waiting::subscription(app, row.tenant, row.id).await == Subscription::Missing {
         let message = "The target works, but the integration has not subscribed to its topics yet. Check its status.";
         result = IntegrationTest::new(false, message.to_owned(), result.duration_ms);
     }
     Ok(result)
+}
+
+async fn record_test(
+    app: &App,
+    tested: &IntegrationRow,
+    result: &IntegrationTest,
+) -> Result<(), StoreError> {
+    let now_ms =
+        u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis()).unwrap_or_default();
+    let mut tx = app.store.begin(View::Tenant(tested.tenant)).await?;
+    if let Some(row) = tx.lock_integrations(&[tested.id]).await?.pop()
+        && row.revision == tested.revision
+    {
+        let mut progress = Opened::new(app, row).progress;
+        progress.take_test(tested.revision, result, now_ms);
+        tx.set_integration_progress(vec![(tested.id, json!(progress))])
+            .await?;
+    }
+    tx.commit().await
 }

@@ -293,3 +293,37 @@ async fn waiting_and_a_successful_test_mean_that_it_has_subscribed() {
     );
     assert_eq!(tested.json()["ok"], false);
 }
+
+#[tokio::test]
+async fn a_failed_test_shows_in_the_status_until_a_test_or_a_delivery_succeeds() {
+    let rig = start().await;
+    rig.put(MAIN, &http_with("filters", json!(["a"])))
+        .expect(201)
+        .await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    worker.report(&rig, |_| ()).await;
+    for (ok, message, state) in [
+        (false, "no table", "failing"),
+        (true, "fine", "active"),
+        (false, "no table", "failing"),
+    ] {
+        let testing = async {
+            while !worker.pass_tests(message) {
+                worker.poll(&rig).await;
+            }
+            worker.request.test_results[0].result.ok = ok;
+            worker.poll(&rig).await
+        };
+        tokio::join!(act(&rig, "test").expect(200), testing);
+        let shown = status(&rig).await;
+        assert_eq!(
+            [&shown["state"], &shown["last_error"]["message"]],
+            [state, "no table"]
+        );
+    }
+    let year_2100_ms = 4_102_444_800_000;
+    worker
+        .report(&rig, |status| status.last_delivered_ms = Some(year_2100_ms))
+        .await;
+    assert_eq!(status(&rig).await["state"], "active");
+}
