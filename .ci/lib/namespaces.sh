@@ -3,6 +3,7 @@
 
 # shellcheck source=.ci/lib/test.sh
 source "$(dirname "$0")/lib/test.sh"
+further_arguments=("${@:2}")
 
 # Starts the script again with a network, a /run and process ids of its own. It can reach no other host, and all of its
 # processes end with it. Install programs before.
@@ -10,7 +11,7 @@ begin_isolated() {
     if [ -z "${IS_ISOLATED:-}" ]; then
         need_debian iproute2
         exec "${as_root[@]}" env IS_ISOLATED=1 PATH="$PATH:/usr/sbin" \
-            unshare --net --mount --pid --kill-child --mount-proc "$script" "$tessera"
+            unshare --net --mount --pid --kill-child --mount-proc "$script" "$tessera" "${further_arguments[@]}"
     fi
     mount -t tmpfs -o mode=755 tmpfs /run
     ip link set lo up

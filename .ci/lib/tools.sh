@@ -3,6 +3,7 @@
 
 # Kept between runs.
 cache=$PWD/target/infra
+user_cache=${XDG_CACHE_HOME:-$HOME/.cache}/tessera-ci
 mkdir -p "$cache"
 as_root=()
 [ "$(id -u)" -eq 0 ] || as_root=(sudo -n --preserve-env=PATH)
@@ -69,4 +70,15 @@ need_go() {
     command -v go >/dev/null || need_conda 'go-nocgo>=1.26'
     # Most of the time goes into compiling dependencies, so they are not optimised.
     export CGO_ENABLED=0 GOGC=400 GOFLAGS="-buildvcs=false '-gcflags=all=-N -l -dwarf=false'"
+}
+
+need_telegraf() {
+    local version=1.37.2 plugins=inputs.mqtt_consumer,outputs.postgresql,parsers.json
+    local installed=$user_cache/telegraf-$version-optimized-$plugins
+    if [ ! -x "$installed/telegraf" ]; then
+        need_go
+        # It is optimized, because a benchmark measures it.
+        GOFLAGS='' GOBIN=$installed go install -tags "custom,$plugins" "github.com/influxdata/telegraf/cmd/telegraf@v$version"
+    fi
+    PATH=$installed:$PATH
 }

@@ -1,0 +1,269 @@
+"""Proves the promises of integrations for each kind of target. `.ci/integrations` runs it in a network of its own.
+
+usage: proofs.py path/to/tessera [PROOF...]
+"""
+
+import base64
+import json
+import os
+import select
+import signal
+import socket
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+from urllib.error import HTTPError
+
+from installation import Installation
+from targets import (
+    CHANGING_NAME,
+    FORBIDDEN_HOST,
+    FORBIDDEN_PORT,
+    MESSAGE_BYTES_MAX,
+    SECRET,
+    Json,
+    Kafka,
+    Mosquitto,
+    Nginx,
+    Postgresql,
+    Server,
+    make_certificate,
+    number_of,
+)
+from tenant import Device, Integration, Tenant
+from waiting import wait_for
+
+KILLS = 21
+MESSAGES_PER_KILL = 1_000
+DUPLICATES_PER_KILL_MAX = 512
+
+
+@dataclass
+class World:
+    dev: Installation
+    nginx: Nginx
+    postgresql: Postgresql
+    kafka: Kafka
+    mosquitto: Mosquitto
+
+    @property
+    def servers(self) -> list[Server]:
+        return [self.nginx, self.postgresql, self.mosquitto, self.kafka]
+
+    def pids(self) -> Any:
+        """The worker's process id, and those of the nodes."""
+        try:
+            ready = json.loads(self.dev.ready_file.read_text())
+        except FileNotFoundError:
+            return None
+        return [ready["worker_pid"], *ready["node_pids"]]
+
+    def kill_process(self, index: int) -> None:
+        """Returns when `tessera dev` has started it again."""
+        pid = self.pids()[index]
+        os.kill(pid, signal.SIGKILL)
+        wait_for(True, lambda: pid not in (self.pids() or [pid]), "the process is restarted")
+
+    def kill_servers(self) -> None:
+        for server in self.servers:
+            server.kill()
+
+    def start_servers(self) -> None:
+        for server in self.servers:
+            server.start()
+
+
+def drain(integrations: list[Integration]) -> None:
+    for integration in integrations:
+        integration.wait_for(backlog_messages=0)
+
+
+def assert_arrived(server: Server, destination: str, expected: list[int]) -> int:
+    """The first copies must be exactly these, in order. Returns the number of further copies."""
+    numbers = server.numbers(destination)
+    missing = sorted(set(expected) - set(numbers))
+    assert not missing, f"{len(missing)} are missing in {server.kind} {destination}, the first: {missing[:10]}"
+    assert list(dict.fromkeys(numbers)) == expected, f"{server.kind} {destination} has another order, or other messages"
+    return len(numbers) - len(expected)
+
+
+def kills(world: World) -> None:
+    """The worker, a node and all targets take turns in being killed while messages flow. None is missing."""
+    tenant = Tenant(world.dev, "kills")
+    integrations = [tenant.integrate(server) for server in world.servers]
+    integrations.append(tenant.integrate(world.postgresql, "shared", consumers=3))
+    integrations.append(tenant.integrate(world.postgresql, "inward", filters=["inward/#"]))
+    # This broker is not killed, because it would lose messages itself.
+    former_broker = Mosquitto(18885)
+    inward = {"mqtt": former_broker.target("inward")["mqtt"] | {"direction": "in"}}
+    tenant.put("inward", inward, filters=["inward/#"]).wait_for(state="active")
+    device, former_device = tenant.device(), Device(former_broker.plain_port, "customer", SECRET)
+    for kill in range(KILLS):
+        # With QoS 2 the device causes no duplicates, so all of them are the integration's.
+        device.publish("kills", MESSAGES_PER_KILL, qos=2)
+        device.wait(outstanding=MESSAGES_PER_KILL // 2)
+        former_device.publish("inward", MESSAGES_PER_KILL)
+        match kill % 3:
+            case 0:
+                world.kill_process(0)
+            case 1:
+                world.kill_process(1 + kill // 3 % 3)
+            case 2:
+                world.kill_servers()
+                world.start_servers()
+        device.wait()
+        drain(integrations)
+    expected = list(range(device.sent))
+    wait_for(len(expected), lambda: len(set(world.postgresql.numbers("inward"))), "messages from the other broker")
+    duplicates = {server.kind: assert_arrived(server, "kills", expected) for server in world.servers}
+    duplicates["inward"] = assert_arrived(world.postgresql, "inward", expected)
+    shared = world.postgresql.numbers("shared")
+    assert sorted(set(shared)) == expected
+    duplicates["three consumers"] = len(shared) - len(expected)
+    print(f"{len(expected)} messages, {KILLS} kills, duplicates: {duplicates}")
+    assert duplicates["postgresql"] == 0
+    assert max(duplicates.values()) <= KILLS * DUPLICATES_PER_KILL_MAX
+
+
+def silence(world: World) -> None:
+    """Nothing is acknowledged for targets that never answer. Beside 100 of them, a neighbour delivers everything."""
+    tenant = Tenant(world.dev, "silence", integrations=100)
+    with socket.create_server(("127.0.0.1", 0), backlog=4096) as silent:
+        targets = [server.target("silence", port=silent.getsockname()[1]) for server in world.servers] * 25
+        stuck = [tenant.put(f"silent-{index}", target, wait=False) for index, target in enumerate(targets)]
+        wait_for(False, lambda: any(each.status()["state"] == "starting" for each in stuck), "an integration is starting")
+        device = tenant.device()
+        device.publish("silence", 50)
+        device.wait()
+        neighbour = Tenant(world.dev, "neighbour")
+        integrations = [neighbour.integrate(server) for server in world.servers]
+        device = neighbour.device()
+        device.publish("neighbour", 1_000)
+        device.wait()
+        drain(integrations)
+        for server in world.servers:
+            assert_arrived(server, "neighbour", list(range(1_000)))
+        for integration in stuck:
+            integration.wait_for(state="failing", backlog_messages=50, delivered=0, dropped=0)
+            world.dev.api("DELETE", integration.path)
+
+
+def poison(world: World) -> None:
+    """Of 1,000 messages, the targets refuse 10. These become dead letters, and can be sent again."""
+    tenant = Tenant(world.dev, "poison")
+    integrations = {server: tenant.integrate(server) for server in world.servers}
+    device = tenant.device()
+    for _ in range(10):
+        device.publish("poison", 1, size=MESSAGE_BYTES_MAX + 1)
+        device.publish("poison", 99)
+    device.wait()
+    accepted, refused = [number for number in range(1_000) if number % 100], list(range(0, 1_000, 100))
+    for server, integration in integrations.items():
+        integration.wait_for(backlog_messages=0, dead_letters=10, dropped=0)
+        assert_arrived(server, "poison", accepted)
+        letters = world.dev.api("GET", f"{integration.path}/dead-letters")["data"]
+        assert [number_of(letter["topic"]) for letter in letters] == refused
+        print(f"{server.kind}: {letters[0]['error']}")
+    world.postgresql.sql("alter table poison drop constraint poison_payload_check")
+    integrations[world.postgresql].post("dead-letters/resend")
+    integrations[world.postgresql].wait_for(dead_letters=0)
+    assert_arrived(world.postgresql, "poison", accepted + refused)
+
+
+def overflow(world: World) -> None:
+    """While the targets are down, the backlogs overflow. Delivered and dropped messages add up."""
+    tenant = Tenant(world.dev, "overflow", queue_messages=700)
+    integrations = [tenant.integrate(server) for server in world.servers]
+    world.kill_servers()
+    device = tenant.device()
+    device.publish("overflow", 2_000)
+    device.wait()
+    world.start_servers()
+    drain(integrations)
+    for server, integration in zip(world.servers, integrations, strict=True):
+        delivered, dropped = len(set(server.numbers("overflow"))), integration.status()["dropped"]
+        assert dropped > 0 and delivered + dropped == 2_000, f"{server.kind}: {delivered} delivered, {dropped} dropped"
+
+
+def assert_test_fails(tenant: Tenant, name: str, target: Json, *words: str) -> None:
+    """The error must have one of the words."""
+    outcome = tenant.put(name, target).post("test")
+    print(f"{name}: {outcome['message']}")
+    assert not outcome["ok"] and any(word in outcome["message"] for word in words), outcome
+    assert SECRET not in outcome["message"]
+
+
+def mistakes(world: World) -> None:
+    """A wrong address, table or login is named, and loses nothing. The tenants have the plan `free` as it is."""
+    for server in world.servers:
+        tenant = Tenant(world.dev, f"mistakes{server.kind}", plan="free")
+        integration = tenant.integrate(server)
+        name = integration.created["name"]
+        assert_test_fails(tenant, name, server.target(tenant.slug, port=19999), "refused")
+        device = tenant.device()
+        device.publish(tenant.slug, 100)
+        device.wait()
+        if server in (world.nginx, world.postgresql):
+            assert_test_fails(tenant, name, server.target("missing"), "missing", "404")
+        assert_test_fails(tenant, name, server.target(tenant.slug, secret=f"{SECRET}-wrong"), "password", "401")
+        integration.wait_for(state="failing", backlog_messages=100, dead_letters=0)
+        tenant.put(name, server.target(tenant.slug)).wait_for(state="active", backlog_messages=0)
+        assert_arrived(server, tenant.slug, list(range(100)))
+
+
+def forbidden_network(world: World) -> None:
+    """A forbidden listener gets no connection: not by its address, a changed name, a redirect or Kafka's metadata."""
+    tenant = Tenant(world.dev, "forbidden")
+    hosts = Path("hosts").read_text()
+    with socket.create_server((FORBIDDEN_HOST, FORBIDDEN_PORT)) as listener:
+        for server in world.servers:
+            try:
+                tenant.put(server.kind, server.target("forbidden", FORBIDDEN_HOST, FORBIDDEN_PORT))
+                raise AssertionError(f"{server.kind} accepts the forbidden address")
+            except HTTPError as refusal:
+                assert FORBIDDEN_HOST in refusal.read().decode()
+            by_name = server.target("forbidden", CHANGING_NAME, FORBIDDEN_PORT)
+            for address, word in (("127.0.0.1", "refused"), (FORBIDDEN_HOST, "is not allowed")):
+                Path("hosts").write_text(f"{hosts}{address} {CHANGING_NAME}\n")
+                assert_test_fails(tenant, server.kind, by_name, word)
+        assert_test_fails(tenant, "redirect", world.nginx.target("redirect"), "307")
+        world.kafka.create("forbidden", {})
+        assert_test_fails(tenant, "metadata", world.kafka.target("forbidden", port=world.kafka.misleading_port), FORBIDDEN_HOST)
+        tenant.device().publish("forbidden", 1)
+        for found in world.dev.api("GET", f"{tenant.path}/integrations")["data"]:
+            Integration(world.dev, f"{tenant.path}/integrations/{found['name']}", found).wait_for(state="failing")
+        assert not select.select([listener], [], [], 0)[0], "the forbidden listener has got a connection"
+
+
+def secrets(world: World) -> None:
+    """The targets' password is in no response, dump, log or folder of the installation. This proof runs last."""
+    tenant = Tenant(world.dev, "secrets")
+    integrations = [tenant.integrate(server) for server in world.servers]
+    paths = [f"{tenant.path}/integrations", f"{tenant.path}/audit-log"]
+    paths += [integration.path + part for integration in integrations for part in ("", "/status")]
+    places = {path: world.dev.request("GET", path).encode() for path in paths}
+    places["the responses to PUT"] = json.dumps([integration.created for integration in integrations]).encode()
+    places["the dump"] = world.dev.dump_database().encode()
+    assert b"postgresql-secrets" in places["the dump"]
+    world.dev.stop()
+    places |= {str(file): file.read_bytes() for file in world.dev.root.rglob("*") if file.is_file()}
+    forms = [SECRET.encode(), SECRET.encode().hex().encode(), base64.b64encode(SECRET.encode())[:-2]]
+    assert [place for place, content in places.items() if any(form in content for form in forms)] == []
+
+
+def main(binary: str, *chosen: str) -> None:
+    proofs = {proof.__name__: proof for proof in (mistakes, poison, overflow, forbidden_network, silence, kills, secrets)}
+    make_certificate()
+    Path("dev").mkdir()
+    with Installation(Path(binary), Path.cwd() / "dev", "--nodes", "3") as dev:
+        world = World(dev, Nginx(18080), Postgresql(15432), Kafka(19092), Mosquitto(18883))
+        for name in chosen or proofs:
+            start = time.monotonic()
+            proofs[name](world)
+            print(f"passed in {time.monotonic() - start:.0f} s: {proofs[name].__doc__}")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
