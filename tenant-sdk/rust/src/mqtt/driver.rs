@@ -5,7 +5,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use tessera_mqtt::{Decoder, EncodeError, Message, Packet, SubscribeFilter, UnsubscribeFilter};
+use tessera_mqtt::{
+    Decoder, EncodeError, Message, Packet, ReasonCode, SubscribeFilter, UnsubscribeFilter,
+};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
@@ -218,11 +220,29 @@ impl Driver {
     fn handle_received(&mut self) -> Result<(), Closed> {
         while self.waiting.is_none()
             && self.admission.admit(&mut self.received)
-            && let Some(packet) = self.decoder.decode(&mut self.received)?
+            && let Some(packet) = self.decode()?
         {
             self.handle_packet(packet)?;
         }
         Ok(())
+    }
+
+    /// mosquitto refuses a message above its `message_size_limit` with 0x95 in PUBACK or PUBREC, where the standard does not
+    /// allow that code. The decoder is shown 0x80 instead, so that only this message fails, and not the connection.
+    fn decode(&mut self) -> Result<Option<Packet>, Closed> {
+        let is_too_large = match &mut self.received[..] {
+            [0x40 | 0x50, 3, _, _, code @ 0x95, ..]
+            | [0x40 | 0x50, 4, _, _, code @ 0x95, 0, ..] => {
+                *code = 0x80;
+                true
+            }
+            _ => false,
+        };
+        let mut packet = self.decoder.decode(&mut self.received)?;
+        if is_too_large && let Some(Packet::PubAck(ack) | Packet::PubRec(ack)) = &mut packet {
+            ack.reason = ReasonCode::PacketTooLarge;
+        }
+        Ok(packet)
     }
 
     fn handle_packet(&mut self, packet: Packet) -> Result<(), Closed> {

@@ -302,3 +302,28 @@ async fn started_publishes_keep_their_order_and_a_dropped_client_leaves_a_full_w
     drop(connected);
     assert!(matches!(server.next().await, Some(Packet::Disconnect(_))));
 }
+
+#[tokio::test]
+async fn a_puback_with_packet_too_large_fails_only_its_message() {
+    let (mut server, connected) = connected().await;
+    for puback in [&[0x40, 3, 0, 1, 0x95][..], &[0x40, 4, 0, 2, 0x95, 0]] {
+        let refusing = async {
+            server.next().await.unwrap();
+            server.stream.write_all(puback).await.unwrap();
+        };
+        let (outcome, ()) = tokio::join!(
+            connected.client.publish(message(0, Qos::AtLeastOnce)),
+            refusing
+        );
+        assert!(
+            matches!(
+                outcome,
+                Err(RequestError::Refused {
+                    reason: ReasonCode::PacketTooLarge,
+                    ..
+                })
+            ),
+            "{outcome:?}"
+        );
+    }
+}
