@@ -12,7 +12,7 @@ async function save(page: Page, name: string) {
   await page.screenshot({ path: `../../docs/pictures/${name}.png` });
 }
 
-test.use({ viewport: { width: 1280, height: 820 } });
+test.use({ viewport: { width: 1280, height: 900 } });
 
 test("pictures of the demo", async ({ page, context, platform, ready }) => {
   test.setTimeout(3 * CHARTS_GROW_MS);
