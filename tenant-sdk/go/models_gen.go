@@ -288,6 +288,48 @@ const (
 	CheckResultUnknown CheckResult = "unknown"
 )
 
+// ClientActivity is a client's message counts, will, denials and drops, and why it last disconnected.
+type ClientActivity struct {
+	// The current connection; null if the client is offline.
+	Connection *ClientConnection `json:"connection,omitzero"`
+	// Its denials and drops by reason, the latest first. They add up across connections.
+	Drops []DropCount `json:"drops"`
+	// The last recorded disconnect, also if the client is online again; null if there is none.
+	LastDisconnect *ClientDisconnect `json:"last_disconnect,omitzero"`
+	// Live nodes that did not respond. If it is not 0, anything here may be incomplete.
+	NodesMissing int64 `json:"nodes_missing"`
+	// The will of the current connection; null if it has none.
+	Will *ClientWill `json:"will,omitzero"`
+}
+
+// ClientConnection is the messages of one connection.
+type ClientConnection struct {
+	// When the client connected.
+	ConnectedAt time.Time `json:"connected_at"`
+	// The keep-alive interval in effect; 0 if it is off.
+	KeepAliveSeconds int64 `json:"keep_alive_seconds"`
+	// When it was last sent a message; null if it has not been.
+	LastDeliveredAt time.Time `json:"last_delivered_at,omitzero"`
+	// When it last published; null if it has not.
+	LastPublishedAt time.Time `json:"last_published_at,omitzero"`
+	// Messages sent to the client.
+	MessagesDelivered int64 `json:"messages_delivered"`
+	// Messages from the client, including those that its policy denied.
+	MessagesPublished int64 `json:"messages_published"`
+}
+
+// ClientDisconnect says how a connection ended.
+type ClientDisconnect struct {
+	// When; null if that is not known.
+	At time.Time `json:"at,omitzero"`
+	// A name for programs, as in events: for example `keep_alive_timeout` or `taken_over`. More may be added.
+	Cause string `json:"cause"`
+	// The connection that ended; null if only the event log remembers it.
+	Connection *ClientConnection `json:"connection,omitzero"`
+	// The cause in words.
+	Detail string `json:"detail"`
+}
+
 // ClientPresence says whether a client is connected, and when it was last seen.
 type ClientPresence struct {
 	// The IP address of its last connection.
@@ -310,6 +352,24 @@ type ClientSubscription struct {
 	Filter string `json:"filter"`
 	// The highest QoS with which messages are sent to it: 0, 1 or 2.
 	QoS int64 `json:"qos"`
+}
+
+// ClientWill is the message that is published if a connection ends unexpectedly.
+type ClientWill struct {
+	// The Will Delay Interval of MQTT 5.
+	DelaySeconds int64 `json:"delay_seconds"`
+	// With `will_payload=true`: the first 1 KiB of the payload, if it is text.
+	Payload string `json:"payload,omitzero"`
+	// Any bytes, in place of the text Payload.
+	BinaryPayload []byte `json:"payload_base64,omitzero"`
+	// Its QoS.
+	QoS int64 `json:"qos"`
+	// Whether it will be retained.
+	Retain bool `json:"retain"`
+	// The length of the whole payload, in bytes.
+	Size int64 `json:"size"`
+	// Its topic.
+	Topic string `json:"topic"`
 }
 
 // Cluster is the members of a cluster and its key ranges.
@@ -589,6 +649,36 @@ type CustomerIDPut struct {
 	CustomerID *string `json:"customer_id"`
 }
 
+// DeadLetter is a message that the target of an integration has refused, with the first 1 KiB of its payload.
+type DeadLetter struct {
+	// The client ID of its publisher.
+	ClientID string `json:"client_id,omitzero"`
+	// Why it was refused. For people.
+	Error string `json:"error"`
+	// The id of the message. A resend keeps it.
+	ID string `json:"id"`
+	// The beginning of the payload, if it is text.
+	Payload string `json:"payload,omitzero"`
+	// Any bytes, in place of the text Payload.
+	BinaryPayload []byte `json:"payload_base64,omitzero"`
+	// Its place among the dead letters.
+	Sequence int64 `json:"sequence"`
+	// The length of the whole payload, in bytes.
+	Size int64 `json:"size"`
+	// When it was published.
+	Time time.Time `json:"time"`
+	// Its topic.
+	Topic string `json:"topic"`
+	// The username of its publisher.
+	Username string `json:"username,omitzero"`
+}
+
+// DeadLetterResend is an accepted order to send dead letters again.
+type DeadLetterResend struct {
+	// How many will be sent. Those that are refused again stay dead letters.
+	Messages int64 `json:"messages"`
+}
+
 // DeliveryCheck is one step on the way of a message.
 type DeliveryCheck struct {
 	// What to do about them; null if there is nothing to do.
@@ -650,6 +740,38 @@ const (
 	DeliveryVerdictNotDelivered DeliveryVerdict = "not_delivered"
 	DeliveryVerdictUnknown      DeliveryVerdict = "unknown"
 )
+
+// DropCount says how often something was denied or dropped for one reason.
+type DropCount struct {
+	// The client of the last occurrence; null if it is not known.
+	ClientID string `json:"client_id,omitzero"`
+	// How often.
+	Count int64 `json:"count"`
+	// The reason in words.
+	Detail string `json:"detail"`
+	// The first occurrence that is counted.
+	FirstAt time.Time `json:"first_at"`
+	// `publish` or `subscribe` if that was denied, `delivery` if an accepted message was dropped. More may be added.
+	Kind string `json:"kind"`
+	// The last occurrence.
+	LastAt time.Time `json:"last_at"`
+	// A name for programs, such as `not_authorized` or `queue_full`. More may be added.
+	Reason string `json:"reason"`
+	// The topic or topic filter of the last occurrence, cut after 256 bytes; null if it is not known.
+	Topic string `json:"topic,omitzero"`
+}
+
+// DropReport is the denials and drops of a tenant.
+type DropReport struct {
+	// When the counts were read.
+	AsOf time.Time `json:"as_of"`
+	// At most 200 counts, the latest first.
+	Drops []DropCount `json:"drops"`
+	// Live nodes that did not respond. If it is not 0, the counts may be too low.
+	NodesMissing int64 `json:"nodes_missing"`
+	// Whether older counts are left out. A listed client may then have had more on another node: see its activity.
+	Truncated bool `json:"truncated"`
+}
 
 // DroppedMessages says what one call has dropped from a queue.
 type DroppedMessages struct {
@@ -766,8 +888,7 @@ type EventData struct {
 	Value *int64 `json:"value,omitzero"`
 }
 
-// EventLog says whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster
-// this needs level 4.
+// EventLog is records when clients connect and disconnect, and when each was last seen.
 type EventLog string
 
 // The values of [EventLog]. A newer server may send others.
@@ -843,6 +964,27 @@ type FieldError struct {
 	Detail string `json:"detail"`
 	// Where it stands (RFC 6901). The empty text is the whole body.
 	Pointer string `json:"pointer"`
+}
+
+// HTTPFormat is the body of a request to an HTTP target. `batch` has several messages in `messages`. `single` is one
+// message.
+type HTTPFormat string
+
+// The values of [HTTPFormat]. A newer server may send others.
+const (
+	HTTPFormatBatch  HTTPFormat = "batch"
+	HTTPFormatSingle HTTPFormat = "single"
+)
+
+// HTTPTarget is a web service that gets messages in signed POST requests.
+type HTTPTarget struct {
+	// How many messages a request has; `batch` if it is absent.
+	Format HTTPFormat `json:"format,omitzero"`
+	// Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Write-only.
+	Headers map[string]Secret `json:"headers,omitzero"`
+	// Its URL: `https://…`. A caller who may not change the integration gets `[redacted]` in place of the path and the
+	// query. Writing that form back keeps the URL.
+	URL string `json:"url"`
 }
 
 // Identity is an account at an identity provider with which a user can sign in.
@@ -932,6 +1074,187 @@ type ImportedCredentials struct {
 	Created int64 `json:"created"`
 	// One for each credential of the request, in its order.
 	Results []ImportResult `json:"results"`
+}
+
+// Integration is moves messages between a tenant and another system.
+type Integration struct {
+	Versioned
+	ObjectInfo
+	// How many consumers share the messages.
+	Consumers int64 `json:"consumers"`
+	// PostgreSQL: the statement that creates the table.
+	CreateTableSQL string `json:"create_table_sql,omitzero"`
+	// The topic filters that select the messages.
+	Filters []string `json:"filters"`
+	// After a rotation: until when requests are also signed with the former secret.
+	FormerSecretExpiresAt time.Time `json:"former_secret_expires_at,omitzero"`
+	// HTTP: the names of the headers that were given in `headers`.
+	HeaderNames []string `json:"header_names,omitzero"`
+	// After a restore: the members of the target that must be given again before it can run.
+	MissingSecrets []string `json:"missing_secrets,omitzero"`
+	// Whether messages wait in the backlog.
+	Paused bool `json:"paused"`
+	// Why it was paused, if that happened automatically. For people.
+	PausedReason string `json:"paused_reason,omitzero"`
+	// HTTP: signs the requests, `whsec_…`. Shown only when it is new.
+	SigningSecret Secret `json:"signing_secret,omitzero"`
+	// What it does, as in its status. Only lists have it.
+	State IntegrationState `json:"state,omitzero"`
+	// The write-only members of the target that have a value, such as `password`.
+	StoredSecrets []string `json:"stored_secrets,omitzero"`
+	// The system at the other end, without its secrets.
+	Target IntegrationTarget `json:"target"`
+}
+
+// IntegrationBatch is the body of a request to an HTTP target with the format `batch`.
+type IntegrationBatch struct {
+	// The name of the integration.
+	Integration string `json:"integration"`
+	// The messages, the oldest first.
+	Messages []IntegrationMessage `json:"messages"`
+	// The slug of the tenant.
+	Tenant string `json:"tenant"`
+}
+
+// IntegrationDirection says which way an integration moves messages: `out` to its target, or `in` from it.
+type IntegrationDirection string
+
+// The values of [IntegrationDirection]. A newer server may send others.
+const (
+	IntegrationDirectionOut IntegrationDirection = "out"
+	IntegrationDirectionIn  IntegrationDirection = "in"
+)
+
+// IntegrationError is an error of an integration.
+type IntegrationError struct {
+	// When it happened.
+	At time.Time `json:"at"`
+	// What happened. For people.
+	Message string `json:"message"`
+}
+
+// IntegrationMessage is a message as an HTTP target gets it.
+type IntegrationMessage struct {
+	// The client ID of its publisher.
+	ClientID string `json:"client_id,omitzero"`
+	// The Content Type of MQTT 5.
+	ContentType string `json:"content_type,omitzero"`
+	// Any bytes, in place of the text CorrelationData.
+	BinaryCorrelationData []byte `json:"correlation_data_base64,omitzero"`
+	// Its id, which is the same if it is delivered again.
+	ID string `json:"id"`
+	// The payload, if it is UTF-8.
+	Payload string `json:"payload,omitzero"`
+	// Any bytes, in place of the text Payload.
+	BinaryPayload []byte `json:"payload_base64,omitzero"`
+	// Its QoS.
+	QoS int64 `json:"qos"`
+	// The Response Topic of MQTT 5.
+	ResponseTopic string `json:"response_topic,omitzero"`
+	// Whether it was published as a retained message.
+	Retain bool `json:"retain"`
+	// When it was published.
+	Time time.Time `json:"time"`
+	// Its topic.
+	Topic string `json:"topic"`
+	// The User Properties of MQTT 5, in their order.
+	UserProperties []UserProperty `json:"user_properties,omitzero"`
+	// The username of its publisher.
+	Username string `json:"username,omitzero"`
+}
+
+// IntegrationPut is the body of PUT /v1/tenants/{tenant}/integrations/{integration}.
+type IntegrationPut struct {
+	// How many consumers share the messages: 1 to 16; 1 if it is absent. Only a single consumer keeps their order. It
+	// cannot be changed between one and several.
+	Consumers *int `json:"consumers,omitzero"`
+	// 1 to 16 topic filters that select the messages.
+	Filters []string `json:"filters"`
+	// Whether messages wait in the backlog. If it is absent, a new integration runs, and another stays as it is.
+	Paused *bool `json:"paused,omitzero"`
+	// The system at the other end.
+	Target IntegrationTarget `json:"target"`
+}
+
+// IntegrationState says what an integration does. `starting`: it has not subscribed with its present settings yet.
+// `active`: it delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process
+// runs integrations.
+type IntegrationState string
+
+// The values of [IntegrationState]. A newer server may send others.
+const (
+	IntegrationStateStarting IntegrationState = "starting"
+	IntegrationStateActive   IntegrationState = "active"
+	IntegrationStateFailing  IntegrationState = "failing"
+	IntegrationStatePaused   IntegrationState = "paused"
+	IntegrationStateNoWorker IntegrationState = "no_worker"
+)
+
+// IntegrationStatus says how far an integration has got. The figures of its backlog are absent while the broker does
+// not respond.
+type IntegrationStatus struct {
+	// Their size in bytes.
+	BacklogBytes *int64 `json:"backlog_bytes,omitzero"`
+	// How many messages wait.
+	BacklogMessages *int64 `json:"backlog_messages,omitzero"`
+	// How many messages are kept because the target has refused them.
+	DeadLetters *int64 `json:"dead_letters,omitzero"`
+	// How many messages it has delivered. The last seconds before the crash of a worker may be missing from this count.
+	Delivered int64 `json:"delivered"`
+	// How many messages were dropped from the backlog since the integration was created.
+	Dropped *int64 `json:"dropped,omitzero"`
+	// When it last delivered one.
+	LastDeliveredAt time.Time `json:"last_delivered_at,omitzero"`
+	// Its latest error, which may be over.
+	LastError *IntegrationError `json:"last_error,omitzero"`
+	// How many it has delivered per second lately.
+	MessagesPerSecond float64 `json:"messages_per_second"`
+	// What else holds it back, and what to do. For people.
+	Notice string `json:"notice,omitzero"`
+	// When the oldest of them was published.
+	OldestMessageAt time.Time `json:"oldest_message_at,omitzero"`
+	// What it does.
+	State IntegrationState `json:"state"`
+}
+
+// IntegrationTarget is the system at the other end of an integration. It has exactly one member, which cannot be
+// exchanged for another.
+//
+// Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has changed: then it
+// must be given again. An empty one is removed.
+type IntegrationTarget struct {
+	// A web service.
+	HTTP *HTTPTarget `json:"http,omitzero"`
+	// A Kafka topic.
+	Kafka *KafkaTarget `json:"kafka,omitzero"`
+	// Another MQTT broker.
+	MQTT *MQTTTarget `json:"mqtt,omitzero"`
+	// A table in PostgreSQL.
+	Postgresql *PostgresqlTarget `json:"postgresql,omitzero"`
+}
+
+// IntegrationTest is the result of trying an integration's target.
+type IntegrationTest struct {
+	// How long it took, in milliseconds.
+	DurationMs int64 `json:"duration_ms"`
+	// What worked, or what is wrong. For people.
+	Message string `json:"message"`
+	// Whether it worked.
+	Ok bool `json:"ok"`
+}
+
+// IntegrationWorker is a running process of `tessera integrate`.
+type IntegrationWorker struct {
+	// How many consumers it runs.
+	Consumers int64 `json:"consumers"`
+	// Its id, which is new at each start.
+	ID string `json:"id"`
+	// When it last did.
+	LastSeenAt time.Time `json:"last_seen_at"`
+	// The name that it gives itself.
+	Name string `json:"name"`
+	// When it first asked for work.
+	StartedAt time.Time `json:"started_at"`
 }
 
 // Invitation is an invitation that was neither used nor withdrawn.
@@ -1061,6 +1384,24 @@ const (
 	InvoiceStatusPreview InvoiceStatus = "preview"
 	InvoiceStatusClosed  InvoiceStatus = "closed"
 )
+
+// KafkaTarget is a Kafka topic that gets a record for each message, with the MQTT topic as its key.
+type KafkaTarget struct {
+	// 1 to 16 bootstrap servers, each as `host:port`.
+	Brokers []string `json:"brokers"`
+	// The CA certificates that verify the brokers, in PEM form. Needed only for a private CA.
+	CACertificate *string `json:"ca_certificate,omitzero"`
+	// The SASL password. Write-only.
+	Password *Secret `json:"password,omitzero"`
+	// How to log in; `plain` if it is absent and there is a username.
+	SASLMechanism SASLMechanism `json:"sasl_mechanism,omitzero"`
+	// Whether to use TLS and verify the brokers' certificates; true if it is absent.
+	TLS *bool `json:"tls,omitzero"`
+	// The Kafka topic. It must exist.
+	Topic string `json:"topic"`
+	// The SASL username.
+	Username *string `json:"username,omitzero"`
+}
 
 // Link is a link that can be used once. It is shown only here.
 type Link struct {
@@ -1227,8 +1568,30 @@ type MQTTClient struct {
 	Username string `json:"username,omitzero"`
 }
 
+// MQTTTarget is another MQTT broker, which gets the tenant's messages or supplies them.
+type MQTTTarget struct {
+	// The CA certificates that verify the broker, in PEM form. Needed only for a private CA.
+	CACertificate *string `json:"ca_certificate,omitzero"`
+	// A client certificate with its chain, in PEM form.
+	ClientCertificate *string `json:"client_certificate,omitzero"`
+	// The client ID at that broker; a generated one if it is absent.
+	ClientID *string `json:"client_id,omitzero"`
+	// Its private key, in PEM form. Write-only.
+	ClientKey *Secret `json:"client_key,omitzero"`
+	// Which way messages go; `out` if it is absent. It cannot be changed.
+	Direction IntegrationDirection `json:"direction,omitzero"`
+	// Its password. Write-only.
+	Password *Secret `json:"password,omitzero"`
+	// Its URL: `mqtts://host:port`.
+	URL string `json:"url"`
+	// The username at that broker.
+	Username *string `json:"username,omitzero"`
+	// The version of MQTT: `5` or `3.1.1`; `5` if it is absent.
+	Version string `json:"version,omitzero"`
+}
+
 // MaxInflight says how many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only
-// their bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+// their size and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
 type MaxInflight string
 
 // The values of [MaxInflight]. A newer server may send others.
@@ -1242,8 +1605,8 @@ const (
 	MaxInflight1000 MaxInflight = "1000"
 )
 
-// MaximumQoS is the highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
-// (version 3: it is acknowledged and dropped).
+// MaximumQoS is the highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with
+// 0x9B (MQTT 3: it is acknowledged and dropped).
 type MaximumQoS string
 
 // The values of [MaximumQoS]. A newer server may send others.
@@ -1457,6 +1820,9 @@ type Node struct {
 	Problem string `json:"problem,omitzero"`
 	// A fingerprint of each key in its `push.key`.
 	PushKeyFingerprints []string `json:"push_key_fingerprints,omitzero"`
+	// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0 never
+	// do.
+	Resources *NodeResources `json:"resources,omitzero"`
 	// A fingerprint of each key in its `server.key`. The control plane logs its own when it starts.
 	ServerKeyFingerprints []string `json:"server_key_fingerprints,omitzero"`
 }
@@ -1473,6 +1839,16 @@ type NodeData struct {
 	RetainedMessages int64 `json:"retained_messages"`
 	// Stored sessions.
 	Sessions int64 `json:"sessions"`
+}
+
+// NodeResources says what a node uses of its machine. A member is missing if the node cannot measure it.
+type NodeResources struct {
+	// The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core.
+	CpuMillicores *ResourceUsage `json:"cpu_millicores,omitzero"`
+	// The file system of its data folder, including the files of other programs.
+	DiskBytes *ResourceUsage `json:"disk_bytes,omitzero"`
+	// The resident memory of its process, of the machine's memory or the limit of its container or service.
+	MemoryBytes *ResourceUsage `json:"memory_bytes,omitzero"`
 }
 
 // OIDCBegin is the body of POST /v1/login/oidc.
@@ -1679,8 +2055,8 @@ type OrganizationSuspend struct {
 	Reason string `json:"reason"`
 }
 
-// OverRate says whether devices wait or are refused above a rate limit, and while the server is busy or its disk is
-// full.
+// OverRate says whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of
+// disk space.
 type OverRate string
 
 // The values of [OverRate]. A newer server may send others.
@@ -1900,6 +2276,26 @@ type PolicyTest struct {
 	Username *string `json:"username,omitzero"`
 }
 
+// PostgresqlTarget is a table in PostgreSQL that gets a row for each message.
+type PostgresqlTarget struct {
+	// The CA certificates that verify the server, in PEM form. Needed only for a private CA.
+	CACertificate *string `json:"ca_certificate,omitzero"`
+	// The name of the database.
+	Database string `json:"database"`
+	// The host name or IP address of the server.
+	Host string `json:"host"`
+	// Its password. Write-only.
+	Password *Secret `json:"password,omitzero"`
+	// Its port; 5432 if it is absent.
+	Port *int `json:"port,omitzero"`
+	// `table` or `schema.table`, in their exact letter case and without quotes; `mqtt_messages` if it is absent.
+	Table *string `json:"table,omitzero"`
+	// Whether to use TLS and verify the server's certificate; true if it is absent.
+	TLS *bool `json:"tls,omitzero"`
+	// The role that inserts the rows.
+	Username string `json:"username"`
+}
+
 // Price says what one kind of usage costs.
 type Price struct {
 	// Units that are free each month.
@@ -1952,7 +2348,7 @@ type Problem struct {
 	Type string `json:"type"`
 }
 
-// ProtocolVersions is the versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01).
+// ProtocolVersions is the MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01).
 type ProtocolVersions string
 
 // The values of [ProtocolVersions]. A newer server may send others.
@@ -1982,7 +2378,7 @@ type PurgeResult struct {
 	NextCursor string `json:"next_cursor,omitzero"`
 }
 
-// QueueOverflow says what gives way when the queue of a persistent session is full.
+// QueueOverflow says what happens when the queue of a persistent session is full.
 type QueueOverflow string
 
 // The values of [QueueOverflow]. A newer server may send others.
@@ -2192,6 +2588,14 @@ type ReservedSlug struct {
 	Tenant string `json:"tenant"`
 }
 
+// ResourceUsage says how much of a node's resource is in use.
+type ResourceUsage struct {
+	// The capacity.
+	Total int64 `json:"total"`
+	// The amount in use.
+	Used int64 `json:"used"`
+}
+
 // ResponseMatch says which message on the response topic is the response: the one with the Correlation Data of the
 // request (`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3). Requests
 // with `any` take turns on their response topic.
@@ -2203,8 +2607,8 @@ const (
 	ResponseMatchAny         ResponseMatch = "any"
 )
 
-// RetainAvailable says whether devices may publish retained messages. If not, one ends the connection with 0x9A
-// (version 3: it is acknowledged and dropped).
+// RetainAvailable says whether clients can publish retained messages. If not, doing so ends the connection with 0x9A
+// (MQTT 3: it is acknowledged and dropped).
 type RetainAvailable string
 
 // The values of [RetainAvailable]. A newer server may send others.
@@ -2268,6 +2672,16 @@ const (
 	RolePlatformViewer Role = "platform-viewer"
 	RoleTenantAdmin    Role = "tenant-admin"
 	RoleTenantViewer   Role = "tenant-viewer"
+)
+
+// SASLMechanism says how an integration logs in to Kafka.
+type SASLMechanism string
+
+// The values of [SASLMechanism]. A newer server may send others.
+const (
+	SASLMechanismPlain       SASLMechanism = "plain"
+	SASLMechanismScramSha256 SASLMechanism = "scram_sha_256"
+	SASLMechanismScramSha512 SASLMechanism = "scram_sha_512"
 )
 
 // SecondFactor is the second factor of the user who is calling.
@@ -2370,8 +2784,8 @@ type SellerPut struct {
 	TaxID *string `json:"tax_id,omitzero"`
 }
 
-// SessionHandover says which logins of one user name may take over each other's sessions. Others get CONNACK 0x85
-// (version 3: 0x02).
+// SessionHandover says which authentication methods can take over a session with the same username. Others get CONNACK
+// 0x85 (MQTT 3: 0x02).
 type SessionHandover string
 
 // The values of [SessionHandover]. A newer server may send others.
@@ -2389,8 +2803,8 @@ type SharedPolicy struct {
 	Statements []PolicyStatement `json:"statements"`
 }
 
-// SharedSubscriptionStrategy says who of a shared subscription gets a message. Connected members come before absent
-// ones; an ordered group (`$oshare`) is always sticky.
+// SharedSubscriptionStrategy says how messages are distributed within a shared subscription. Connected members are
+// preferred. Ordered groups (`$oshare`) are always sticky.
 type SharedSubscriptionStrategy string
 
 // The values of [SharedSubscriptionStrategy]. A newer server may send others.
@@ -2400,7 +2814,7 @@ const (
 	SharedSubscriptionStrategySticky     SharedSubscriptionStrategy = "sticky"
 )
 
-// SharedSubscriptionsAvailable says whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3:
+// SharedSubscriptionsAvailable says whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3:
 // 0x80).
 type SharedSubscriptionsAvailable string
 
@@ -2583,7 +2997,7 @@ type StoredMessage struct {
 	Version string `json:"version"`
 }
 
-// SubscriptionIDsAvailable says whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1.
+// SubscriptionIDsAvailable says whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1.
 type SubscriptionIDsAvailable string
 
 // The values of [SubscriptionIDsAvailable]. A newer server may send others.
@@ -2732,36 +3146,36 @@ type TenantPlacement struct {
 
 // TenantSettings says how a tenant behaves, as its owner wants it.
 type TenantSettings struct {
-	// Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs level
-	// 4.
+	// Records when clients connect and disconnect, and when each was last seen.
 	EventLog EventLog `json:"event_log,omitzero"`
-	// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes and its
-	// Receive Maximum count. Choose a number for weak MQTT 3 devices.
+	// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size and the
+	// client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
 	MaxInflight MaxInflight `json:"max_inflight,omitzero"`
-	// The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version 3: it
-	// is acknowledged and dropped).
+	// The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B (MQTT 3:
+	// it is acknowledged and dropped).
 	MaximumQoS MaximumQoS `json:"maximum_qos,omitzero"`
-	// Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full.
+	// Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk space.
 	OverRate OverRate `json:"over_rate,omitzero"`
-	// The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01).
+	// The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01).
 	ProtocolVersions ProtocolVersions `json:"protocol_versions,omitzero"`
-	// What gives way when the queue of a persistent session is full.
+	// What happens when the queue of a persistent session is full.
 	QueueOverflow QueueOverflow `json:"queue_overflow,omitzero"`
-	// Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+	// Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
 	// acknowledged and dropped).
 	RetainAvailable RetainAvailable `json:"retain_available,omitzero"`
-	// Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02).
+	// Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT 3: 0x02).
 	SessionHandover SessionHandover `json:"session_handover,omitzero"`
-	// Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group (`$oshare`)
-	// is always sticky.
+	// How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+	// (`$oshare`) are always sticky.
 	SharedSubscriptionStrategy SharedSubscriptionStrategy `json:"shared_subscription_strategy,omitzero"`
-	// Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80).
+	// Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80).
 	SharedSubscriptionsAvailable SharedSubscriptionsAvailable `json:"shared_subscriptions_available,omitzero"`
-	// Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1.
+	// Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1.
 	SubscriptionIDsAvailable SubscriptionIDsAvailable `json:"subscription_ids_available,omitzero"`
-	// What happens to a subscription of which the policy allows only some topics. A shared one is always refused.
+	// What happens when a policy allows only some of a subscription's topics. Such a shared subscription is always
+	// refused.
 	WideSubscriptions WideSubscriptions `json:"wide_subscriptions,omitzero"`
-	// Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80).
+	// Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80).
 	WildcardSubscriptionsAvailable WildcardSubscriptionsAvailable `json:"wildcard_subscriptions_available,omitzero"`
 }
 
@@ -3060,14 +3474,39 @@ type VerificationCode struct {
 type WebhookAttempt struct {
 	// Whether the status of the response was 200 to 299.
 	Accepted bool `json:"accepted"`
+	// How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it.
+	DurationMs *int64 `json:"duration_ms,omitzero"`
 	// Why it has failed; null if it was accepted.
 	Error string `json:"error,omitzero"`
 	// How many events it had.
 	Events int64 `json:"events"`
+	// What was sent. Missing without the scope `events:read`, or if the node no longer has it.
+	Request *WebhookAttemptRequest `json:"request,omitzero"`
+	// What the receiver responded. It also needs the scope `tenants:write`. Missing if there was no response, or if it was
+	// longer than 256 KiB or came from a private network.
+	Response *WebhookAttemptResponse `json:"response,omitzero"`
 	// The status of the response; null if there was none.
 	Status *int64 `json:"status,omitzero"`
 	// When it was sent.
 	Time time.Time `json:"time"`
+}
+
+// WebhookAttemptRequest is the `POST` request that was sent to a webhook.
+type WebhookAttemptRequest struct {
+	// The first 4 KiB of its body.
+	Body string `json:"body"`
+	// Its headers, by name. The signature and the values of custom headers are `[redacted]`.
+	Headers map[string]string `json:"headers"`
+	// Whether the body was longer.
+	Truncated bool `json:"truncated"`
+}
+
+// WebhookAttemptResponse is the response of a webhook's receiver.
+type WebhookAttemptResponse struct {
+	// The first 1 KiB of its body, as text. Secrets of the webhook that it repeats are `[redacted]`.
+	Body string `json:"body"`
+	// Whether the body was longer.
+	Truncated bool `json:"truncated"`
 }
 
 // WebhookFormat is the body of a request to an event webhook. `batch` is a list of events, as
@@ -3114,8 +3553,8 @@ type WhoamiTenant struct {
 	Slug string `json:"slug"`
 }
 
-// WideSubscriptions says what happens to a subscription of which the policy allows only some topics. A shared one is
-// always refused.
+// WideSubscriptions says what happens when a policy allows only some of a subscription's topics. Such a shared
+// subscription is always refused.
 type WideSubscriptions string
 
 // The values of [WideSubscriptions]. A newer server may send others.
@@ -3124,8 +3563,8 @@ const (
 	WideSubscriptionsFilter WideSubscriptions = "filter"
 )
 
-// WildcardSubscriptionsAvailable says whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2
-// (version 3: 0x80).
+// WildcardSubscriptionsAvailable says whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT
+// 3: 0x80).
 type WildcardSubscriptionsAvailable string
 
 // The values of [WildcardSubscriptionsAvailable]. A newer server may send others.

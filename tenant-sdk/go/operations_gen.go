@@ -337,8 +337,8 @@ func (c *Client) DeleteOrganizationAPIKey(ctx context.Context, organization stri
 
 // DeletePlatformAPIKey deletes an API key of the platform: requests with it are refused from then on.
 //
-// Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created stay.
-// The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+// Its open links end too, and so do the sessions of its sign-in links. Keys, credentials and integrations that it has
+// created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 //
 // It calls DELETE /v1/platform/api-keys/{api_key}. Options: [WaitApplied], [IfMatch].
 //
@@ -1564,6 +1564,67 @@ func (c *Client) GetClient(ctx context.Context, tenant string, clientID string, 
 	}, opts)
 }
 
+// GetClientActivity returns a client's message counts, keep-alive, will, denials and drops, and why it last
+// disconnected.
+//
+// It needs no event log, and also works after the session has ended. Nodes keep these records in memory until they
+// restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not keep them yet.
+//
+// It calls GET /v1/tenants/{tenant}/clients/{client_id}/activity. Options: [GetClientActivityParams].
+//
+//   - tenant: Its id or slug.
+//   - clientID: Its client ID.
+func (c *Client) GetClientActivity(ctx context.Context, tenant string, clientID string, opts ...Option) (*ClientActivity, error) {
+	return call[ClientActivity](ctx, c.transport, request{
+		operation: "GetClientActivity",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "clients", clientID, "activity"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetClientActivityParams is the [Option] with the optional parameters of [Client.GetClientActivity].
+type GetClientActivityParams struct {
+	// Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log.
+	WillPayload *bool
+}
+
+func (p GetClientActivityParams) apply(r *request) error {
+	setUnlessNil(r.query, "will_payload", p.WillPayload)
+	return r.requireOperation("GetClientActivity")
+}
+
+// GetClientActivityByQuery returns a client's message counts, keep-alive, will, denials and drops, and why it last
+// disconnected.
+//
+// The same as `get_client_activity`, with the names in the query. Use it for names that others chose: HTTP libraries
+// and proxies change a path that has `.` or `..` in it.
+//
+// It calls GET /v1/tenants/{tenant}/client/activity. Options: [GetClientActivityByQueryParams].
+//
+//   - tenant: Its id or slug.
+//   - clientID: Its client ID.
+func (c *Client) GetClientActivityByQuery(ctx context.Context, tenant string, clientID string, opts ...Option) (*ClientActivity, error) {
+	return call[ClientActivity](ctx, c.transport, request{
+		operation: "GetClientActivityByQuery",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "client", "activity"},
+		query:     url.Values{"client_id": {queryText(clientID)}},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetClientActivityByQueryParams is the [Option] with the optional parameters of [Client.GetClientActivityByQuery].
+type GetClientActivityByQueryParams struct {
+	// Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log.
+	WillPayload *bool
+}
+
+func (p GetClientActivityByQueryParams) apply(r *request) error {
+	setUnlessNil(r.query, "will_payload", p.WillPayload)
+	return r.requireOperation("GetClientActivityByQuery")
+}
+
 // GetClientByQuery tells whether a client is connected, and what is stored for it.
 //
 // The same as `get_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
@@ -1606,6 +1667,9 @@ func (c *Client) GetReceivers(ctx context.Context, tenant string, topic string, 
 // The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients
 // for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
 //
+// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over
+// 200,000. 503 `list_not_ready`: they are still being read.
+//
 // It calls GET /v1/tenants/{tenant}/clients. Options: [ListClientsParams].
 //
 //   - tenant: Its id or slug.
@@ -1630,6 +1694,11 @@ type ListClientsParams struct {
 	Username string
 	// Only those whose client identifier begins with this.
 	Prefix string
+	// Only those whose client ID or username contains this text, in upper or lower case.
+	Q string
+	// `natural` sorts by client ID, with `pump-2` before `pump-10`. `longest_queue` puts the most queued messages first.
+	// Default: shorter client IDs first.
+	Sort string
 }
 
 func (p ListClientsParams) apply(r *request) error {
@@ -1638,6 +1707,8 @@ func (p ListClientsParams) apply(r *request) error {
 	setUnlessNil(r.query, "online", p.Online)
 	setUnlessZero(r.query, "username", p.Username)
 	setUnlessZero(r.query, "prefix", p.Prefix)
+	setUnlessZero(r.query, "q", p.Q)
+	setUnlessZero(r.query, "sort", p.Sort)
 	return r.requireOperation("ListClients")
 }
 
@@ -2150,9 +2221,49 @@ func (c *Client) PatchCredentialByQuery(ctx context.Context, tenant string, user
 	}, opts)
 }
 
+// RevokeCredentialSecret revokes one generated secret of a credential.
+//
+// Devices that logged in with it are disconnected. Its other secret, its passwords and its certificates stay valid.
+//
+// It calls DELETE /v1/tenants/{tenant}/credentials/{credential}/secrets/{key_id}. The result is nil if the response
+// has no body. Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+//   - credential: Its id or user name.
+//   - keyID: The `key_id` of one of its `secrets`.
+func (c *Client) RevokeCredentialSecret(ctx context.Context, tenant string, credential string, keyID string, opts ...Option) (*WriteAccepted, error) {
+	return callForOptional[WriteAccepted](ctx, c.transport, request{
+		operation: "RevokeCredentialSecret",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "credentials", credential, "secrets", keyID},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
+// RevokeCredentialSecretByQuery revokes one generated secret of a credential.
+//
+// The same as `revoke_credential_secret`, with the names in the query. Use it for names that others chose: HTTP
+// libraries and proxies change a path that has `.` or `..` in it.
+//
+// It calls DELETE /v1/tenants/{tenant}/credential/secret. The result is nil if the response has no body. Options:
+// [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+//   - username: Its id or user name.
+//   - keyID: The `key_id` of one of its `secrets`.
+func (c *Client) RevokeCredentialSecretByQuery(ctx context.Context, tenant string, username string, keyID string, opts ...Option) (*WriteAccepted, error) {
+	return callForOptional[WriteAccepted](ctx, c.transport, request{
+		operation: "RevokeCredentialSecretByQuery",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "credential", "secret"},
+		query:     url.Values{"username": {queryText(username)}, "key_id": {queryText(keyID)}},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
 // RotateCredential gives a credential a new secret, which is shown here only.
 //
-// The former secret stays valid until the next rotation, so that no device is cut off.
+// The former secret stays valid until it is revoked or until the next rotation, so that no device is cut off.
 //
 // It calls POST /v1/tenants/{tenant}/credentials/{credential}/rotate. Options: [RotateCredentialParams],
 // [WaitApplied], [IfMatch], [IdempotencyKey].
@@ -2226,6 +2337,34 @@ func (c *Client) ExplainDelivery(ctx context.Context, tenant string, body Delive
 		body:      body,
 		traits:    repeatable | takesIdempotencyKey,
 	}, opts)
+}
+
+// GetDrops counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
+//
+// Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a node does
+// not keep them yet.
+//
+// It calls GET /v1/tenants/{tenant}/drops. Options: [GetDropsParams].
+//
+//   - tenant: Its id or slug.
+func (c *Client) GetDrops(ctx context.Context, tenant string, opts ...Option) (*DropReport, error) {
+	return call[DropReport](ctx, c.transport, request{
+		operation: "GetDrops",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "drops"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetDropsParams is the [Option] with the optional parameters of [Client.GetDrops].
+type GetDropsParams struct {
+	// Returns a count for each client and reason. Default: one for each reason.
+	ByClient *bool
+}
+
+func (p GetDropsParams) apply(r *request) error {
+	setUnlessNil(r.query, "by_client", p.ByClient)
+	return r.requireOperation("GetDrops")
 }
 
 // PreviewPolicy tells what other statements of a shared policy would do to the devices that are connected now.
@@ -2523,6 +2662,264 @@ func (c *Client) TestEventWebhook(ctx context.Context, tenant string, eventWebho
 		operation: "TestEventWebhook",
 		method:    http.MethodPost,
 		path:      []string{"v1", "tenants", tenant, "event-webhooks", eventWebhook, "test"},
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// DeleteDeadLetters deletes up to 1,000 of the oldest dead letters of an integration.
+//
+// While `more` is true, call again. It needs the scopes `messages:read` and `messages:write`.
+//
+// It calls DELETE /v1/tenants/{tenant}/integrations/{integration}/dead-letters. Options: [DeleteDeadLettersParams].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) DeleteDeadLetters(ctx context.Context, tenant string, integration string, opts ...Option) (*DroppedMessages, error) {
+	return call[DroppedMessages](ctx, c.transport, request{
+		operation: "DeleteDeadLetters",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "dead-letters"},
+	}, opts)
+}
+
+// DeleteDeadLettersParams is the [Option] with the optional parameters of [Client.DeleteDeadLetters].
+type DeleteDeadLettersParams struct {
+	// The `sequence` of the last message to drop; that of the newest one unless given.
+	Through *int64
+}
+
+func (p DeleteDeadLettersParams) apply(r *request) error {
+	setUnlessNil(r.query, "through", p.Through)
+	return r.requireOperation("DeleteDeadLetters")
+}
+
+// DeleteIntegration deletes an integration with its backlog and its dead letters.
+//
+// It calls DELETE /v1/tenants/{tenant}/integrations/{integration}. The result is nil if the response has no body.
+// Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) DeleteIntegration(ctx context.Context, tenant string, integration string, opts ...Option) (*WriteAccepted, error) {
+	return callForOptional[WriteAccepted](ctx, c.transport, request{
+		operation: "DeleteIntegration",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
+// GetIntegration gets an integration, without its secrets.
+//
+// It calls GET /v1/tenants/{tenant}/integrations/{integration}.
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) GetIntegration(ctx context.Context, tenant string, integration string, opts ...Option) (*Integration, error) {
+	return call[Integration](ctx, c.transport, request{
+		operation: "GetIntegration",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetIntegrationStatus gets the state of an integration, with its backlog, its rate and its last error.
+//
+// What was delivered is counted a few seconds later.
+//
+// It calls GET /v1/tenants/{tenant}/integrations/{integration}/status.
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) GetIntegrationStatus(ctx context.Context, tenant string, integration string, opts ...Option) (*IntegrationStatus, error) {
+	return call[IntegrationStatus](ctx, c.transport, request{
+		operation: "GetIntegrationStatus",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "status"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListDeadLetters lists the messages that the target of an integration has rejected, the oldest first.
+//
+// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+//
+// It calls GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters. Options: [ListDeadLettersParams].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) ListDeadLetters(ctx context.Context, tenant string, integration string, opts ...Option) List[DeadLetter] {
+	return newList[DeadLetter](ctx, c.transport, request{
+		operation: "ListDeadLetters",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "dead-letters"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListDeadLettersParams is the [Option] with the optional parameters of [Client.ListDeadLetters].
+type ListDeadLettersParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListDeadLettersParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListDeadLetters")
+}
+
+// ListIntegrations lists the integrations of a tenant by name, each with its state.
+//
+// It calls GET /v1/tenants/{tenant}/integrations. Options: [ListIntegrationsParams].
+//
+//   - tenant: Its id or slug.
+func (c *Client) ListIntegrations(ctx context.Context, tenant string, opts ...Option) List[Integration] {
+	return newList[Integration](ctx, c.transport, request{
+		operation: "ListIntegrations",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "integrations"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListIntegrationsParams is the [Option] with the optional parameters of [Client.ListIntegrations].
+type ListIntegrationsParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListIntegrationsParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListIntegrations")
+}
+
+// PauseIntegration pauses an integration, whose messages then wait in its backlog.
+//
+// Its worker learns of it within about a second.
+//
+// It calls POST /v1/tenants/{tenant}/integrations/{integration}/pause. Options: [WaitApplied], [IfMatch],
+// [IdempotencyKey].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) PauseIntegration(ctx context.Context, tenant string, integration string, opts ...Option) (*Integration, error) {
+	return call[Integration](ctx, c.transport, request{
+		operation: "PauseIntegration",
+		method:    http.MethodPost,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "pause"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// PutIntegration creates an integration, or replaces its settings.
+//
+// It needs the scopes `tenants:write` and `messages:read`, and for the direction `in` also `messages:write`. An
+// integration gets the messages that are published after it has subscribed. If a worker is running, `wait=applied`
+// waits up to eight more seconds for that. 409 `integration_conflict`: the type of target, the direction, or the
+// choice between one and several consumers would change.
+//
+// It calls PUT /v1/tenants/{tenant}/integrations/{integration}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) PutIntegration(ctx context.Context, tenant string, integration string, body IntegrationPut, opts ...Option) (*Integration, error) {
+	return call[Integration](ctx, c.transport, request{
+		operation: "PutIntegration",
+		method:    http.MethodPut,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration},
+		body:      body,
+		traits:    takesWait | takesIfMatch | takesIfNoneMatch,
+	}, opts)
+}
+
+// ResendDeadLetters sends the dead letters of an integration to its target again, with their former ids.
+//
+// That happens in the background, once the integration runs. It needs the scopes `messages:read` and `tenants:write`.
+//
+// It calls POST /v1/tenants/{tenant}/integrations/{integration}/dead-letters/resend. Options: [IdempotencyKey].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) ResendDeadLetters(ctx context.Context, tenant string, integration string, opts ...Option) (*DeadLetterResend, error) {
+	return call[DeadLetterResend](ctx, c.transport, request{
+		operation: "ResendDeadLetters",
+		method:    http.MethodPost,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "dead-letters", "resend"},
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// ResumeIntegration resumes an integration, which then delivers its backlog.
+//
+// 409 `integration_conflict`: its secrets are missing after a restore.
+//
+// It calls POST /v1/tenants/{tenant}/integrations/{integration}/resume. Options: [WaitApplied], [IfMatch],
+// [IdempotencyKey].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) ResumeIntegration(ctx context.Context, tenant string, integration string, opts ...Option) (*Integration, error) {
+	return call[Integration](ctx, c.transport, request{
+		operation: "ResumeIntegration",
+		method:    http.MethodPost,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "resume"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// RotateIntegrationSecret gives an HTTP integration a new signing secret, which is shown here only.
+//
+// Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify with either.
+// 409 `integration_conflict`: it has another type of target.
+//
+// It calls POST /v1/tenants/{tenant}/integrations/{integration}/rotate. Options: [RotateIntegrationSecretParams],
+// [WaitApplied], [IfMatch], [IdempotencyKey].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) RotateIntegrationSecret(ctx context.Context, tenant string, integration string, opts ...Option) (*Integration, error) {
+	return call[Integration](ctx, c.transport, request{
+		operation: "RotateIntegrationSecret",
+		method:    http.MethodPost,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "rotate"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// RotateIntegrationSecretParams is the [Option] with the optional parameters of [Client.RotateIntegrationSecret].
+type RotateIntegrationSecretParams struct {
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
+	// node is not upgraded.
+	OverlapSeconds *int64
+}
+
+func (p RotateIntegrationSecretParams) apply(r *request) error {
+	setUnlessNil(r.query, "overlap_seconds", p.OverlapSeconds)
+	return r.requireOperation("RotateIntegrationSecret")
+}
+
+// TestIntegration tests the target of an integration, without delivering a message.
+//
+// The status is 200 also if the test has failed: see `ok`. After a successful test the integration has subscribed, so
+// it gets every message that is published from then on. 429: too many tests are running. 503 `no_worker`: no worker is
+// running.
+//
+// It calls POST /v1/tenants/{tenant}/integrations/{integration}/test. Options: [IdempotencyKey].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+func (c *Client) TestIntegration(ctx context.Context, tenant string, integration string, opts ...Option) (*IntegrationTest, error) {
+	return call[IntegrationTest](ctx, c.transport, request{
+		operation: "TestIntegration",
+		method:    http.MethodPost,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "test"},
 		traits:    repeatable | takesIdempotencyKey,
 	}, opts)
 }
@@ -3233,6 +3630,34 @@ func (c *Client) GetConfigHead(ctx context.Context, opts ...Option) (*ConfigHead
 		path:      []string{"v1", "platform", "config-revisions"},
 		traits:    repeatable,
 	}, opts)
+}
+
+// ListIntegrationWorkers lists the workers that run integrations.
+//
+// A worker that has been silent for five seconds leaves the list, and the others take over its consumers.
+//
+// It calls GET /v1/platform/integration-workers. Options: [ListIntegrationWorkersParams].
+func (c *Client) ListIntegrationWorkers(ctx context.Context, opts ...Option) List[IntegrationWorker] {
+	return newList[IntegrationWorker](ctx, c.transport, request{
+		operation: "ListIntegrationWorkers",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "integration-workers"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListIntegrationWorkersParams is the [Option] with the optional parameters of [Client.ListIntegrationWorkers].
+type ListIntegrationWorkersParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListIntegrationWorkersParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListIntegrationWorkers")
 }
 
 // ListNodes lists the data nodes that were heard from, by id.

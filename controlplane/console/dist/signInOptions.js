@@ -1,1 +1,1 @@
-import{Wt as e}from"./common.js";function t(){return e([`getSignInOptions`],async(e,t)=>(await e.getSignInOptions({signal:t})).data)}export{t};
+import{qt as e}from"./common.js";function t(){return e([`getSignInOptions`],async(e,t)=>(await e.getSignInOptions({signal:t})).data)}export{t};

@@ -82,7 +82,7 @@ class ApiKey(TypedDict):
 
 
 DisplayName: TypeAlias = str
-"""A name for people, without invisible characters."""
+"""A display name, without invisible characters."""
 
 
 class ApiKeyCreate(TypedDict):
@@ -203,7 +203,7 @@ class AuditEntry(TypedDict):
 
 
 Username: TypeAlias = str
-"""A user name without invisible characters, which does not look like an id nor like a step in a path."""
+"""A username without invisible characters, which does not look like an id nor like a step in a path."""
 
 
 class Ban(TypedDict):
@@ -262,12 +262,13 @@ ErrorCode: TypeAlias = str
 `domain_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
 `last_owner`, `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
 `mail_or_provider_needed`, `provider_needed`, `public_url_needed`, `idempotency_in_progress`,
-`history_lost`, `currency_mismatch`, `credit_final`, `client_offline`, `subscription_refused`,
-`cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`,
-`events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
-`unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
-`rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `overloaded`,
-`outcome_unknown`, `no_response`.
+`history_lost`, `currency_mismatch`, `credit_final`, `client_offline`, `too_many_clients`,
+`subscription_refused`, `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`,
+`integration_conflict`, `event_log_off`, `events_gone`, `link_expired`, `stale_revision`,
+`already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
+`idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
+`store_unavailable`, `nodes_unavailable`, `list_not_ready`, `no_worker`, `overloaded`, `outcome_unknown`,
+`no_response`.
 """
 
 
@@ -324,7 +325,7 @@ class Branding(TypedDict):
 
 
 LinkUrl: TypeAlias = str
-"""The URL of a link for people. Its scheme is `https`, `http` or `mailto`."""
+"""The URL of a link. Its scheme is `https`, `http` or `mailto`."""
 
 
 class BrandingPut(TypedDict):
@@ -492,15 +493,106 @@ class Client(TypedDict):
     """The user name of its credential or token, without the tenant; null if the credential was deleted."""
 
 
+class ClientConnection(TypedDict):
+    """The messages of one connection."""
+
+    connected_at: str
+    """When the client connected."""
+    keep_alive_seconds: int
+    """The keep-alive interval in effect; 0 if it is off."""
+    last_delivered_at: NotRequired[str | None]
+    """When it was last sent a message; null if it has not been."""
+    last_published_at: NotRequired[str | None]
+    """When it last published; null if it has not."""
+    messages_delivered: int
+    """Messages sent to the client."""
+    messages_published: int
+    """Messages from the client, including those that its policy denied."""
+
+
+class DropCount(TypedDict):
+    """How often something was denied or dropped for one reason."""
+
+    client_id: NotRequired[str | None]
+    """The client of the last occurrence; null if it is not known."""
+    count: int
+    """How often."""
+    detail: str
+    """The reason in words."""
+    first_at: str
+    """The first occurrence that is counted."""
+    kind: str
+    """`publish` or `subscribe` if that was denied, `delivery` if an accepted message was dropped. More may be
+    added.
+    """
+    last_at: str
+    """The last occurrence."""
+    reason: str
+    """A name for programs, such as `not_authorized` or `queue_full`. More may be added."""
+    topic: NotRequired[str | None]
+    """The topic or topic filter of the last occurrence, cut after 256 bytes; null if it is not known."""
+
+
+class ClientDisconnect(TypedDict):
+    """How a connection ended."""
+
+    at: NotRequired[str | None]
+    """When; null if that is not known."""
+    cause: str
+    """A name for programs, as in events: for example `keep_alive_timeout` or `taken_over`. More may be added."""
+    connection: NotRequired[ClientConnection | None]
+    """The connection that ended; null if only the event log remembers it."""
+    detail: str
+    """The cause in words."""
+
+
+class ClientWill(TypedDict):
+    """The message that is published if a connection ends unexpectedly."""
+
+    delay_seconds: int
+    """The Will Delay Interval of MQTT 5."""
+    payload: NotRequired[str]
+    """With `will_payload=true`: the first 1 KiB of the payload, if it is text."""
+    payload_base64: NotRequired[str]
+    """The same in Base64, if it is not text."""
+    qos: int
+    """Its QoS."""
+    retain: bool
+    """Whether it will be retained."""
+    size: int
+    """The length of the whole payload, in bytes."""
+    topic: str
+    """Its topic."""
+
+
+class ClientActivity(TypedDict):
+    """A client's message counts, will, denials and drops, and why it last disconnected."""
+
+    connection: NotRequired[ClientConnection | None]
+    """The current connection; null if the client is offline."""
+    drops: list[DropCount]
+    """Its denials and drops by reason, the latest first. They add up across connections."""
+    last_disconnect: NotRequired[ClientDisconnect | None]
+    """The last recorded disconnect, also if the client is online again; null if there is none."""
+    nodes_missing: int
+    """Live nodes that did not respond. If it is not 0, anything here may be incomplete."""
+    will: NotRequired[ClientWill | None]
+    """The will of the current connection; null if it has none."""
+
+
 class ClientPage(TypedDict):
     """A page of clients."""
 
+    as_of: NotRequired[str]
+    """With `sort` or `q`: when the clients were read. Above 1,000 clients, a list is reused for some seconds."""
     data: list[Client]
-    """The clients, at most `limit`: shorter identifiers first."""
+    """The clients, at most `limit`. Without `sort`, shorter client IDs come first."""
     next_cursor: NotRequired[str | None]
     """Send it as `cursor` to get the next page; null on the last page. Valid for one day."""
     nodes_missing: int
     """Live nodes that did not answer. If it is not 0, clients that are connected to them may be missing here."""
+    total: NotRequired[int]
+    """With `sort` or `q`: how many clients match, on all pages."""
 
 
 class ClientPresence(TypedDict):
@@ -947,6 +1039,38 @@ class CustomerIdPut(TypedDict):
     """The organization's id in the operator's books; null removes it."""
 
 
+class DeadLetter(TypedDict):
+    """A message that the target of an integration has refused, with the first 1 KiB of its payload."""
+
+    client_id: NotRequired[str]
+    """The client ID of its publisher."""
+    error: str
+    """Why it was refused. For people."""
+    id: str
+    """The id of the message. A resend keeps it."""
+    payload: NotRequired[str]
+    """The beginning of the payload, if it is text."""
+    payload_base64: NotRequired[str]
+    """Otherwise that beginning in Base64."""
+    sequence: int
+    """Its place among the dead letters."""
+    size: int
+    """The length of the whole payload, in bytes."""
+    time: str
+    """When it was published."""
+    topic: str
+    """Its topic."""
+    username: NotRequired[str]
+    """The username of its publisher."""
+
+
+class DeadLetterResend(TypedDict):
+    """An accepted order to send dead letters again."""
+
+    messages: int
+    """How many will be sent. Those that are refused again stay dead letters."""
+
+
 class DeliveryCheck(TypedDict):
     """One step on the way of a message."""
 
@@ -1029,6 +1153,21 @@ class DeliveryQuestion(TypedDict):
     """The topic to which the message is published: at most 1,024 bytes, without wildcards."""
 
 
+class DropReport(TypedDict):
+    """The denials and drops of a tenant."""
+
+    as_of: str
+    """When the counts were read."""
+    drops: list[DropCount]
+    """At most 200 counts, the latest first."""
+    nodes_missing: int
+    """Live nodes that did not respond. If it is not 0, the counts may be too low."""
+    truncated: bool
+    """Whether older counts are left out. A listed client may then have had more on another node: see its
+    activity.
+    """
+
+
 class DroppedMessages(TypedDict):
     """What one call has dropped from a queue."""
 
@@ -1041,7 +1180,7 @@ class DroppedMessages(TypedDict):
 
 
 EmailAddress: TypeAlias = str
-"""A mail address. Upper and lower case mean the same."""
+"""An email address. Upper and lower case mean the same."""
 
 
 class EmailChange(TypedDict):
@@ -1157,9 +1296,7 @@ class Event(TypedDict):
 
 
 EventLog: TypeAlias = Literal["off", "on"]
-"""Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this
-needs level 4.
-"""
+"""Records when clients connect and disconnect, and when each was last seen."""
 
 
 class EventResend(TypedDict):
@@ -1238,15 +1375,43 @@ class EventWebhookPut(TypedDict):
     """
 
 
+class WebhookAttemptRequest(TypedDict):
+    """The `POST` request that was sent to a webhook."""
+
+    body: str
+    """The first 4 KiB of its body."""
+    headers: dict[str, str]
+    """Its headers, by name. The signature and the values of custom headers are `[redacted]`."""
+    truncated: bool
+    """Whether the body was longer."""
+
+
+class WebhookAttemptResponse(TypedDict):
+    """The response of a webhook's receiver."""
+
+    body: str
+    """The first 1 KiB of its body, as text. Secrets of the webhook that it repeats are `[redacted]`."""
+    truncated: bool
+    """Whether the body was longer."""
+
+
 class WebhookAttempt(TypedDict):
     """One request to a webhook."""
 
     accepted: bool
     """Whether the status of the response was 200 to 299."""
+    duration_ms: NotRequired[int]
+    """How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it."""
     error: NotRequired[str | None]
     """Why it has failed; null if it was accepted."""
     events: int
     """How many events it had."""
+    request: NotRequired[WebhookAttemptRequest]
+    """What was sent. Missing without the scope `events:read`, or if the node no longer has it."""
+    response: NotRequired[WebhookAttemptResponse]
+    """What the receiver responded. It also needs the scope `tenants:write`. Missing if there was no response, or
+    if it was longer than 256 KiB or came from a private network.
+    """
     status: NotRequired[int | None]
     """The status of the response; null if there was none."""
     time: str
@@ -1292,6 +1457,25 @@ class Health(TypedDict):
     """The version of the control plane."""
 
 
+HttpFormat: TypeAlias = Literal["batch", "single"]
+"""The body of a request to an HTTP target. `batch` has several messages in `messages`. `single` is one
+message.
+"""
+
+
+class HttpTarget(TypedDict):
+    """A web service that gets messages in signed POST requests."""
+
+    format: NotRequired[HttpFormat]
+    """How many messages a request has; `batch` if it is absent."""
+    headers: NotRequired[dict[str, Secret] | None]
+    """Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Write-only."""
+    url: str
+    """Its URL: `https://…`. A caller who may not change the integration gets `[redacted]` in place of the path
+    and the query. Writing that form back keeps the URL.
+    """
+
+
 class Identity(TypedDict):
     """An account at an identity provider with which a user can sign in."""
 
@@ -1335,7 +1519,7 @@ TokenText: TypeAlias = str
 
 
 MailDomain: TypeAlias = str
-"""The domain of mail addresses, in lower case."""
+"""The domain of email addresses, in lower case."""
 
 
 OrganizationName: TypeAlias = str
@@ -1388,6 +1572,275 @@ class ImportedCredentials(TypedDict):
     """How many were created."""
     results: list[ImportResult]
     """One for each credential of the request, in its order."""
+
+
+IntegrationState: TypeAlias = Literal["starting", "active", "failing", "paused", "no_worker"]
+"""What an integration does. `starting`: it has not subscribed with its present settings yet. `active`: it
+delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process runs
+integrations.
+"""
+
+
+SaslMechanism: TypeAlias = Literal["plain", "scram_sha_256", "scram_sha_512"]
+"""How an integration logs in to Kafka."""
+
+
+class KafkaTarget(TypedDict):
+    """A Kafka topic that gets a record for each message, with the MQTT topic as its key."""
+
+    brokers: list[str]
+    """1 to 16 bootstrap servers, each as `host:port`."""
+    ca_certificate: NotRequired[str | None]
+    """The CA certificates that verify the brokers, in PEM form. Needed only for a private CA."""
+    password: NotRequired[Secret | None]
+    """The SASL password. Write-only."""
+    sasl_mechanism: NotRequired[SaslMechanism]
+    """How to log in; `plain` if it is absent and there is a username."""
+    tls: NotRequired[bool | None]
+    """Whether to use TLS and verify the brokers' certificates; true if it is absent."""
+    topic: str
+    """The Kafka topic. It must exist."""
+    username: NotRequired[str | None]
+    """The SASL username."""
+
+
+IntegrationDirection: TypeAlias = Literal["out", "in"]
+"""Which way an integration moves messages: `out` to its target, or `in` from it."""
+
+
+class MqttTarget(TypedDict):
+    """Another MQTT broker, which gets the tenant's messages or supplies them."""
+
+    ca_certificate: NotRequired[str | None]
+    """The CA certificates that verify the broker, in PEM form. Needed only for a private CA."""
+    client_certificate: NotRequired[str | None]
+    """A client certificate with its chain, in PEM form."""
+    client_id: NotRequired[str | None]
+    """The client ID at that broker; a generated one if it is absent."""
+    client_key: NotRequired[Secret | None]
+    """Its private key, in PEM form. Write-only."""
+    direction: NotRequired[IntegrationDirection]
+    """Which way messages go; `out` if it is absent. It cannot be changed."""
+    password: NotRequired[Secret | None]
+    """Its password. Write-only."""
+    url: str
+    """Its URL: `mqtts://host:port`."""
+    username: NotRequired[str | None]
+    """The username at that broker."""
+    version: NotRequired[Literal["5", "3.1.1"]]
+    """The version of MQTT: `5` or `3.1.1`; `5` if it is absent."""
+
+
+class PostgresqlTarget(TypedDict):
+    """A table in PostgreSQL that gets a row for each message."""
+
+    ca_certificate: NotRequired[str | None]
+    """The CA certificates that verify the server, in PEM form. Needed only for a private CA."""
+    database: str
+    """The name of the database."""
+    host: str
+    """The host name or IP address of the server."""
+    password: NotRequired[Secret | None]
+    """Its password. Write-only."""
+    port: NotRequired[int | None]
+    """Its port; 5432 if it is absent."""
+    table: NotRequired[str | None]
+    """`table` or `schema.table`, in their exact letter case and without quotes; `mqtt_messages` if it is absent."""
+    tls: NotRequired[bool | None]
+    """Whether to use TLS and verify the server's certificate; true if it is absent."""
+    username: str
+    """The role that inserts the rows."""
+
+
+class IntegrationTarget(TypedDict):
+    """The system at the other end of an integration. It has exactly one member, which cannot be exchanged for
+    another.
+
+    Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has
+    changed: then it must be given again. An empty one is removed.
+    """
+
+    http: NotRequired[HttpTarget]
+    """A web service."""
+    kafka: NotRequired[KafkaTarget]
+    """A Kafka topic."""
+    mqtt: NotRequired[MqttTarget]
+    """Another MQTT broker."""
+    postgresql: NotRequired[PostgresqlTarget]
+    """A table in PostgreSQL."""
+
+
+class Integration(TypedDict):
+    """Moves messages between a tenant and another system."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    consumers: int
+    """How many consumers share the messages."""
+    create_table_sql: NotRequired[str]
+    """PostgreSQL: the statement that creates the table."""
+    filters: list[str]
+    """The topic filters that select the messages."""
+    former_secret_expires_at: NotRequired[str]
+    """After a rotation: until when requests are also signed with the former secret."""
+    header_names: NotRequired[list[str]]
+    """HTTP: the names of the headers that were given in `headers`."""
+    missing_secrets: NotRequired[list[str]]
+    """After a restore: the members of the target that must be given again before it can run."""
+    paused: bool
+    """Whether messages wait in the backlog."""
+    paused_reason: NotRequired[str]
+    """Why it was paused, if that happened automatically. For people."""
+    signing_secret: NotRequired[Secret]
+    """HTTP: signs the requests, `whsec_…`. Shown only when it is new."""
+    state: NotRequired[IntegrationState]
+    """What it does, as in its status. Only lists have it."""
+    stored_secrets: NotRequired[list[str]]
+    """The write-only members of the target that have a value, such as `password`."""
+    target: IntegrationTarget
+    """The system at the other end, without its secrets."""
+
+
+class UserProperty(TypedDict):
+    """A User Property of MQTT 5."""
+
+    name: str
+    """Its name, which others may have too."""
+    value: str
+    """Its value."""
+
+
+class IntegrationMessage(TypedDict):
+    """A message as an HTTP target gets it."""
+
+    client_id: NotRequired[str]
+    """The client ID of its publisher."""
+    content_type: NotRequired[str]
+    """The Content Type of MQTT 5."""
+    correlation_data_base64: NotRequired[str]
+    """The Correlation Data of MQTT 5, in Base64."""
+    id: str
+    """Its id, which is the same if it is delivered again."""
+    payload: NotRequired[str]
+    """The payload, if it is UTF-8."""
+    payload_base64: NotRequired[str]
+    """Otherwise the payload in Base64."""
+    qos: int
+    """Its QoS."""
+    response_topic: NotRequired[str]
+    """The Response Topic of MQTT 5."""
+    retain: bool
+    """Whether it was published as a retained message."""
+    time: str
+    """When it was published."""
+    topic: str
+    """Its topic."""
+    user_properties: NotRequired[list[UserProperty]]
+    """The User Properties of MQTT 5, in their order."""
+    username: NotRequired[str]
+    """The username of its publisher."""
+
+
+class IntegrationBatch(TypedDict):
+    """The body of a request to an HTTP target with the format `batch`."""
+
+    integration: str
+    """The name of the integration."""
+    messages: list[IntegrationMessage]
+    """The messages, the oldest first."""
+    tenant: str
+    """The slug of the tenant."""
+
+
+class IntegrationError(TypedDict):
+    """An error of an integration."""
+
+    at: str
+    """When it happened."""
+    message: str
+    """What happened. For people."""
+
+
+class IntegrationPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/integrations/{integration}`"""
+
+    consumers: NotRequired[int | None]
+    """How many consumers share the messages: 1 to 16; 1 if it is absent. Only a single consumer keeps their
+    order. It cannot be changed between one and several.
+    """
+    filters: list[str]
+    """1 to 16 topic filters that select the messages."""
+    paused: NotRequired[bool | None]
+    """Whether messages wait in the backlog. If it is absent, a new integration runs, and another stays as it is."""
+    target: IntegrationTarget
+    """The system at the other end."""
+
+
+class IntegrationStatus(TypedDict):
+    """How far an integration has got. The figures of its backlog are absent while the broker does not respond."""
+
+    backlog_bytes: NotRequired[int]
+    """Their size in bytes."""
+    backlog_messages: NotRequired[int]
+    """How many messages wait."""
+    dead_letters: NotRequired[int]
+    """How many messages are kept because the target has refused them."""
+    delivered: int
+    """How many messages it has delivered. The last seconds before the crash of a worker may be missing from this
+    count.
+    """
+    dropped: NotRequired[int]
+    """How many messages were dropped from the backlog since the integration was created."""
+    last_delivered_at: NotRequired[str]
+    """When it last delivered one."""
+    last_error: NotRequired[IntegrationError]
+    """Its latest error, which may be over."""
+    messages_per_second: float
+    """How many it has delivered per second lately."""
+    notice: NotRequired[str]
+    """What else holds it back, and what to do. For people."""
+    oldest_message_at: NotRequired[str]
+    """When the oldest of them was published."""
+    state: IntegrationState
+    """What it does."""
+
+
+class IntegrationTest(TypedDict):
+    """The result of trying an integration's target."""
+
+    duration_ms: int
+    """How long it took, in milliseconds."""
+    message: str
+    """What worked, or what is wrong. For people."""
+    ok: bool
+    """Whether it worked."""
+
+
+class IntegrationWorker(TypedDict):
+    """A running process of `tessera integrate`."""
+
+    consumers: int
+    """How many consumers it runs."""
+    id: str
+    """Its id, which is new at each start."""
+    last_seen_at: str
+    """When it last did."""
+    name: str
+    """The name that it gives itself."""
+    started_at: str
+    """When it first asked for work."""
 
 
 class Link(TypedDict):
@@ -1703,13 +2156,13 @@ class LoweredQuota(TypedDict):
 
 MaxInflight: TypeAlias = Literal["auto", "1", "5", "10", "20", "100", "1000"]
 """How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
-bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+size and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
 """
 
 
 MaximumQos: TypeAlias = Literal["0", "1", "2"]
-"""The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
-(version 3: it is acknowledged and dropped).
+"""The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B
+(MQTT 3: it is acknowledged and dropped).
 """
 
 
@@ -1832,15 +2285,6 @@ class MemberStatePut(TypedDict):
     """The new state."""
 
 
-class UserProperty(TypedDict):
-    """A User Property of MQTT 5."""
-
-    name: str
-    """Its name, which others may have too."""
-    value: str
-    """Its value."""
-
-
 class NewMessage(TypedDict):
     """A message to publish."""
 
@@ -1903,6 +2347,26 @@ class NewToken(TypedDict):
     """Who its holder is. It needs no credential."""
 
 
+class ResourceUsage(TypedDict):
+    """How much of a node's resource is in use."""
+
+    total: int
+    """The capacity."""
+    used: int
+    """The amount in use."""
+
+
+class NodeResources(TypedDict):
+    """What a node uses of its machine. A member is missing if the node cannot measure it."""
+
+    cpu_millicores: NotRequired[ResourceUsage]
+    """The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core."""
+    disk_bytes: NotRequired[ResourceUsage]
+    """The file system of its data folder, including the files of other programs."""
+    memory_bytes: NotRequired[ResourceUsage]
+    """The resident memory of its process, of the machine's memory or the limit of its container or service."""
+
+
 class Node(TypedDict):
     """A data node, as the control plane knows it."""
 
@@ -1928,6 +2392,10 @@ class Node(TypedDict):
     """
     push_key_fingerprints: NotRequired[list[str]]
     """A fingerprint of each key in its `push.key`."""
+    resources: NotRequired[NodeResources]
+    """Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to
+    0.3.0 never do.
+    """
     server_key_fingerprints: NotRequired[list[str]]
     """A fingerprint of each key in its `server.key`. The control plane logs its own when it starts."""
 
@@ -2165,7 +2633,7 @@ class OrganizationPatch(TypedDict):
 
 
 Reason: TypeAlias = str
-"""Why it is so, for people."""
+"""A human-readable reason."""
 
 
 class OrganizationSuspend(TypedDict):
@@ -2176,7 +2644,9 @@ class OrganizationSuspend(TypedDict):
 
 
 OverRate: TypeAlias = Literal["refuse", "wait"]
-"""Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full."""
+"""Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk
+space.
+"""
 
 
 class PasswordResetRequest(TypedDict):
@@ -2248,91 +2718,89 @@ class PlanQuotas(TypedDict):
     """By name of the quota."""
 
     api_requests_per_second: NotRequired[PlanQuota]
-    """REST requests per second about the tenant, by anybody but the platform, at one control plane."""
+    """REST API requests per second for the tenant, per API server. The operator's requests do not count."""
     client_connects_per_minute: NotRequired[PlanQuota]
-    """New connections per minute with one client identifier, on one node."""
+    """New connections per minute with the same client ID, per broker node."""
     client_deliveries_per_second: NotRequired[PlanQuota]
-    """Messages per second that are sent to one connection."""
+    """Messages delivered per second to one client."""
     client_id_bytes_max: NotRequired[PlanQuota]
-    """Bytes of a client identifier."""
+    """Length of a client ID, in bytes."""
     client_inbound_bytes_per_second: NotRequired[PlanQuota]
-    """Bytes of published messages per second of one connection."""
+    """Data published per second by one client."""
     client_outbound_bytes_per_second: NotRequired[PlanQuota]
-    """Bytes of PUBLISH packets per second that are sent to one connection."""
+    """Data delivered per second to one client, counted as whole PUBLISH packets."""
     client_publishes_per_second: NotRequired[PlanQuota]
-    """PUBLISH packets per second of one connection."""
+    """Messages published per second by one client."""
     client_subscriptions_max: NotRequired[PlanQuota]
     """Subscriptions of one client."""
     clients_remembered: NotRequired[PlanQuota]
-    """Clients of which the event log knows when they were last seen."""
+    """Clients whose last-seen time is kept in the event log."""
     connections: NotRequired[PlanQuota]
-    """Devices connected at once, over all nodes."""
+    """Clients connected at the same time."""
     connects_per_second: NotRequired[PlanQuota]
-    """New connections per second. Wrong logins do not count."""
+    """New connections per second. Failed logins do not count."""
     credential_connections_max: NotRequired[PlanQuota]
-    """Devices connected at once with one credential, on one node."""
+    """Clients connected with the same credential, per broker node."""
     credentials: NotRequired[PlanQuota]
-    """Credentials of devices."""
+    """Device credentials in the tenant."""
     deliveries_per_second: NotRequired[PlanQuota]
-    """Published messages per second, counted once for each receiver."""
+    """Messages delivered per second, counted once for each subscriber."""
     events_kept: NotRequired[PlanQuota]
-    """Events in the event log. None stays longer than 30 days."""
+    """Events kept in the event log, for up to 30 days."""
     filters_per_packet_max: NotRequired[PlanQuota]
-    """Filters in one SUBSCRIBE packet."""
+    """Topic filters in one SUBSCRIBE packet."""
     inbound_bytes_per_second: NotRequired[PlanQuota]
-    """Bytes of published messages per second: topics, payloads and properties."""
+    """Data published per second, including topics, payloads and properties."""
+    integrations: NotRequired[PlanQuota]
+    """Integrations with HTTP endpoints, databases and other brokers."""
     keep_alive_max_seconds: NotRequired[PlanQuota]
-    """The longest keep alive."""
+    """The longest keep-alive interval that a client can use."""
     memory_bytes: NotRequired[PlanQuota]
-    """Bytes of messages that wait in the memory of one node for connected clients. A message for two clients
-    counts twice.
-    """
+    """Data buffered in memory for connected clients, per broker node. A message for two clients counts twice."""
     message_expiry_max_seconds: NotRequired[PlanQuota]
     """How long a message stays queued or retained."""
     outbound_bytes_per_second: NotRequired[PlanQuota]
-    """Bytes of published messages per second, counted once for each receiver."""
+    """Data delivered per second, counted once for each subscriber."""
     packet_bytes_max: NotRequired[PlanQuota]
-    """Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4."""
+    """Size of any packet after CONNECT. Unlimited means 1 MiB."""
     publishes_per_second: NotRequired[PlanQuota]
-    """PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
-    passes.
-    """
+    """Messages published per second by all clients. Bursts of up to two seconds' worth are allowed."""
     queue_bytes: NotRequired[PlanQuota]
-    """Bytes in the queue of one stored session."""
+    """Total size of the messages queued for one persistent session."""
     queue_messages: NotRequired[PlanQuota]
-    """Messages in the queue of one stored session."""
+    """Messages in the queue of one persistent session."""
     receive_maximum: NotRequired[PlanQuota]
-    """Messages of one client that wait for their acknowledgement."""
+    """Messages that a client can publish before it must wait for an acknowledgement."""
     retained_bytes: NotRequired[PlanQuota]
-    """Bytes of all retained messages, with their topics and properties."""
+    """Total size of retained messages, including topics and properties."""
     retained_messages: NotRequired[PlanQuota]
     """Topics with a retained message."""
     session_bytes: NotRequired[PlanQuota]
-    """Bytes in the queues of all stored sessions. A message in two queues counts twice."""
+    """Total size of the messages queued for persistent sessions. A message in two queues counts twice."""
     session_expiry_max_seconds: NotRequired[PlanQuota]
-    """How long a stored session stays without a connection."""
+    """How long a persistent session is kept after its client disconnects."""
     sessions: NotRequired[PlanQuota]
-    """Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
-    refused.
+    """Persistent sessions, online or offline. A session that exists only for a shared subscription counts, but
+    is never refused.
     """
     share_members_max: NotRequired[PlanQuota]
     """Members of one shared subscription."""
     stored_bytes_per_second: NotRequired[PlanQuota]
-    """Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes."""
+    """Data queued or retained per second. Each copy counts as at least 1,024 bytes."""
     subscribes_per_second: NotRequired[PlanQuota]
-    """Filters per second in SUBSCRIBE and UNSUBSCRIBE packets."""
+    """Topic filters per second in SUBSCRIBE and UNSUBSCRIBE packets."""
     subscriptions: NotRequired[PlanQuota]
-    """Subscriptions of all stored sessions."""
+    """Subscriptions of all persistent sessions."""
     topic_aliases_max: NotRequired[PlanQuota]
     """Topic aliases that one client may define."""
     topic_bytes_max: NotRequired[PlanQuota]
-    """Bytes of a topic name or filter."""
+    """Length of a topic name or filter, in bytes."""
     topic_levels_max: NotRequired[PlanQuota]
     """Levels of a topic name or filter."""
     transient_subscriptions: NotRequired[PlanQuota]
-    """Subscriptions of sessions that end with their connection, on one node."""
+    """Subscriptions of non-persistent sessions, per broker node."""
     will_bytes_max: NotRequired[PlanQuota]
-    """Bytes of a will: topic, payload and properties."""
+    """Size of a will message, including its topic, payload and properties."""
 
 
 class PlanChange(TypedDict):
@@ -2509,7 +2977,7 @@ class Problem(TypedDict):
 
 
 ProtocolVersions: TypeAlias = Literal["all", "only_3", "from_3_1_1", "only_5"]
-"""The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01)."""
+"""The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01)."""
 
 
 class PurgeResult(TypedDict):
@@ -2524,7 +2992,7 @@ class PurgeResult(TypedDict):
 
 
 QueueOverflow: TypeAlias = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
-"""What gives way when the queue of a persistent session is full."""
+"""What happens when the queue of a persistent session is full."""
 
 
 class QueuedMessage(TypedDict):
@@ -2636,6 +3104,7 @@ class QuotaOverrides(TypedDict):
     events_kept: NotRequired[QuotaOverride]
     filters_per_packet_max: NotRequired[QuotaOverride]
     inbound_bytes_per_second: NotRequired[QuotaOverride]
+    integrations: NotRequired[QuotaOverride]
     keep_alive_max_seconds: NotRequired[QuotaOverride]
     memory_bytes: NotRequired[QuotaOverride]
     message_expiry_max_seconds: NotRequired[QuotaOverride]
@@ -2681,6 +3150,7 @@ class QuotaOverridesPatch(TypedDict):
     events_kept: NotRequired[QuotaOverride | None]
     filters_per_packet_max: NotRequired[QuotaOverride | None]
     inbound_bytes_per_second: NotRequired[QuotaOverride | None]
+    integrations: NotRequired[QuotaOverride | None]
     keep_alive_max_seconds: NotRequired[QuotaOverride | None]
     memory_bytes: NotRequired[QuotaOverride | None]
     message_expiry_max_seconds: NotRequired[QuotaOverride | None]
@@ -2811,8 +3281,8 @@ class ReservedSlug(TypedDict):
 
 
 RetainAvailable: TypeAlias = Literal["yes", "no"]
-"""Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
-acknowledged and dropped).
+"""Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it
+is acknowledged and dropped).
 """
 
 
@@ -2964,8 +3434,8 @@ class SellerPut(TypedDict):
 
 
 SessionHandover: TypeAlias = Literal["same_login", "credentials_and_authorities", "all_logins"]
-"""Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3:
-0x02).
+"""Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT
+3: 0x02).
 """
 
 
@@ -2993,13 +3463,13 @@ class SharedPolicy(TypedDict):
 
 
 SharedSubscriptionStrategy: TypeAlias = Literal["random", "round_robin", "sticky"]
-"""Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
-(`$oshare`) is always sticky.
+"""How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+(`$oshare`) are always sticky.
 """
 
 
 SharedSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
-"""Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80)."""
+"""Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80)."""
 
 
 class SignIn(TypedDict):
@@ -3175,7 +3645,7 @@ class StoredMessage(TypedDict):
 
 
 SubscriptionIdsAvailable: TypeAlias = Literal["yes", "no"]
-"""Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1."""
+"""Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1."""
 
 
 class SubscriptionPut(TypedDict):
@@ -3190,58 +3660,58 @@ SuspensionCause: TypeAlias = Literal["operator", "organization_suspended", "spen
 
 
 WideSubscriptions: TypeAlias = Literal["refuse", "filter"]
-"""What happens to a subscription of which the policy allows only some topics. A shared one is always
-refused.
+"""What happens when a policy allows only some of a subscription's topics. Such a shared subscription is
+always refused.
 """
 
 
 WildcardSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
-"""Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80)."""
+"""Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80)."""
 
 
 class TenantSettings(TypedDict):
     """How a tenant behaves, as its owner wants it."""
 
     event_log: NotRequired[EventLog]
-    """Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this
-    needs level 4.
-    """
+    """Records when clients connect and disconnect, and when each was last seen."""
     max_inflight: NotRequired[MaxInflight]
     """How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
-    bytes and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+    size and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
     """
     maximum_qos: NotRequired[MaximumQos]
-    """The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B
-    (version 3: it is acknowledged and dropped).
+    """The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B
+    (MQTT 3: it is acknowledged and dropped).
     """
     over_rate: NotRequired[OverRate]
-    """Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full."""
+    """Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk
+    space.
+    """
     protocol_versions: NotRequired[ProtocolVersions]
-    """The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01)."""
+    """The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01)."""
     queue_overflow: NotRequired[QueueOverflow]
-    """What gives way when the queue of a persistent session is full."""
+    """What happens when the queue of a persistent session is full."""
     retain_available: NotRequired[RetainAvailable]
-    """Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
-    acknowledged and dropped).
+    """Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it
+    is acknowledged and dropped).
     """
     session_handover: NotRequired[SessionHandover]
-    """Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3:
-    0x02).
+    """Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT
+    3: 0x02).
     """
     shared_subscription_strategy: NotRequired[SharedSubscriptionStrategy]
-    """Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
-    (`$oshare`) is always sticky.
+    """How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+    (`$oshare`) are always sticky.
     """
     shared_subscriptions_available: NotRequired[SharedSubscriptionsAvailable]
-    """Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80)."""
+    """Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80)."""
     subscription_ids_available: NotRequired[SubscriptionIdsAvailable]
-    """Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1."""
+    """Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1."""
     wide_subscriptions: NotRequired[WideSubscriptions]
-    """What happens to a subscription of which the policy allows only some topics. A shared one is always
-    refused.
+    """What happens when a policy allows only some of a subscription's topics. Such a shared subscription is
+    always refused.
     """
     wildcard_subscriptions_available: NotRequired[WildcardSubscriptionsAvailable]
-    """Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80)."""
+    """Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80)."""
 
 
 TenantStatus: TypeAlias = Literal["active", "suspended"]

@@ -355,14 +355,60 @@ export interface Client {
   username?: string | null | undefined;
 }
 
+/** A client's message counts, will, denials and drops, and why it last disconnected. */
+export interface ClientActivity {
+  /** The current connection; null if the client is offline. */
+  connection?: ClientConnection | null | undefined;
+  /** Its denials and drops by reason, the latest first. They add up across connections. */
+  drops: DropCount[];
+  /** The last recorded disconnect, also if the client is online again; null if there is none. */
+  last_disconnect?: ClientDisconnect | null | undefined;
+  /** Live nodes that did not respond. If it is not 0, anything here may be incomplete. */
+  nodes_missing: number;
+  /** The will of the current connection; null if it has none. */
+  will?: ClientWill | null | undefined;
+}
+
+/** The messages of one connection. */
+export interface ClientConnection {
+  /** When the client connected. */
+  connected_at: string;
+  /** The keep-alive interval in effect; 0 if it is off. */
+  keep_alive_seconds: number;
+  /** When it was last sent a message; null if it has not been. */
+  last_delivered_at?: string | null | undefined;
+  /** When it last published; null if it has not. */
+  last_published_at?: string | null | undefined;
+  /** Messages sent to the client. */
+  messages_delivered: number;
+  /** Messages from the client, including those that its policy denied. */
+  messages_published: number;
+}
+
+/** How a connection ended. */
+export interface ClientDisconnect {
+  /** When; null if that is not known. */
+  at?: string | null | undefined;
+  /** A name for programs, as in events: for example `keep_alive_timeout` or `taken_over`. More may be added. */
+  cause: string;
+  /** The connection that ended; null if only the event log remembers it. */
+  connection?: ClientConnection | null | undefined;
+  /** The cause in words. */
+  detail: string;
+}
+
 /** A page of clients. */
 export interface ClientPage {
-  /** The clients, at most `limit`: shorter identifiers first. */
+  /** With `sort` or `q`: when the clients were read. Above 1,000 clients, a list is reused for some seconds. */
+  as_of?: string | undefined;
+  /** The clients, at most `limit`. Without `sort`, shorter client IDs come first. */
   data: Client[];
   /** Send it as `cursor` to get the next page; null on the last page. Valid for one day. */
   next_cursor?: string | null | undefined;
   /** Live nodes that did not answer. If it is not 0, clients that are connected to them may be missing here. */
   nodes_missing: number;
+  /** With `sort` or `q`: how many clients match, on all pages. */
+  total?: number | undefined;
 }
 
 /** Whether a client is connected, and when it was last seen. */
@@ -387,6 +433,24 @@ export interface ClientSubscription {
   filter: string;
   /** The highest QoS with which messages are sent to it: 0, 1 or 2. */
   qos: number;
+}
+
+/** The message that is published if a connection ends unexpectedly. */
+export interface ClientWill {
+  /** The Will Delay Interval of MQTT 5. */
+  delay_seconds: number;
+  /** With `will_payload=true`: the first 1 KiB of the payload, if it is text. */
+  payload?: string | undefined;
+  /** The same in Base64, if it is not text. */
+  payload_base64?: string | undefined;
+  /** Its QoS. */
+  qos: number;
+  /** Whether it will be retained. */
+  retain: boolean;
+  /** The length of the whole payload, in bytes. */
+  size: number;
+  /** Its topic. */
+  topic: string;
 }
 
 /** The members of a cluster and its key ranges. */
@@ -721,6 +785,36 @@ export interface CustomerIdPut {
   customer_id: DisplayName | null;
 }
 
+/** A message that the target of an integration has refused, with the first 1 KiB of its payload. */
+export interface DeadLetter {
+  /** The client ID of its publisher. */
+  client_id?: string | undefined;
+  /** Why it was refused. For people. */
+  error: string;
+  /** The id of the message. A resend keeps it. */
+  id: string;
+  /** The beginning of the payload, if it is text. */
+  payload?: string | undefined;
+  /** Otherwise that beginning in Base64. */
+  payload_base64?: string | undefined;
+  /** Its place among the dead letters. */
+  sequence: number;
+  /** The length of the whole payload, in bytes. */
+  size: number;
+  /** When it was published. */
+  time: string;
+  /** Its topic. */
+  topic: string;
+  /** The username of its publisher. */
+  username?: string | undefined;
+}
+
+/** An accepted order to send dead letters again. */
+export interface DeadLetterResend {
+  /** How many will be sent. Those that are refused again stay dead letters. */
+  messages: number;
+}
+
 /** One step on the way of a message. */
 export interface DeliveryCheck {
   /** What to do about them; null if there is nothing to do. */
@@ -778,8 +872,40 @@ export interface DeliveryQuestion {
 /** What would become of a message. Read a value that you do not know as `unknown`. */
 export type DeliveryVerdict = "delivered" | "queued" | "shared" | "not_delivered" | "unknown";
 
-/** A name for people, without invisible characters. */
+/** A display name, without invisible characters. */
 export type DisplayName = string;
+
+/** How often something was denied or dropped for one reason. */
+export interface DropCount {
+  /** The client of the last occurrence; null if it is not known. */
+  client_id?: string | null | undefined;
+  /** How often. */
+  count: number;
+  /** The reason in words. */
+  detail: string;
+  /** The first occurrence that is counted. */
+  first_at: string;
+  /** `publish` or `subscribe` if that was denied, `delivery` if an accepted message was dropped. More may be added. */
+  kind: string;
+  /** The last occurrence. */
+  last_at: string;
+  /** A name for programs, such as `not_authorized` or `queue_full`. More may be added. */
+  reason: string;
+  /** The topic or topic filter of the last occurrence, cut after 256 bytes; null if it is not known. */
+  topic?: string | null | undefined;
+}
+
+/** The denials and drops of a tenant. */
+export interface DropReport {
+  /** When the counts were read. */
+  as_of: string;
+  /** At most 200 counts, the latest first. */
+  drops: DropCount[];
+  /** Live nodes that did not respond. If it is not 0, the counts may be too low. */
+  nodes_missing: number;
+  /** Whether older counts are left out. A listed client may then have had more on another node: see its activity. */
+  truncated: boolean;
+}
 
 /** What one call has dropped from a queue. */
 export interface DroppedMessages {
@@ -791,7 +917,7 @@ export interface DroppedMessages {
   remaining: number;
 }
 
-/** A mail address. Upper and lower case mean the same. */
+/** An email address. Upper and lower case mean the same. */
 export type EmailAddress = string;
 
 /** A new address that waits to be confirmed. */
@@ -840,11 +966,12 @@ export interface Endpoints {
  * `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`, `last_owner`,
  * `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
  * `mail_or_provider_needed`, `provider_needed`, `public_url_needed`, `idempotency_in_progress`, `history_lost`,
- * `currency_mismatch`, `credit_final`, `client_offline`, `subscription_refused`, `cluster_refuses`,
- * `restore_in_progress`, `no_receivers`, `upgrade_needed`, `event_log_off`, `events_gone`, `link_expired`,
- * `stale_revision`, `already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
- * `idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
- * `store_unavailable`, `nodes_unavailable`, `overloaded`, `outcome_unknown`, `no_response`.
+ * `currency_mismatch`, `credit_final`, `client_offline`, `too_many_clients`, `subscription_refused`,
+ * `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `integration_conflict`,
+ * `event_log_off`, `events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
+ * `unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
+ * `rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `list_not_ready`,
+ * `no_worker`, `overloaded`, `outcome_unknown`, `no_response`.
  */
 export type ErrorCode = string;
 
@@ -917,10 +1044,7 @@ export interface EventData {
   value?: number | undefined;
 }
 
-/**
- * Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
- * level 4.
- */
+/** Records when clients connect and disconnect, and when each was last seen. */
 export type EventLog = "off" | "on";
 
 /** Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest event. */
@@ -1026,6 +1150,22 @@ export type HealthStatus = "ok" | "unavailable";
 /** A DNS name in lower case, without a scheme, a port or a wildcard. */
 export type HostName = string;
 
+/** The body of a request to an HTTP target. `batch` has several messages in `messages`. `single` is one message. */
+export type HttpFormat = "batch" | "single";
+
+/** A web service that gets messages in signed POST requests. */
+export interface HttpTarget {
+  /** How many messages a request has; `batch` if it is absent. */
+  format?: HttpFormat | undefined;
+  /** Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Write-only. */
+  headers?: Record<string, Secret> | null | undefined;
+  /**
+   * Its URL: `https://…`. A caller who may not change the integration gets `[redacted]` in place of the path and
+   * the query. Writing that form back keeps the URL.
+   */
+  url: string;
+}
+
 /** An account at an identity provider with which a user can sign in. */
 export interface Identity {
   /** When it was joined to the user. */
@@ -1122,6 +1262,192 @@ export interface ImportedCredentials {
   created: number;
   /** One for each credential of the request, in its order. */
   results: ImportResult[];
+}
+
+/** Moves messages between a tenant and another system. */
+export interface Integration {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** How many consumers share the messages. */
+  consumers: number;
+  /** PostgreSQL: the statement that creates the table. */
+  create_table_sql?: string | undefined;
+  /** The topic filters that select the messages. */
+  filters: string[];
+  /** After a rotation: until when requests are also signed with the former secret. */
+  former_secret_expires_at?: string | undefined;
+  /** HTTP: the names of the headers that were given in `headers`. */
+  header_names?: string[] | undefined;
+  /** After a restore: the members of the target that must be given again before it can run. */
+  missing_secrets?: string[] | undefined;
+  /** Whether messages wait in the backlog. */
+  paused: boolean;
+  /** Why it was paused, if that happened automatically. For people. */
+  paused_reason?: string | undefined;
+  /** HTTP: signs the requests, `whsec_…`. Shown only when it is new. */
+  signing_secret?: Secret | undefined;
+  /** What it does, as in its status. Only lists have it. */
+  state?: IntegrationState | undefined;
+  /** The write-only members of the target that have a value, such as `password`. */
+  stored_secrets?: string[] | undefined;
+  /** The system at the other end, without its secrets. */
+  target: IntegrationTarget;
+}
+
+/** The body of a request to an HTTP target with the format `batch`. */
+export interface IntegrationBatch {
+  /** The name of the integration. */
+  integration: string;
+  /** The messages, the oldest first. */
+  messages: IntegrationMessage[];
+  /** The slug of the tenant. */
+  tenant: string;
+}
+
+/** Which way an integration moves messages: `out` to its target, or `in` from it. */
+export type IntegrationDirection = "out" | "in";
+
+/** An error of an integration. */
+export interface IntegrationError {
+  /** When it happened. */
+  at: string;
+  /** What happened. For people. */
+  message: string;
+}
+
+/** A message as an HTTP target gets it. */
+export interface IntegrationMessage {
+  /** The client ID of its publisher. */
+  client_id?: string | undefined;
+  /** The Content Type of MQTT 5. */
+  content_type?: string | undefined;
+  /** The Correlation Data of MQTT 5, in Base64. */
+  correlation_data_base64?: string | undefined;
+  /** Its id, which is the same if it is delivered again. */
+  id: string;
+  /** The payload, if it is UTF-8. */
+  payload?: string | undefined;
+  /** Otherwise the payload in Base64. */
+  payload_base64?: string | undefined;
+  /** Its QoS. */
+  qos: number;
+  /** The Response Topic of MQTT 5. */
+  response_topic?: string | undefined;
+  /** Whether it was published as a retained message. */
+  retain: boolean;
+  /** When it was published. */
+  time: string;
+  /** Its topic. */
+  topic: string;
+  /** The User Properties of MQTT 5, in their order. */
+  user_properties?: UserProperty[] | undefined;
+  /** The username of its publisher. */
+  username?: string | undefined;
+}
+
+/** `PUT /v1/tenants/{tenant}/integrations/{integration}` */
+export interface IntegrationPut {
+  /**
+   * How many consumers share the messages: 1 to 16; 1 if it is absent. Only a single consumer keeps their order. It
+   * cannot be changed between one and several.
+   */
+  consumers?: number | null | undefined;
+  /** 1 to 16 topic filters that select the messages. */
+  filters: string[];
+  /** Whether messages wait in the backlog. If it is absent, a new integration runs, and another stays as it is. */
+  paused?: boolean | null | undefined;
+  /** The system at the other end. */
+  target: IntegrationTarget;
+}
+
+/**
+ * What an integration does. `starting`: it has not subscribed with its present settings yet. `active`: it
+ * delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process runs
+ * integrations.
+ */
+export type IntegrationState = "starting" | "active" | "failing" | "paused" | "no_worker";
+
+/** How far an integration has got. The figures of its backlog are absent while the broker does not respond. */
+export interface IntegrationStatus {
+  /** Their size in bytes. */
+  backlog_bytes?: number | undefined;
+  /** How many messages wait. */
+  backlog_messages?: number | undefined;
+  /** How many messages are kept because the target has refused them. */
+  dead_letters?: number | undefined;
+  /**
+   * How many messages it has delivered. The last seconds before the crash of a worker may be missing from this
+   * count.
+   */
+  delivered: number;
+  /** How many messages were dropped from the backlog since the integration was created. */
+  dropped?: number | undefined;
+  /** When it last delivered one. */
+  last_delivered_at?: string | undefined;
+  /** Its latest error, which may be over. */
+  last_error?: IntegrationError | undefined;
+  /** How many it has delivered per second lately. */
+  messages_per_second: number;
+  /** What else holds it back, and what to do. For people. */
+  notice?: string | undefined;
+  /** When the oldest of them was published. */
+  oldest_message_at?: string | undefined;
+  /** What it does. */
+  state: IntegrationState;
+}
+
+/**
+ * The system at the other end of an integration. It has exactly one member, which cannot be exchanged for
+ * another.
+ *
+ * Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has changed:
+ * then it must be given again. An empty one is removed.
+ */
+export interface IntegrationTarget {
+  /** A web service. */
+  http?: HttpTarget | undefined;
+  /** A Kafka topic. */
+  kafka?: KafkaTarget | undefined;
+  /** Another MQTT broker. */
+  mqtt?: MqttTarget | undefined;
+  /** A table in PostgreSQL. */
+  postgresql?: PostgresqlTarget | undefined;
+}
+
+/** The result of trying an integration's target. */
+export interface IntegrationTest {
+  /** How long it took, in milliseconds. */
+  duration_ms: number;
+  /** What worked, or what is wrong. For people. */
+  message: string;
+  /** Whether it worked. */
+  ok: boolean;
+}
+
+/** A running process of `tessera integrate`. */
+export interface IntegrationWorker {
+  /** How many consumers it runs. */
+  consumers: number;
+  /** Its id, which is new at each start. */
+  id: string;
+  /** When it last did. */
+  last_seen_at: string;
+  /** The name that it gives itself. */
+  name: string;
+  /** When it first asked for work. */
+  started_at: string;
 }
 
 /** An invitation that was neither used nor withdrawn. */
@@ -1289,6 +1615,24 @@ export interface JsonWebKeySet {
   [member: string]: unknown;
 }
 
+/** A Kafka topic that gets a record for each message, with the MQTT topic as its key. */
+export interface KafkaTarget {
+  /** 1 to 16 bootstrap servers, each as `host:port`. */
+  brokers: string[];
+  /** The CA certificates that verify the brokers, in PEM form. Needed only for a private CA. */
+  ca_certificate?: string | null | undefined;
+  /** The SASL password. Write-only. */
+  password?: Secret | null | undefined;
+  /** How to log in; `plain` if it is absent and there is a username. */
+  sasl_mechanism?: SaslMechanism | undefined;
+  /** Whether to use TLS and verify the brokers' certificates; true if it is absent. */
+  tls?: boolean | null | undefined;
+  /** The Kafka topic. It must exist. */
+  topic: string;
+  /** The SASL username. */
+  username?: string | null | undefined;
+}
+
 /** The name of a label: a-z, 0-9 and . _ -, a letter first. */
 export type LabelName = string;
 
@@ -1344,7 +1688,7 @@ export interface LinkToken {
   token: Secret;
 }
 
-/** The URL of a link for people. Its scheme is `https`, `http` or `mailto`. */
+/** The URL of a link. Its scheme is `https`, `http` or `mailto`. */
 export type LinkUrl = string;
 
 /** `POST /v1/login/link` */
@@ -1444,17 +1788,17 @@ export interface LoweredQuota {
   would_exceed: boolean;
 }
 
-/** The domain of mail addresses, in lower case. */
+/** The domain of email addresses, in lower case. */
 export type MailDomain = string;
 
 /**
- * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
- * and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+ * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size and
+ * the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
  */
 export type MaxInflight = "auto" | "1" | "5" | "10" | "20" | "100" | "1000";
 
 /**
- * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
+ * The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B (MQTT
  * 3: it is acknowledged and dropped).
  */
 export type MaximumQos = "0" | "1" | "2";
@@ -1571,6 +1915,28 @@ export interface MessageError {
   status: number;
 }
 
+/** Another MQTT broker, which gets the tenant's messages or supplies them. */
+export interface MqttTarget {
+  /** The CA certificates that verify the broker, in PEM form. Needed only for a private CA. */
+  ca_certificate?: string | null | undefined;
+  /** A client certificate with its chain, in PEM form. */
+  client_certificate?: string | null | undefined;
+  /** The client ID at that broker; a generated one if it is absent. */
+  client_id?: string | null | undefined;
+  /** Its private key, in PEM form. Write-only. */
+  client_key?: Secret | null | undefined;
+  /** Which way messages go; `out` if it is absent. It cannot be changed. */
+  direction?: IntegrationDirection | undefined;
+  /** Its password. Write-only. */
+  password?: Secret | null | undefined;
+  /** Its URL: `mqtts://host:port`. */
+  url: string;
+  /** The username at that broker. */
+  username?: string | null | undefined;
+  /** The version of MQTT: `5` or `3.1.1`; `5` if it is absent. */
+  version?: "5" | "3.1.1" | undefined;
+}
+
 /** A quota of which a tenant uses 80 percent or more. */
 export interface NearLimit {
   /** The name of the quota. */
@@ -1673,6 +2039,11 @@ export interface Node {
   problem?: string | null | undefined;
   /** A fingerprint of each key in its `push.key`. */
   push_key_fingerprints?: string[] | undefined;
+  /**
+   * Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0
+   * never do.
+   */
+  resources?: NodeResources | undefined;
   /** A fingerprint of each key in its `server.key`. The control plane logs its own when it starts. */
   server_key_fingerprints?: string[] | undefined;
 }
@@ -1689,6 +2060,16 @@ export interface NodeData {
   retained_messages: number;
   /** Stored sessions. */
   sessions: number;
+}
+
+/** What a node uses of its machine. A member is missing if the node cannot measure it. */
+export interface NodeResources {
+  /** The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core. */
+  cpu_millicores?: ResourceUsage | undefined;
+  /** The file system of its data folder, including the files of other programs. */
+  disk_bytes?: ResourceUsage | undefined;
+  /** The resident memory of its process, of the machine's memory or the limit of its container or service. */
+  memory_bytes?: ResourceUsage | undefined;
 }
 
 /** What each of them has. */
@@ -1894,7 +2275,10 @@ export interface OrganizationSuspend {
   reason: Reason;
 }
 
-/** Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full. */
+/**
+ * Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk
+ * space.
+ */
 export type OverRate = "refuse" | "wait";
 
 /** A password, without invisible characters. */
@@ -1976,94 +2360,90 @@ export interface PlanQuota {
 
 /** By name of the quota. */
 export interface PlanQuotas {
-  /** REST requests per second about the tenant, by anybody but the platform, at one control plane. */
+  /** REST API requests per second for the tenant, per API server. The operator's requests do not count. */
   api_requests_per_second?: PlanQuota | undefined;
-  /** New connections per minute with one client identifier, on one node. */
+  /** New connections per minute with the same client ID, per broker node. */
   client_connects_per_minute?: PlanQuota | undefined;
-  /** Messages per second that are sent to one connection. */
+  /** Messages delivered per second to one client. */
   client_deliveries_per_second?: PlanQuota | undefined;
-  /** Bytes of a client identifier. */
+  /** Length of a client ID, in bytes. */
   client_id_bytes_max?: PlanQuota | undefined;
-  /** Bytes of published messages per second of one connection. */
+  /** Data published per second by one client. */
   client_inbound_bytes_per_second?: PlanQuota | undefined;
-  /** Bytes of PUBLISH packets per second that are sent to one connection. */
+  /** Data delivered per second to one client, counted as whole PUBLISH packets. */
   client_outbound_bytes_per_second?: PlanQuota | undefined;
-  /** PUBLISH packets per second of one connection. */
+  /** Messages published per second by one client. */
   client_publishes_per_second?: PlanQuota | undefined;
   /** Subscriptions of one client. */
   client_subscriptions_max?: PlanQuota | undefined;
-  /** Clients of which the event log knows when they were last seen. */
+  /** Clients whose last-seen time is kept in the event log. */
   clients_remembered?: PlanQuota | undefined;
-  /** Devices connected at once, over all nodes. */
+  /** Clients connected at the same time. */
   connections?: PlanQuota | undefined;
-  /** New connections per second. Wrong logins do not count. */
+  /** New connections per second. Failed logins do not count. */
   connects_per_second?: PlanQuota | undefined;
-  /** Devices connected at once with one credential, on one node. */
+  /** Clients connected with the same credential, per broker node. */
   credential_connections_max?: PlanQuota | undefined;
-  /** Credentials of devices. */
+  /** Device credentials in the tenant. */
   credentials?: PlanQuota | undefined;
-  /** Published messages per second, counted once for each receiver. */
+  /** Messages delivered per second, counted once for each subscriber. */
   deliveries_per_second?: PlanQuota | undefined;
-  /** Events in the event log. None stays longer than 30 days. */
+  /** Events kept in the event log, for up to 30 days. */
   events_kept?: PlanQuota | undefined;
-  /** Filters in one SUBSCRIBE packet. */
+  /** Topic filters in one SUBSCRIBE packet. */
   filters_per_packet_max?: PlanQuota | undefined;
-  /** Bytes of published messages per second: topics, payloads and properties. */
+  /** Data published per second, including topics, payloads and properties. */
   inbound_bytes_per_second?: PlanQuota | undefined;
-  /** The longest keep alive. */
+  /** Integrations with HTTP endpoints, databases and other brokers. */
+  integrations?: PlanQuota | undefined;
+  /** The longest keep-alive interval that a client can use. */
   keep_alive_max_seconds?: PlanQuota | undefined;
-  /**
-   * Bytes of messages that wait in the memory of one node for connected clients. A message for two clients counts
-   * twice.
-   */
+  /** Data buffered in memory for connected clients, per broker node. A message for two clients counts twice. */
   memory_bytes?: PlanQuota | undefined;
   /** How long a message stays queued or retained. */
   message_expiry_max_seconds?: PlanQuota | undefined;
-  /** Bytes of published messages per second, counted once for each receiver. */
+  /** Data delivered per second, counted once for each subscriber. */
   outbound_bytes_per_second?: PlanQuota | undefined;
-  /** Bytes of one packet after CONNECT. Unlimited means 1 MiB. In a cluster, more than 1 MiB needs level 4. */
+  /** Size of any packet after CONNECT. Unlimited means 1 MiB. */
   packet_bytes_max?: PlanQuota | undefined;
-  /**
-   * PUBLISH packets that the tenant's devices send per second, over all nodes; a burst of two seconds' worth
-   * passes.
-   */
+  /** Messages published per second by all clients. Bursts of up to two seconds' worth are allowed. */
   publishes_per_second?: PlanQuota | undefined;
-  /** Bytes in the queue of one stored session. */
+  /** Total size of the messages queued for one persistent session. */
   queue_bytes?: PlanQuota | undefined;
-  /** Messages in the queue of one stored session. */
+  /** Messages in the queue of one persistent session. */
   queue_messages?: PlanQuota | undefined;
-  /** Messages of one client that wait for their acknowledgement. */
+  /** Messages that a client can publish before it must wait for an acknowledgement. */
   receive_maximum?: PlanQuota | undefined;
-  /** Bytes of all retained messages, with their topics and properties. */
+  /** Total size of retained messages, including topics and properties. */
   retained_bytes?: PlanQuota | undefined;
   /** Topics with a retained message. */
   retained_messages?: PlanQuota | undefined;
-  /** Bytes in the queues of all stored sessions. A message in two queues counts twice. */
+  /** Total size of the messages queued for persistent sessions. A message in two queues counts twice. */
   session_bytes?: PlanQuota | undefined;
-  /** How long a stored session stays without a connection. */
+  /** How long a persistent session is kept after its client disconnects. */
   session_expiry_max_seconds?: PlanQuota | undefined;
   /**
-   * Stored sessions, online or not. A client that has one only for a shared subscription counts, but is not
-   * refused.
+   * Persistent sessions, online or offline. A session that exists only for a shared subscription counts, but is
+   * never refused.
    */
   sessions?: PlanQuota | undefined;
   /** Members of one shared subscription. */
   share_members_max?: PlanQuota | undefined;
-  /** Bytes per second that go into stored queues or are retained. Each copy counts at least 1,024 bytes. */
+  /** Data queued or retained per second. Each copy counts as at least 1,024 bytes. */
   stored_bytes_per_second?: PlanQuota | undefined;
-  /** Filters per second in SUBSCRIBE and UNSUBSCRIBE packets. */
+  /** Topic filters per second in SUBSCRIBE and UNSUBSCRIBE packets. */
   subscribes_per_second?: PlanQuota | undefined;
-  /** Subscriptions of all stored sessions. */
+  /** Subscriptions of all persistent sessions. */
   subscriptions?: PlanQuota | undefined;
   /** Topic aliases that one client may define. */
   topic_aliases_max?: PlanQuota | undefined;
-  /** Bytes of a topic name or filter. */
+  /** Length of a topic name or filter, in bytes. */
   topic_bytes_max?: PlanQuota | undefined;
   /** Levels of a topic name or filter. */
   topic_levels_max?: PlanQuota | undefined;
-  /** Subscriptions of sessions that end with their connection, on one node. */
+  /** Subscriptions of non-persistent sessions, per broker node. */
   transient_subscriptions?: PlanQuota | undefined;
-  /** Bytes of a will: topic, payload and properties. */
+  /** Size of a will message, including its topic, payload and properties. */
   will_bytes_max?: PlanQuota | undefined;
 }
 
@@ -2206,6 +2586,26 @@ export interface PolicyTest {
 /** A postal address. Line feeds are its only invisible characters. */
 export type PostalAddress = string;
 
+/** A table in PostgreSQL that gets a row for each message. */
+export interface PostgresqlTarget {
+  /** The CA certificates that verify the server, in PEM form. Needed only for a private CA. */
+  ca_certificate?: string | null | undefined;
+  /** The name of the database. */
+  database: string;
+  /** The host name or IP address of the server. */
+  host: string;
+  /** Its password. Write-only. */
+  password?: Secret | null | undefined;
+  /** Its port; 5432 if it is absent. */
+  port?: number | null | undefined;
+  /** `table` or `schema.table`, in their exact letter case and without quotes; `mqtt_messages` if it is absent. */
+  table?: string | null | undefined;
+  /** Whether to use TLS and verify the server's certificate; true if it is absent. */
+  tls?: boolean | null | undefined;
+  /** The role that inserts the rows. */
+  username: string;
+}
+
 /** What one kind of usage costs. */
 export interface Price {
   /** Units that are free each month. */
@@ -2258,7 +2658,7 @@ export interface Problem {
   limit?: string | undefined;
 }
 
-/** The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01). */
+/** The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01). */
 export type ProtocolVersions = "all" | "only_3" | "from_3_1_1" | "only_5";
 
 /** What has become of a message. */
@@ -2282,7 +2682,7 @@ export interface PurgeResult {
   next_cursor?: string | null | undefined;
 }
 
-/** What gives way when the queue of a persistent session is full. */
+/** What happens when the queue of a persistent session is full. */
 export type QueueOverflow = "drop_oldest" | "drop_newest" | "refuse_publisher";
 
 /** A message that waits for a client, or that the client has not acknowledged. */
@@ -2386,6 +2786,7 @@ export interface QuotaOverrides {
   events_kept?: QuotaOverride | undefined;
   filters_per_packet_max?: QuotaOverride | undefined;
   inbound_bytes_per_second?: QuotaOverride | undefined;
+  integrations?: QuotaOverride | undefined;
   keep_alive_max_seconds?: QuotaOverride | undefined;
   memory_bytes?: QuotaOverride | undefined;
   message_expiry_max_seconds?: QuotaOverride | undefined;
@@ -2430,6 +2831,7 @@ export interface QuotaOverridesPatch {
   events_kept?: QuotaOverride | null | undefined;
   filters_per_packet_max?: QuotaOverride | null | undefined;
   inbound_bytes_per_second?: QuotaOverride | null | undefined;
+  integrations?: QuotaOverride | null | undefined;
   keep_alive_max_seconds?: QuotaOverride | null | undefined;
   memory_bytes?: QuotaOverride | null | undefined;
   message_expiry_max_seconds?: QuotaOverride | null | undefined;
@@ -2504,7 +2906,7 @@ export interface RangeLeaderPut {
   node: string;
 }
 
-/** Why it is so, for people. */
+/** A human-readable reason. */
 export type Reason = string;
 
 /** The response of a device. */
@@ -2597,6 +2999,14 @@ export interface ReservedSlug {
   tenant: string;
 }
 
+/** How much of a node's resource is in use. */
+export interface ResourceUsage {
+  /** The capacity. */
+  total: number;
+  /** The amount in use. */
+  used: number;
+}
+
 /**
  * Which message on the response topic is the response: the one with the Correlation Data of the request
  * (`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3). Requests
@@ -2605,7 +3015,7 @@ export interface ReservedSlug {
 export type ResponseMatch = "correlation" | "any";
 
 /**
- * Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+ * Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
  * acknowledged and dropped).
  */
 export type RetainAvailable = "yes" | "no";
@@ -2658,6 +3068,9 @@ export interface RetainedPurge {
 
 /** What an API key may do. */
 export type Role = "platform-admin" | "platform-viewer" | "tenant-admin" | "tenant-viewer";
+
+/** How an integration logs in to Kafka. */
+export type SaslMechanism = "plain" | "scram_sha_256" | "scram_sha_512";
 
 /** The second factor of the user who is calling. */
 export interface SecondFactor {
@@ -2753,7 +3166,10 @@ export interface SellerPut {
   tax_id?: DisplayName | null | undefined;
 }
 
-/** Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02). */
+/**
+ * Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT 3:
+ * 0x02).
+ */
 export type SessionHandover = "same_login" | "credentials_and_authorities" | "all_logins";
 
 /** A policy that credentials share. */
@@ -2780,12 +3196,12 @@ export interface SharedPolicy {
 }
 
 /**
- * Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
- * (`$oshare`) is always sticky.
+ * How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+ * (`$oshare`) are always sticky.
  */
 export type SharedSubscriptionStrategy = "random" | "round_robin" | "sticky";
 
-/** Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80). */
+/** Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80). */
 export type SharedSubscriptionsAvailable = "yes" | "no";
 
 /** `POST /v1/login` */
@@ -2954,7 +3370,7 @@ export interface StoredMessage {
   version: string;
 }
 
-/** Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1. */
+/** Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1. */
 export type SubscriptionIdsAvailable = "yes" | "no";
 
 /** How a client is subscribed. */
@@ -3094,46 +3510,52 @@ export interface TenantPlacement {
 
 /** How a tenant behaves, as its owner wants it. */
 export interface TenantSettings {
-  /**
-   * Whether nodes store which devices connect and disconnect, and when each was last seen. In a cluster this needs
-   * level 4.
-   */
+  /** Records when clients connect and disconnect, and when each was last seen. */
   event_log?: EventLog | undefined;
   /**
-   * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their bytes
-   * and its Receive Maximum count. Choose a number for weak MQTT 3 devices.
+   * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size and
+   * the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
    */
   max_inflight?: MaxInflight | undefined;
   /**
-   * The highest QoS. Subscriptions are granted no more. A message with more ends the connection with 0x9B (version
+   * The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B (MQTT
    * 3: it is acknowledged and dropped).
    */
   maximum_qos?: MaximumQos | undefined;
-  /** Whether devices wait or are refused above a rate limit, and while the server is busy or its disk is full. */
+  /**
+   * Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk
+   * space.
+   */
   over_rate?: OverRate | undefined;
-  /** The versions of MQTT that devices may speak. Others get CONNACK 0x84 (version 3: 0x01). */
+  /** The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01). */
   protocol_versions?: ProtocolVersions | undefined;
-  /** What gives way when the queue of a persistent session is full. */
+  /** What happens when the queue of a persistent session is full. */
   queue_overflow?: QueueOverflow | undefined;
   /**
-   * Whether devices may publish retained messages. If not, one ends the connection with 0x9A (version 3: it is
+   * Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
    * acknowledged and dropped).
    */
   retain_available?: RetainAvailable | undefined;
-  /** Which logins of one user name may take over each other's sessions. Others get CONNACK 0x85 (version 3: 0x02). */
+  /**
+   * Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT 3:
+   * 0x02).
+   */
   session_handover?: SessionHandover | undefined;
   /**
-   * Who of a shared subscription gets a message. Connected members come before absent ones; an ordered group
-   * (`$oshare`) is always sticky.
+   * How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
+   * (`$oshare`) are always sticky.
    */
   shared_subscription_strategy?: SharedSubscriptionStrategy | undefined;
-  /** Whether new subscriptions may be shared. If not, they get SUBACK 0x9E (version 3: 0x80). */
+  /** Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80). */
   shared_subscriptions_available?: SharedSubscriptionsAvailable | undefined;
-  /** Whether new subscriptions may have an identifier. If not, they get SUBACK 0xA1. */
+  /** Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1. */
   subscription_ids_available?: SubscriptionIdsAvailable | undefined;
-  /** What happens to a subscription of which the policy allows only some topics. A shared one is always refused. */
+  /**
+   * What happens when a policy allows only some of a subscription's topics. Such a shared subscription is always
+   * refused.
+   */
   wide_subscriptions?: WideSubscriptions | undefined;
-  /** Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80). */
+  /** Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80). */
   wildcard_subscriptions_available?: WildcardSubscriptionsAvailable | undefined;
 }
 
@@ -3435,7 +3857,7 @@ export interface UserSession {
   user_agent: string;
 }
 
-/** A user name without invisible characters, which does not look like an id nor like a step in a path. */
+/** A username without invisible characters, which does not look like an id nor like a step in a path. */
 export type Username = string;
 
 /** `POST /v1/tenants/{tenant}/certificate-authorities/verification-code` */
@@ -3450,14 +3872,41 @@ export interface VerificationCode {
 export interface WebhookAttempt {
   /** Whether the status of the response was 200 to 299. */
   accepted: boolean;
+  /** How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it. */
+  duration_ms?: number | undefined;
   /** Why it has failed; null if it was accepted. */
   error?: string | null | undefined;
   /** How many events it had. */
   events: number;
+  /** What was sent. Missing without the scope `events:read`, or if the node no longer has it. */
+  request?: WebhookAttemptRequest | undefined;
+  /**
+   * What the receiver responded. It also needs the scope `tenants:write`. Missing if there was no response, or if
+   * it was longer than 256 KiB or came from a private network.
+   */
+  response?: WebhookAttemptResponse | undefined;
   /** The status of the response; null if there was none. */
   status?: number | null | undefined;
   /** When it was sent. */
   time: string;
+}
+
+/** The `POST` request that was sent to a webhook. */
+export interface WebhookAttemptRequest {
+  /** The first 4 KiB of its body. */
+  body: string;
+  /** Its headers, by name. The signature and the values of custom headers are `[redacted]`. */
+  headers: Record<string, string>;
+  /** Whether the body was longer. */
+  truncated: boolean;
+}
+
+/** The response of a webhook's receiver. */
+export interface WebhookAttemptResponse {
+  /** The first 1 KiB of its body, as text. Secrets of the webhook that it repeats are `[redacted]`. */
+  body: string;
+  /** Whether the body was longer. */
+  truncated: boolean;
 }
 
 /**
@@ -3500,10 +3949,13 @@ export interface WhoamiTenant {
   slug: string;
 }
 
-/** What happens to a subscription of which the policy allows only some topics. A shared one is always refused. */
+/**
+ * What happens when a policy allows only some of a subscription's topics. Such a shared subscription is always
+ * refused.
+ */
 export type WideSubscriptions = "refuse" | "filter";
 
-/** Whether new subscriptions may have wildcards. If not, they get SUBACK 0xA2 (version 3: 0x80). */
+/** Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80). */
 export type WildcardSubscriptionsAvailable = "yes" | "no";
 
 /** The answer 202 to a DELETE that some live node had not applied after five seconds. */

@@ -1468,8 +1468,8 @@ export class Operations {
   /**
    * Deletes an API key of the platform: requests with it are refused from then on.
    *
-   * Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created
-   * stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+   * Its open links end too, and so do the sessions of its sign-in links. Keys, credentials and integrations that it
+   * has created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
    *
    * `DELETE /v1/platform/api-keys/{api_key}`
    *
@@ -1787,6 +1787,24 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the workers that run integrations.
+   *
+   * A worker that has been silent for five seconds leaves the list, and the others take over its consumers.
+   *
+   * `GET /v1/platform/integration-workers`
+   */
+  listIntegrationWorkers(options: ListIntegrationWorkersParams = {}): Pager<models.IntegrationWorker> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "integration-workers"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
   }
 
   /**
@@ -3323,6 +3341,32 @@ export class Operations {
   }
 
   /**
+   * Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+   *
+   * The same as `get_client_activity`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client/activity`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client ID.
+   */
+  getClientActivityByQuery(
+    tenant: string,
+    clientId: string,
+    options: GetClientActivityByQueryParams = {},
+  ): Promise<Result<models.ClientActivity>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client", "activity"],
+      query: { client_id: clientId, will_payload: options.willPayload },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Ends a client's connection. Its stored session stays.
    *
    * The same as `disconnect_client`, with the names in the query. Use it for names that others chose: HTTP
@@ -3513,6 +3557,9 @@ export class Operations {
    * clients for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot
    * filter yet.
    *
+   * With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are
+   * over 200,000. 503 `list_not_ready`: they are still being read.
+   *
    * `GET /v1/tenants/{tenant}/clients`
    *
    * @param tenant Its id or slug.
@@ -3527,6 +3574,8 @@ export class Operations {
         online: options.online,
         username: options.username,
         prefix: options.prefix,
+        q: options.q,
+        sort: options.sort,
       },
       isRepeatable: true,
       signal: options.signal,
@@ -3568,6 +3617,33 @@ export class Operations {
     const call: Call = {
       method: "GET",
       path: ["v1", "tenants", tenant, "clients", clientId],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+   *
+   * It needs no event log, and also works after the session has ended. Nodes keep these records in memory until
+   * they restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not keep them
+   * yet.
+   *
+   * `GET /v1/tenants/{tenant}/clients/{client_id}/activity`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client ID.
+   */
+  getClientActivity(
+    tenant: string,
+    clientId: string,
+    options: GetClientActivityParams = {},
+  ): Promise<Result<models.ClientActivity>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients", clientId, "activity"],
+      query: { will_payload: options.willPayload },
       isRepeatable: true,
       signal: options.signal,
     };
@@ -3854,6 +3930,35 @@ export class Operations {
   }
 
   /**
+   * Revokes one generated secret of a credential.
+   *
+   * The same as `revoke_credential_secret`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `DELETE /v1/tenants/{tenant}/credential/secret`
+   *
+   * @param tenant Its id or slug.
+   * @param username Its id or user name.
+   * @param keyId The `key_id` of one of its `secrets`.
+   */
+  revokeCredentialSecretByQuery(
+    tenant: string,
+    username: string,
+    keyId: string,
+    options: RevokeCredentialSecretByQueryParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "credential", "secret"],
+      query: { username, key_id: keyId, wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
    * Lists the credentials of a tenant, by user name.
    *
    * One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a
@@ -4014,7 +4119,7 @@ export class Operations {
   /**
    * Gives a credential a new secret, which is shown here only.
    *
-   * The former secret stays valid until the next rotation, so that no device is cut off.
+   * The former secret stays valid until it is revoked or until the next rotation, so that no device is cut off.
    *
    * `POST /v1/tenants/{tenant}/credentials/{credential}/rotate`
    *
@@ -4036,6 +4141,35 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.versioned(call);
+  }
+
+  /**
+   * Revokes one generated secret of a credential.
+   *
+   * Devices that logged in with it are disconnected. Its other secret, its passwords and its certificates stay
+   * valid.
+   *
+   * `DELETE /v1/tenants/{tenant}/credentials/{credential}/secrets/{key_id}`
+   *
+   * @param tenant Its id or slug.
+   * @param credential Its id or user name.
+   * @param keyId The `key_id` of one of its `secrets`.
+   */
+  revokeCredentialSecret(
+    tenant: string,
+    credential: string,
+    keyId: string,
+    options: RevokeCredentialSecretParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "credentials", credential, "secrets", keyId],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
   }
 
   /**
@@ -4123,6 +4257,27 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.versioned(call);
+  }
+
+  /**
+   * Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
+   *
+   * Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a node
+   * does not keep them yet.
+   *
+   * `GET /v1/tenants/{tenant}/drops`
+   *
+   * @param tenant Its id or slug.
+   */
+  getDrops(tenant: string, options: GetDropsParams = {}): Promise<Result<models.DropReport>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "drops"],
+      query: { by_client: options.byClient },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -4409,6 +4564,307 @@ export class Operations {
       path: ["v1", "tenants", tenant, "explain"],
       idempotencyKey: options.idempotencyKey,
       body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the integrations of a tenant by name, each with its state.
+   *
+   * `GET /v1/tenants/{tenant}/integrations`
+   *
+   * @param tenant Its id or slug.
+   */
+  listIntegrations(tenant: string, options: ListIntegrationsParams = {}): Pager<models.Integration> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "integrations"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes an integration with its backlog and its dead letters.
+   *
+   * `DELETE /v1/tenants/{tenant}/integrations/{integration}`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  deleteIntegration(
+    tenant: string,
+    integration: string,
+    options: DeleteIntegrationParams = {},
+  ): Promise<Result<models.WriteAccepted | undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "integrations", integration],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.optional(call);
+  }
+
+  /**
+   * Gets an integration, without its secrets.
+   *
+   * `GET /v1/tenants/{tenant}/integrations/{integration}`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  getIntegration(
+    tenant: string,
+    integration: string,
+    options: CallOptions = {},
+  ): Promise<Versioned<models.Integration>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "integrations", integration],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates an integration, or replaces its settings.
+   *
+   * It needs the scopes `tenants:write` and `messages:read`, and for the direction `in` also `messages:write`. An
+   * integration gets the messages that are published after it has subscribed. If a worker is running,
+   * `wait=applied` waits up to eight more seconds for that. 409 `integration_conflict`: the type of target, the
+   * direction, or the choice between one and several consumers would change.
+   *
+   * `PUT /v1/tenants/{tenant}/integrations/{integration}`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  putIntegration(
+    tenant: string,
+    integration: string,
+    body: models.IntegrationPut,
+    options: PutIntegrationParams = {},
+  ): Promise<Versioned<models.Integration>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "integrations", integration],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Deletes up to 1,000 of the oldest dead letters of an integration.
+   *
+   * While `more` is true, call again. It needs the scopes `messages:read` and `messages:write`.
+   *
+   * `DELETE /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  deleteDeadLetters(
+    tenant: string,
+    integration: string,
+    options: DeleteDeadLettersParams = {},
+  ): Promise<Result<models.DroppedMessages>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "integrations", integration, "dead-letters"],
+      query: { through: options.through },
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the messages that the target of an integration has rejected, the oldest first.
+   *
+   * A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+   *
+   * `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  listDeadLetters(tenant: string, integration: string, options: ListDeadLettersParams = {}): Pager<models.DeadLetter> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "integrations", integration, "dead-letters"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Sends the dead letters of an integration to its target again, with their former ids.
+   *
+   * That happens in the background, once the integration runs. It needs the scopes `messages:read` and
+   * `tenants:write`.
+   *
+   * `POST /v1/tenants/{tenant}/integrations/{integration}/dead-letters/resend`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  resendDeadLetters(
+    tenant: string,
+    integration: string,
+    options: ResendDeadLettersParams = {},
+  ): Promise<Result<models.DeadLetterResend>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "integrations", integration, "dead-letters", "resend"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Pauses an integration, whose messages then wait in its backlog.
+   *
+   * Its worker learns of it within about a second.
+   *
+   * `POST /v1/tenants/{tenant}/integrations/{integration}/pause`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  pauseIntegration(
+    tenant: string,
+    integration: string,
+    options: PauseIntegrationParams = {},
+  ): Promise<Versioned<models.Integration>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "integrations", integration, "pause"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Resumes an integration, which then delivers its backlog.
+   *
+   * 409 `integration_conflict`: its secrets are missing after a restore.
+   *
+   * `POST /v1/tenants/{tenant}/integrations/{integration}/resume`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  resumeIntegration(
+    tenant: string,
+    integration: string,
+    options: ResumeIntegrationParams = {},
+  ): Promise<Versioned<models.Integration>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "integrations", integration, "resume"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives an HTTP integration a new signing secret, which is shown here only.
+   *
+   * Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify with
+   * either. 409 `integration_conflict`: it has another type of target.
+   *
+   * `POST /v1/tenants/{tenant}/integrations/{integration}/rotate`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  rotateIntegrationSecret(
+    tenant: string,
+    integration: string,
+    options: RotateIntegrationSecretParams = {},
+  ): Promise<Versioned<models.Integration>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "integrations", integration, "rotate"],
+      query: { wait: options.wait, overlap_seconds: options.overlapSeconds },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets the state of an integration, with its backlog, its rate and its last error.
+   *
+   * What was delivered is counted a few seconds later.
+   *
+   * `GET /v1/tenants/{tenant}/integrations/{integration}/status`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  getIntegrationStatus(
+    tenant: string,
+    integration: string,
+    options: CallOptions = {},
+  ): Promise<Result<models.IntegrationStatus>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "integrations", integration, "status"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Tests the target of an integration, without delivering a message.
+   *
+   * The status is 200 also if the test has failed: see `ok`. After a successful test the integration has
+   * subscribed, so it gets every message that is published from then on. 429: too many tests are running. 503
+   * `no_worker`: no worker is running.
+   *
+   * `POST /v1/tenants/{tenant}/integrations/{integration}/test`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   */
+  testIntegration(
+    tenant: string,
+    integration: string,
+    options: TestIntegrationParams = {},
+  ): Promise<Result<models.IntegrationTest>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "tenants", tenant, "integrations", integration, "test"],
+      idempotencyKey: options.idempotencyKey,
       isRepeatable: true,
       signal: options.signal,
     };
@@ -5923,6 +6379,14 @@ export interface PutIdentityProviderParams extends CallOptions {
   ifNoneMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.listIntegrationWorkers}. */
+export interface ListIntegrationWorkersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
 /** The options of {@link Operations.listPlatformInvitations}. */
 export interface ListPlatformInvitationsParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -6434,6 +6898,12 @@ export interface PutCertificateAuthorityParams extends CallOptions {
   ifNoneMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.getClientActivityByQuery}. */
+export interface GetClientActivityByQueryParams extends CallOptions {
+  /** Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log. */
+  willPayload?: boolean | undefined;
+}
+
 /** The options of {@link Operations.dropQueuedMessagesByQuery}. */
 export interface DropQueuedMessagesByQueryParams extends CallOptions {
   /** The `sequence` of the last message to drop; that of the newest one unless given. */
@@ -6468,6 +6938,19 @@ export interface ListClientsParams extends CallOptions {
   username?: string | undefined;
   /** Only those whose client identifier begins with this. */
   prefix?: string | undefined;
+  /** Only those whose client ID or username contains this text, in upper or lower case. */
+  q?: string | undefined;
+  /**
+   * `natural` sorts by client ID, with `pump-2` before `pump-10`. `longest_queue` puts the most queued messages
+   * first. Default: shorter client IDs first.
+   */
+  sort?: "natural" | "longest_queue" | undefined;
+}
+
+/** The options of {@link Operations.getClientActivity}. */
+export interface GetClientActivityParams extends CallOptions {
+  /** Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log. */
+  willPayload?: boolean | undefined;
 }
 
 /** The options of {@link Operations.dropQueuedMessages}. */
@@ -6531,6 +7014,14 @@ export interface RotateCredentialByQueryParams extends CallOptions {
   ifMatch?: string | undefined;
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.revokeCredentialSecretByQuery}. */
+export interface RevokeCredentialSecretByQueryParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the credential that was read. */
+  ifMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listCredentials}. */
@@ -6598,6 +7089,14 @@ export interface RotateCredentialParams extends CallOptions {
   idempotencyKey?: string | undefined;
 }
 
+/** The options of {@link Operations.revokeCredentialSecret}. */
+export interface RevokeCredentialSecretParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the credential that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.listCustomDomains}. */
 export interface ListCustomDomainsParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -6622,6 +7121,12 @@ export interface PutCustomDomainParams extends CallOptions {
   ifMatch?: string | undefined;
   /** With `*`, it is only created: 412 if it exists. */
   ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.getDrops}. */
+export interface GetDropsParams extends CallOptions {
+  /** Returns a count for each client and reason. Default: one for each reason. */
+  byClient?: boolean | undefined;
 }
 
 /** The options of {@link Operations.listEventWebhooks}. */
@@ -6712,6 +7217,93 @@ export interface StreamEventsParams extends ResumeOptions {
 /** The options of {@link Operations.explainDelivery}. */
 export interface ExplainDeliveryParams extends CallOptions {
   /** Has no effect: the request changes nothing, so it is safe to repeat. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listIntegrations}. */
+export interface ListIntegrationsParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteIntegration}. */
+export interface DeleteIntegrationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putIntegration}. */
+export interface PutIntegrationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteDeadLetters}. */
+export interface DeleteDeadLettersParams extends CallOptions {
+  /** The `sequence` of the last message to drop; that of the newest one unless given. */
+  through?: number | undefined;
+}
+
+/** The options of {@link Operations.listDeadLetters}. */
+export interface ListDeadLettersParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.resendDeadLetters}. */
+export interface ResendDeadLettersParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.pauseIntegration}. */
+export interface PauseIntegrationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.resumeIntegration}. */
+export interface ResumeIntegrationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateIntegrationSecret}. */
+export interface RotateIntegrationSecretParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+   * while a node is not upgraded.
+   */
+  overlapSeconds?: number | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.testIntegration}. */
+export interface TestIntegrationParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
 }
 

@@ -1540,8 +1540,8 @@ class Operations:
     ) -> Response[None]:
         """Deletes an API key of the platform: requests with it are refused from then on.
 
-        Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has
-        created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+        Its open links end too, and so do the sessions of its sign-in links. Keys, credentials and integrations
+        that it has created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
 
         `DELETE /v1/platform/api-keys/{api_key}`
 
@@ -1866,6 +1866,30 @@ class Operations:
             is_repeatable=True,
         )
         return self._transport.send(call, read_versioned)
+
+    def list_integration_workers(
+        self,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.IntegrationWorker, models.Page[models.IntegrationWorker]]:
+        """Lists the workers that run integrations.
+
+        A worker that has been silent for five seconds leaves the list, and the others take over its consumers.
+
+        `GET /v1/platform/integration-workers`
+
+        Args:
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "platform", "integration-workers"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
 
     def list_platform_invitations(
         self,
@@ -3605,6 +3629,35 @@ class Operations:
         call = Call("GET", ("v1", "tenants", tenant, "client"), query={"client_id": client_id}, is_repeatable=True)
         return self._transport.send(call, read_json)
 
+    def get_client_activity_by_query(
+        self,
+        tenant: str,
+        /,
+        *,
+        client_id: str,
+        will_payload: bool | None = None,
+    ) -> Response[models.ClientActivity]:
+        """Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+
+        The same as `get_client_activity`, with the names in the query. Use it for names that others chose: HTTP
+        libraries and proxies change a path that has `.` or `..` in it.
+
+        `GET /v1/tenants/{tenant}/client/activity`
+
+        Args:
+            tenant: Its id or slug.
+            client_id: Its client ID.
+            will_payload: Includes the payload of the will. This requires the scope `messages:read`, and is recorded in
+                the audit log.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "client", "activity"),
+            query={"client_id": client_id, "will_payload": will_payload},
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
     def disconnect_client_by_query(self, tenant: str, /, *, client_id: str) -> Response[None]:
         """Ends a client's connection. Its stored session stays.
 
@@ -3795,12 +3848,17 @@ class Operations:
         online: bool | None = None,
         username: str | None = None,
         prefix: str | None = None,
+        q: str | None = None,
+        sort: Literal["natural", "longest_queue"] | None = None,
     ) -> Pager[models.Client, models.ClientPage]:
         """Lists a tenant's clients: those that are connected, and those with a stored session.
 
         The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about
         5,000 clients for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a
         node cannot filter yet.
+
+        With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there
+        are over 200,000. 503 `list_not_ready`: they are still being read.
 
         `GET /v1/tenants/{tenant}/clients`
 
@@ -3811,11 +3869,22 @@ class Operations:
             online: Only those that are connected, or only those that are not.
             username: Only those with this user name, without the tenant.
             prefix: Only those whose client identifier begins with this.
+            q: Only those whose client ID or username contains this text, in upper or lower case.
+            sort: `natural` sorts by client ID, with `pump-2` before `pump-10`. `longest_queue` puts the most queued
+                messages first. Default: shorter client IDs first.
         """
         call = Call(
             "GET",
             ("v1", "tenants", tenant, "clients"),
-            query={"limit": limit, "cursor": cursor, "online": online, "username": username, "prefix": prefix},
+            query={
+                "limit": limit,
+                "cursor": cursor,
+                "online": online,
+                "username": username,
+                "prefix": prefix,
+                "q": q,
+                "sort": sort,
+            },
             is_repeatable=True,
         )
         return Pager(self._transport, call)
@@ -3846,6 +3915,36 @@ class Operations:
             client_id: Its client identifier.
         """
         call = Call("GET", ("v1", "tenants", tenant, "clients", client_id), is_repeatable=True)
+        return self._transport.send(call, read_json)
+
+    def get_client_activity(
+        self,
+        tenant: str,
+        client_id: str,
+        /,
+        *,
+        will_payload: bool | None = None,
+    ) -> Response[models.ClientActivity]:
+        """Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+
+        It needs no event log, and also works after the session has ended. Nodes keep these records in memory
+        until they restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not
+        keep them yet.
+
+        `GET /v1/tenants/{tenant}/clients/{client_id}/activity`
+
+        Args:
+            tenant: Its id or slug.
+            client_id: Its client ID.
+            will_payload: Includes the payload of the will. This requires the scope `messages:read`, and is recorded in
+                the audit log.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "clients", client_id, "activity"),
+            query={"will_payload": will_payload},
+            is_repeatable=True,
+        )
         return self._transport.send(call, read_json)
 
     def disconnect_client(self, tenant: str, client_id: str, /) -> Response[None]:
@@ -4140,6 +4239,39 @@ class Operations:
         )
         return self._transport.send(call, read_versioned)
 
+    def revoke_credential_secret_by_query(
+        self,
+        tenant: str,
+        /,
+        *,
+        username: str,
+        key_id: str,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[models.WriteAccepted | None]:
+        """Revokes one generated secret of a credential.
+
+        The same as `revoke_credential_secret`, with the names in the query. Use it for names that others chose:
+        HTTP libraries and proxies change a path that has `.` or `..` in it.
+
+        `DELETE /v1/tenants/{tenant}/credential/secret`
+
+        Args:
+            tenant: Its id or slug.
+            username: Its id or user name.
+            key_id: The `key_id` of one of its `secrets`.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the credential that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "credential", "secret"),
+            query={"username": username, "key_id": key_id, "wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_optional)
+
     def list_credentials(
         self,
         tenant: str,
@@ -4343,7 +4475,8 @@ class Operations:
     ) -> Versioned[models.CredentialWithSecret]:
         """Gives a credential a new secret, which is shown here only.
 
-        The former secret stays valid until the next rotation, so that no device is cut off.
+        The former secret stays valid until it is revoked or until the next rotation, so that no device is cut
+        off.
 
         `POST /v1/tenants/{tenant}/credentials/{credential}/rotate`
 
@@ -4364,6 +4497,39 @@ class Operations:
             is_repeatable=True,
         )
         return self._transport.send(call, read_versioned)
+
+    def revoke_credential_secret(
+        self,
+        tenant: str,
+        credential: str,
+        key_id: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[models.WriteAccepted | None]:
+        """Revokes one generated secret of a credential.
+
+        Devices that logged in with it are disconnected. Its other secret, its passwords and its certificates stay
+        valid.
+
+        `DELETE /v1/tenants/{tenant}/credentials/{credential}/secrets/{key_id}`
+
+        Args:
+            tenant: Its id or slug.
+            credential: Its id or user name.
+            key_id: The `key_id` of one of its `secrets`.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the credential that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "credentials", credential, "secrets", key_id),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_optional)
 
     def list_custom_domains(
         self,
@@ -4463,6 +4629,21 @@ class Operations:
             is_repeatable=True,
         )
         return self._transport.send(call, read_versioned)
+
+    def get_drops(self, tenant: str, /, *, by_client: bool | None = None) -> Response[models.DropReport]:
+        """Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
+
+        Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a
+        node does not keep them yet.
+
+        `GET /v1/tenants/{tenant}/drops`
+
+        Args:
+            tenant: Its id or slug.
+            by_client: Returns a count for each client and reason. Default: one for each reason.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "drops"), query={"by_client": by_client}, is_repeatable=True)
+        return self._transport.send(call, read_json)
 
     def get_endpoints(self, tenant: str, /) -> Response[models.Endpoints]:
         """Gets the addresses at which a tenant's devices connect, and its backends publish over HTTP.
@@ -4791,6 +4972,340 @@ class Operations:
             ("v1", "tenants", tenant, "explain"),
             idempotency_key=idempotency_key,
             body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
+    def list_integrations(
+        self,
+        tenant: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.Integration, models.Page[models.Integration]]:
+        """Lists the integrations of a tenant by name, each with its state.
+
+        `GET /v1/tenants/{tenant}/integrations`
+
+        Args:
+            tenant: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "integrations"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def delete_integration(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[models.WriteAccepted | None]:
+        """Deletes an integration with its backlog and its dead letters.
+
+        `DELETE /v1/tenants/{tenant}/integrations/{integration}`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "integrations", integration),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_optional)
+
+    def get_integration(self, tenant: str, integration: str, /) -> Versioned[models.Integration]:
+        """Gets an integration, without its secrets.
+
+        `GET /v1/tenants/{tenant}/integrations/{integration}`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "integrations", integration), is_repeatable=True)
+        return self._transport.send(call, read_versioned)
+
+    def put_integration(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
+        **body: Unpack[models.IntegrationPut],
+    ) -> Versioned[models.Integration]:
+        """Creates an integration, or replaces its settings.
+
+        It needs the scopes `tenants:write` and `messages:read`, and for the direction `in` also `messages:write`.
+        An integration gets the messages that are published after it has subscribed. If a worker is running,
+        `wait=applied` waits up to eight more seconds for that. 409 `integration_conflict`: the type of target,
+        the direction, or the choice between one and several consumers would change.
+
+        `PUT /v1/tenants/{tenant}/integrations/{integration}`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
+            **body: The members of `IntegrationPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "tenants", tenant, "integrations", integration),
+            query={"wait": wait},
+            if_match=if_match,
+            if_none_match=if_none_match,
+            body=body,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def delete_dead_letters(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        through: int | None = None,
+    ) -> Response[models.DroppedMessages]:
+        """Deletes up to 1,000 of the oldest dead letters of an integration.
+
+        While `more` is true, call again. It needs the scopes `messages:read` and `messages:write`.
+
+        `DELETE /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            through: The `sequence` of the last message to drop; that of the newest one unless given.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "integrations", integration, "dead-letters"),
+            query={"through": through},
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_json)
+
+    def list_dead_letters(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.DeadLetter, models.Page[models.DeadLetter]]:
+        """Lists the messages that the target of an integration has rejected, the oldest first.
+
+        A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+
+        `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "integrations", integration, "dead-letters"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def resend_dead_letters(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        idempotency_key: str | None = None,
+    ) -> Response[models.DeadLetterResend]:
+        """Sends the dead letters of an integration to its target again, with their former ids.
+
+        That happens in the background, once the integration runs. It needs the scopes `messages:read` and
+        `tenants:write`.
+
+        `POST /v1/tenants/{tenant}/integrations/{integration}/dead-letters/resend`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "tenants", tenant, "integrations", integration, "dead-letters", "resend"),
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
+    def pause_integration(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Integration]:
+        """Pauses an integration, whose messages then wait in its backlog.
+
+        Its worker learns of it within about a second.
+
+        `POST /v1/tenants/{tenant}/integrations/{integration}/pause`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "tenants", tenant, "integrations", integration, "pause"),
+            query={"wait": wait},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def resume_integration(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Integration]:
+        """Resumes an integration, which then delivers its backlog.
+
+        409 `integration_conflict`: its secrets are missing after a restore.
+
+        `POST /v1/tenants/{tenant}/integrations/{integration}/resume`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "tenants", tenant, "integrations", integration, "resume"),
+            query={"wait": wait},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def rotate_integration_secret(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        overlap_seconds: int | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Integration]:
+        """Gives an HTTP integration a new signing secret, which is shown here only.
+
+        Until `former_secret_expires_at`, requests carry a signature of each secret, so the receiver may verify
+        with either. 409 `integration_conflict`: it has another type of target.
+
+        `POST /v1/tenants/{tenant}/integrations/{integration}/rotate`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
+                given: a day, or 0 while a node is not upgraded.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "tenants", tenant, "integrations", integration, "rotate"),
+            query={"wait": wait, "overlap_seconds": overlap_seconds},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def get_integration_status(self, tenant: str, integration: str, /) -> Response[models.IntegrationStatus]:
+        """Gets the state of an integration, with its backlog, its rate and its last error.
+
+        What was delivered is counted a few seconds later.
+
+        `GET /v1/tenants/{tenant}/integrations/{integration}/status`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "integrations", integration, "status"), is_repeatable=True)
+        return self._transport.send(call, read_json)
+
+    def test_integration(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        idempotency_key: str | None = None,
+    ) -> Response[models.IntegrationTest]:
+        """Tests the target of an integration, without delivering a message.
+
+        The status is 200 also if the test has failed: see `ok`. After a successful test the integration has
+        subscribed, so it gets every message that is published from then on. 429: too many tests are running. 503
+        `no_worker`: no worker is running.
+
+        `POST /v1/tenants/{tenant}/integrations/{integration}/test`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "tenants", tenant, "integrations", integration, "test"),
+            idempotency_key=idempotency_key,
             is_repeatable=True,
         )
         return self._transport.send(call, read_json)

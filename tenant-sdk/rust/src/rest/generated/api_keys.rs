@@ -93,8 +93,8 @@ impl Api<'_> {
 
     /// Deletes an API key of the platform: requests with it are refused from then on.
     ///
-    /// Its open links end too, and so do the sessions of its sign-in links. Keys and credentials that it has created stay.
-    /// The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
+    /// Its open links end too, and so do the sessions of its sign-in links. Keys, credentials and integrations that it has
+    /// created stay. The last `platform-admin` without `scopes` and `expires_at` cannot be deleted.
     ///
     /// `DELETE /v1/platform/api-keys/{api_key}`
     ///

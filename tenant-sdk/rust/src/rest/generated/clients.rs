@@ -50,6 +50,24 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::json).with("client_id", client_id)
     }
 
+    /// Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+    ///
+    /// The same as `get_client_activity`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `GET /v1/tenants/{tenant}/client/activity`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client ID.
+    pub fn get_client_activity_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<types::ClientActivity, GetClientActivityByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "activity"]);
+        Call::new(self.client, Method::GET, path, Response::json).with("client_id", client_id)
+    }
+
     /// Ends a client's connection. Its stored session stays.
     ///
     /// The same as `disconnect_client`, with the names in the query. Use it for names that others chose: HTTP libraries and
@@ -178,6 +196,9 @@ impl Api<'_> {
     /// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients
     /// for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
     ///
+    /// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over
+    /// 200,000. 503 `list_not_ready`: they are still being read.
+    ///
     /// `GET /v1/tenants/{tenant}/clients`
     ///
     /// - `tenant`: Its id or slug.
@@ -209,6 +230,24 @@ impl Api<'_> {
     /// - `client_id`: Its client identifier.
     pub fn get_client(self, tenant: &str, client_id: &str) -> Call<types::ClientStatus, GetClient> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
+    ///
+    /// It needs no event log, and also works after the session has ended. Nodes keep these records in memory until they
+    /// restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not keep them yet.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients/{client_id}/activity`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client ID.
+    pub fn get_client_activity(
+        self,
+        tenant: &str,
+        client_id: &str,
+    ) -> Call<types::ClientActivity, GetClientActivity> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id, "activity"]);
         Call::new(self.client, Method::GET, path, Response::json)
     }
 
@@ -360,6 +399,17 @@ pub enum DeleteClientByQuery {}
 #[derive(Debug)]
 pub enum GetClientByQuery {}
 
+/// The operation [`Api::get_client_activity_by_query`].
+#[derive(Debug)]
+pub enum GetClientActivityByQuery {}
+
+impl Call<types::ClientActivity, GetClientActivityByQuery> {
+    /// Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log.
+    pub fn will_payload(self, will_payload: bool) -> Self {
+        self.with("will_payload", &query_text(will_payload))
+    }
+}
+
 /// The operation [`Api::disconnect_client_by_query`].
 #[derive(Debug)]
 pub enum DisconnectClientByQuery {}
@@ -410,6 +460,17 @@ impl Listing<types::ClientStatus, ListClients> {
     pub fn prefix(self, prefix: &str) -> Self {
         self.with("prefix", prefix)
     }
+
+    /// Only those whose client ID or username contains this text, in upper or lower case.
+    pub fn q(self, q: &str) -> Self {
+        self.with("q", q)
+    }
+
+    /// `natural` sorts by client ID, with `pump-2` before `pump-10`. `longest_queue` puts the most queued messages first.
+    /// Default: shorter client IDs first.
+    pub fn sort(self, sort: &str) -> Self {
+        self.with("sort", sort)
+    }
 }
 
 /// The operation [`Api::delete_client`].
@@ -419,6 +480,17 @@ pub enum DeleteClient {}
 /// The operation [`Api::get_client`].
 #[derive(Debug)]
 pub enum GetClient {}
+
+/// The operation [`Api::get_client_activity`].
+#[derive(Debug)]
+pub enum GetClientActivity {}
+
+impl Call<types::ClientActivity, GetClientActivity> {
+    /// Includes the payload of the will. This requires the scope `messages:read`, and is recorded in the audit log.
+    pub fn will_payload(self, will_payload: bool) -> Self {
+        self.with("will_payload", &query_text(will_payload))
+    }
+}
 
 /// The operation [`Api::disconnect_client`].
 #[derive(Debug)]

@@ -105,6 +105,29 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned).with("username", username)
     }
 
+    /// Revokes one generated secret of a credential.
+    ///
+    /// The same as `revoke_credential_secret`, with the names in the query. Use it for names that others chose: HTTP
+    /// libraries and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/credential/secret`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `username`: Its id or user name.
+    /// - `key_id`: The `key_id` of one of its `secrets`.
+    pub fn revoke_credential_secret_by_query(
+        self,
+        tenant: &str,
+        username: &str,
+        key_id: &str,
+    ) -> Call<Option<types::WriteAccepted>, RevokeCredentialSecretByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "credential", "secret"]);
+        Call::new(self.client, Method::DELETE, path, Response::optional_json)
+            .at_most_once()
+            .with("username", username)
+            .with("key_id", key_id)
+    }
+
     /// Lists the credentials of a tenant, by user name.
     ///
     /// One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a
@@ -211,7 +234,7 @@ impl Api<'_> {
 
     /// Gives a credential a new secret, which is shown here only.
     ///
-    /// The former secret stays valid until the next rotation, so that no device is cut off.
+    /// The former secret stays valid until it is revoked or until the next rotation, so that no device is cut off.
     ///
     /// `POST /v1/tenants/{tenant}/credentials/{credential}/rotate`
     ///
@@ -225,6 +248,33 @@ impl Api<'_> {
         let path =
             PathAndQuery::new(&["v1", "tenants", tenant, "credentials", credential, "rotate"]);
         Call::new(self.client, Method::POST, path, Response::versioned)
+    }
+
+    /// Revokes one generated secret of a credential.
+    ///
+    /// Devices that logged in with it are disconnected. Its other secret, its passwords and its certificates stay valid.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/credentials/{credential}/secrets/{key_id}`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `credential`: Its id or user name.
+    /// - `key_id`: The `key_id` of one of its `secrets`.
+    pub fn revoke_credential_secret(
+        self,
+        tenant: &str,
+        credential: &str,
+        key_id: &str,
+    ) -> Call<Option<types::WriteAccepted>, RevokeCredentialSecret> {
+        let path = PathAndQuery::new(&[
+            "v1",
+            "tenants",
+            tenant,
+            "credentials",
+            credential,
+            "secrets",
+            key_id,
+        ]);
+        Call::new(self.client, Method::DELETE, path, Response::optional_json).at_most_once()
     }
 }
 
@@ -272,6 +322,13 @@ impl Call<Versioned<types::CreatedCredential>, RotateCredentialByQuery> {
         self.with("secret_form", secret_form)
     }
 }
+
+/// The operation [`Api::revoke_credential_secret_by_query`].
+#[derive(Debug)]
+pub enum RevokeCredentialSecretByQuery {}
+
+impl TakesWait for RevokeCredentialSecretByQuery {}
+impl TakesIfMatch for RevokeCredentialSecretByQuery {}
 
 /// The operation [`Api::list_credentials`].
 #[derive(Debug)]
@@ -353,3 +410,10 @@ impl Call<Versioned<types::CreatedCredential>, RotateCredential> {
         self.with("secret_form", secret_form)
     }
 }
+
+/// The operation [`Api::revoke_credential_secret`].
+#[derive(Debug)]
+pub enum RevokeCredentialSecret {}
+
+impl TakesWait for RevokeCredentialSecret {}
+impl TakesIfMatch for RevokeCredentialSecret {}

@@ -12,6 +12,19 @@ use crate::rest::path::{PathAndQuery, query_text};
 use crate::types;
 
 impl Api<'_> {
+    /// Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
+    ///
+    /// Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a node does
+    /// not keep them yet.
+    ///
+    /// `GET /v1/tenants/{tenant}/drops`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_drops(self, tenant: &str) -> Call<types::DropReport, GetDrops> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "drops"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
     /// Explains whether a client would get a message now, and if not, why.
     ///
     /// Nothing is published. The checks follow the way of a message, and judge the state of now. 404 if `publisher` is no
@@ -60,6 +73,17 @@ impl Api<'_> {
     pub fn stream_trace(self, tenant: &str) -> EventStream<types::TraceRecord, StreamTrace> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "trace"]);
         EventStream::new(self.client, path)
+    }
+}
+
+/// The operation [`Api::get_drops`].
+#[derive(Debug)]
+pub enum GetDrops {}
+
+impl Call<types::DropReport, GetDrops> {
+    /// Returns a count for each client and reason. Default: one for each reason.
+    pub fn by_client(self, by_client: bool) -> Self {
+        self.with("by_client", &query_text(by_client))
     }
 }
 

@@ -57,6 +57,18 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::json)
     }
 
+    /// Lists the workers that run integrations.
+    ///
+    /// A worker that has been silent for five seconds leaves the list, and the others take over its consumers.
+    ///
+    /// `GET /v1/platform/integration-workers`
+    pub fn list_integration_workers(
+        self,
+    ) -> Listing<types::IntegrationWorker, ListIntegrationWorkers> {
+        let path = PathAndQuery::new(&["v1", "platform", "integration-workers"]);
+        Listing::new(self.client, path)
+    }
+
     /// Lists the data nodes that were heard from, by id.
     ///
     /// An ephemeral node is listed until a day after its end.
@@ -160,6 +172,10 @@ pub enum GetConfigHead {}
 pub enum AllowEmptyConfig {}
 
 impl TakesIdempotencyKey for AllowEmptyConfig {}
+
+/// The operation [`Api::list_integration_workers`].
+#[derive(Debug)]
+pub enum ListIntegrationWorkers {}
 
 /// The operation [`Api::list_nodes`].
 #[derive(Debug)]

@@ -1,0 +1,1 @@
+async function e(e){let{data:t}=await e(),n=t.dropped+t.remaining,r=t.dropped;for(;t.more&&t.dropped>0&&r<n;)t=(await e()).data,r+=t.dropped;return r}export{e as t};

@@ -1,0 +1,1 @@
+import{qt as e,rn as t}from"./common.js";function n(){let{id:n}=t();return e([`getEndpoints`,n,`as array`],async(e,t)=>(await e.getEndpoints(n,{signal:t})).data.data)}export{n as t};

@@ -1,0 +1,2 @@
+import{xn as e}from"./common.js";function t(t,n){let r=new Map;for(let[i,a]of t.split(`
+`).entries()){if(a.trim()===``)continue;let t=a.indexOf(`:`);if(t<0)throw new e(n,`Line ${i+1} needs a colon between the name and the value.`);let o=a.slice(0,t).trim();if(r.has(o))throw new e(n,`Line ${i+1} repeats a name.`);r.set(o,a.slice(t+1).trim())}return Object.fromEntries(r)}export{t};
