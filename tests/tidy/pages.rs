@@ -68,6 +68,22 @@ fn the_architecture_page_names_every_crate() {
     assert_none(&faults);
 }
 
+/// The site has only the pages that its table of contents names.
+#[test]
+fn the_table_of_contents_names_every_page() {
+    let contents = Prose::of(&read("docs/SUMMARY.md"));
+    let mut faults = Vec::new();
+    for path in files(".md") {
+        let link = path
+            .strip_prefix("docs/")
+            .map_or_else(|| format!("../{path}"), str::to_owned);
+        if link != "SUMMARY.md" && !contents.links().any(|named| named == link) {
+            faults.push(format!("docs/SUMMARY.md does not name {path}"));
+        }
+    }
+    assert_none(&faults);
+}
+
 /// `.ci/sdks` runs the program.
 #[test]
 fn the_readme_of_the_rust_sdk_shows_the_quickstart() {
