@@ -30,6 +30,7 @@ use crate::password_hashing::PasswordHashing;
 use crate::permits::REQUESTS_MAX;
 use crate::public_url::PublicUrl;
 use crate::push_source::StoreSource;
+use crate::raised_level::RaisedLevel;
 use crate::request_rates::RequestRates;
 
 /// Passwords of devices that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
@@ -68,6 +69,7 @@ pub(crate) struct App {
     pub(crate) database_outage: Outage,
     pub(crate) check_in_outage: Outage,
     pub(crate) hub: Hub,
+    pub(crate) raised_level: RaisedLevel,
     pub(crate) propagation: PropagationTimes,
     pub(crate) node_requests: NodeRequests,
     pub(crate) server_key: ServerKey,
@@ -145,6 +147,7 @@ impl App {
             database_outage: Outage::default(),
             check_in_outage: Outage::after(FAILURES_TOLERATED),
             hub,
+            raised_level: RaisedLevel::default(),
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
             audit_sampling: AuditSampling::default(),

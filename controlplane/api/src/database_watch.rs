@@ -46,14 +46,16 @@ impl App {
         }
     }
 
-    /// Tells the hub for which nodes nothing waits, and follows the keys of the others.
+    /// Tells the hub for which nodes nothing waits, and follows the keys and the level of the others.
     pub(crate) async fn read_gone_nodes(&self) -> Result<(), StoreError> {
         let began = Instant::now();
         let mut tx = self.store.begin(View::Platform).await?;
         let gone = tx.gone_nodes().await?;
         self.device_secret_key.choose(&mut tx, &gone).await?;
+        let level = tx.raised_level().await?;
         tx.commit().await?;
         self.hub.set_gone(gone, began);
+        self.raised_level.set(level, began);
         Ok(())
     }
 

@@ -109,6 +109,7 @@ mod publish;
 mod push_source;
 mod query_routes;
 mod quote;
+mod raised_level;
 mod random;
 mod read;
 mod read_events;

@@ -1,7 +1,8 @@
 //! Refuses configuration that a node could not read.
 //!
 //! A node refuses a whole push if it does not know one value in it, and then gets no change of any tenant. So a
-//! request that would store such a value is refused until all nodes know it.
+//! request that would store such a value is refused until all nodes know it. From level 5 on, the cluster must also have been
+//! raised: until then nodes do not act on some values, and the operator may go back to a version that knows none of them.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,7 @@ const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 const UPGRADED: ClusterLevel = ClusterLevel(4);
 
 impl App {
-    /// Refuses what nodes have known since level 4. Anything newer names its level in [`Self::require_nodes_of_level`].
+    /// Refuses what nodes have known since level 4. Anything newer names its level in [`Self::require_raised_level`].
     pub(crate) fn require_upgraded_nodes(&self, what: &str) -> Result<(), ApiError> {
         self.require_nodes_of_level(UPGRADED, what)
     }
@@ -43,6 +44,27 @@ impl App {
         tracing::info!(%node, what, needed_level = level.0, "a request is refused until this node is upgraded");
         let detail = format!(
             "{what} is not available until the operator has upgraded all nodes seen in the last 24 hours"
+        );
+        Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
+    }
+
+    /// The same, and also refuses until the cluster was raised to this level. All that is stored for nodes needs this.
+    pub(crate) fn require_raised_level(
+        &self,
+        level: ClusterLevel,
+        what: &str,
+    ) -> Result<(), ApiError> {
+        self.require_nodes_of_level(level, what)?;
+        if !self.raised_level.is_below(level) {
+            return Ok(());
+        }
+        tracing::info!(
+            what,
+            needed_level = level.0,
+            "a request is refused until `tessera cluster raise-level`"
+        );
+        let detail = format!(
+            "{what} is not available until the operator has finished the upgrade by raising the cluster's level"
         );
         Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
     }

@@ -12,7 +12,7 @@ mod catch_up;
 mod forward;
 #[cfg(test)]
 mod golden;
-mod layout;
+pub(crate) mod layout;
 mod leave;
 mod locked_out;
 mod member_info;

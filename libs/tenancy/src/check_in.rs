@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster_level::ClusterLevel;
 use crate::history::TimelineId;
 use crate::ids::{ClusterId, Incarnation, NodeId};
 use crate::key_file::KeyFingerprint;
@@ -48,6 +49,9 @@ pub struct NodeProfile {
     /// `None`: it has no recent measurement. Releases up to 0.3.0 neither send nor store one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceSample>,
+    /// The level to which its cluster was raised. Releases up to 0.3.0 neither send nor store one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<ClusterLevel>,
 }
 
 /// What a node uses of its machine. A part is `None` if the operating system does not tell it.
@@ -116,7 +120,7 @@ mod tests {
         ));
         let read: CheckIn = serde_json::from_str(&check_in).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), check_in);
-        let resources = r#""why","resources":{"cpu_millicores":{"used":1,"total":2},"memory_bytes":null,"disk_bytes":null}"#;
+        let resources = r#""why","resources":{"cpu_millicores":{"used":1,"total":2},"memory_bytes":null,"disk_bytes":null},"level":5"#;
         let measured = check_in.replace(r#""why""#, resources);
         let read: CheckIn = serde_json::from_str(&measured).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), measured);

@@ -22,7 +22,7 @@ pub(crate) async fn restore(
         let Some(saved) = &credential.integration else {
             continue;
         };
-        app.require_nodes_of_level(ClusterLevel::INTEGRATIONS, "an integration of this backup")?;
+        app.require_raised_level(ClusterLevel::INTEGRATIONS, "an integration of this backup")?;
         let mut new = IntegrationNew {
             id: saved.id,
             credential: credential.id,

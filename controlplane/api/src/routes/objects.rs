@@ -320,7 +320,7 @@ fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiError> {
     }
     if counts.need_level_5() {
         let what = "a tenant with so many policies, issuers, webhooks and bans";
-        app.require_nodes_of_level(ClusterLevel::RESERVED_OBJECTS, what)?;
+        app.require_raised_level(ClusterLevel::RESERVED_OBJECTS, what)?;
     }
     Ok(())
 }

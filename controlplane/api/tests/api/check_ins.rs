@@ -8,9 +8,11 @@ use serde_json::{Value, json};
 use sqlx::AssertSqlSafe;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{
-    CheckIn, CheckInResponse, ClusterId, Incarnation, NodeId, NodeProfile, ServerKey,
+    CheckIn, CheckInResponse, ClusterId, ClusterLevel, Incarnation, NodeId, NodeProfile, ServerKey,
 };
 
+use crate::clients::be_live;
+use crate::integrations;
 use crate::pruning::store;
 use crate::push::Node;
 use crate::rig::Rig;
@@ -29,6 +31,7 @@ fn check_in(cluster: u8, members: &[u64]) -> CheckIn {
             push_keys: Rig::push_key().short_fingerprints(),
             problem: None,
             resources: None,
+            level: None,
         },
         is_configured: false,
         accepted: None,
@@ -47,6 +50,14 @@ async fn send(rig: &Rig, check_in: &CheckIn) -> CheckInResponse {
     let answer = call.raw("application/json", body).expect(200).await;
     assert!(Rig::push_key().verifies(answer.text.as_bytes(), answer.header("x-tessera-signature")));
     serde_json::from_str(&answer.text).unwrap()
+}
+
+/// Node 1 knows the latest level, and says that its cluster has this one.
+pub(crate) async fn be_raised_to(rig: &Rig, level: u16) {
+    let mut told = check_in(1, &[1]);
+    told.profile.level = Some(ClusterLevel(level));
+    assert_eq!(send(rig, &told).await.refusal, None);
+    be_live(rig, 1, Some(ClusterLevel::LATEST)).await;
 }
 
 /// Makes a node's last check-in, and its first one without a gap, so many minutes old. A negative age keeps a node live
@@ -281,5 +292,36 @@ async fn resources_are_listed_only_while_the_node_reports_them() {
         send(&rig, check_in).await;
         set_ages(&rig, 1, minutes, 60).await;
         assert_eq!(listed(&rig, 1).await.get("resources"), expected);
+    }
+}
+
+#[tokio::test]
+async fn what_needs_level_5_is_refused_until_the_accepted_cluster_is_raised() {
+    let mut rig = Rig::start().await;
+    rig.post(
+        "/v1/tenants",
+        &json!({"slug": "acme", "plan": "enterprise"}),
+    )
+    .expect(201)
+    .await;
+    be_raised_to(&rig, 4).await;
+    let mut stranger = check_in(2, &[2]);
+    stranger.profile.level = Some(ClusterLevel(5));
+    assert!(send(&rig, &stranger).await.refusal.is_some());
+    rig.restart().await;
+    let webhook = json!({"url": "https://example.com/hook", "format": "single"});
+    let resources = [
+        (
+            "/v1/tenants/acme/integrations/main",
+            integrations::body("http", json!({})),
+        ),
+        ("/v1/tenants/acme/event-webhooks/main", webhook),
+    ];
+    for (path, body) in &resources {
+        rig.put(path, body).refused(409, "upgrade_needed").await;
+    }
+    be_raised_to(&rig, 5).await;
+    for (path, body) in &resources {
+        rig.put(path, body).expect(201).await;
     }
 }

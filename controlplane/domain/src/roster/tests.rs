@@ -22,6 +22,7 @@ fn check_in(cluster: ClusterId, members: &[u64]) -> CheckIn {
             push_keys: Vec::new(),
             problem: None,
             resources: None,
+            level: None,
         },
         is_configured: false,
         accepted: None,

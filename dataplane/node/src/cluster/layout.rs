@@ -89,7 +89,7 @@ impl DownTimes {
 }
 
 /// The level of the cluster with these members.
-pub(super) fn level_of(members: &[MemberStatus]) -> ClusterLevel {
+pub(crate) fn level_of(members: &[MemberStatus]) -> ClusterLevel {
     highest_level(members.iter().map(|status| &status.member)).unwrap_or_default()
 }
 

@@ -11,12 +11,15 @@ use tessera_cluster::{Membership, Standing};
 use tessera_config::Config;
 use tessera_outage::{Outage, with_causes};
 use tessera_shard::NodeIdentity;
-use tessera_tenancy::{CheckIn, CheckInResponse, FrameKey, KeyFingerprint, NodeId, NodeProfile};
+use tessera_tenancy::{
+    CheckIn, CheckInResponse, ClusterLevel, FrameKey, KeyFingerprint, NodeId, NodeProfile,
+};
 use tracing::warn;
 
 use super::backoff::Backoff;
 use super::{ControlPlane, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
+use crate::cluster::layout::level_of;
 use crate::resources::Resources;
 
 /// Pause between two check-ins.
@@ -141,12 +144,20 @@ impl CheckInClient {
                 push_keys: self.control_plane.key.short_fingerprints(),
                 problem: self.acceptance.verdict().problem().map(str::to_owned),
                 resources: self.resources.get(),
+                level: Some(self.level()),
             },
             is_configured: self.is_configured(),
             accepted: last.and_then(|last| last.accepted),
             members,
             removed,
         })
+    }
+
+    fn level(&self) -> ClusterLevel {
+        match &self.membership {
+            Some(membership) => level_of(&membership.members().borrow()),
+            None => ClusterLevel::LATEST,
+        }
     }
 
     /// The present members, and the former ones.

@@ -219,7 +219,7 @@ pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Res
 /// A backup may come from an installation whose nodes are newer than those here.
 fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiError> {
     if saved.objects.len() > TenantObject::COUNT_MAX_BELOW_LEVEL_5 {
-        app.require_nodes_of_level(
+        app.require_raised_level(
             ClusterLevel::RESERVED_OBJECTS,
             "a backup with so many policies, issuers, webhooks and bans",
         )?;
@@ -236,10 +236,10 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
         .values()
         .any(TenantObject::has_webhook_options)
     {
-        app.require_nodes_of_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
+        app.require_raised_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
     }
     if saved.objects.values().any(TenantObject::is_custom_domain) {
-        app.require_nodes_of_level(
+        app.require_raised_level(
             ClusterLevel::CUSTOM_DOMAINS,
             "a custom domain of this backup",
         )?;

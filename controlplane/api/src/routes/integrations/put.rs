@@ -137,7 +137,7 @@ impl Wanted {
     }
 
     async fn create(&self, app: &App, tx: &mut Tx, tenant: TenantId) -> Result<ObjectId, ApiError> {
-        app.require_nodes_of_level(ClusterLevel::INTEGRATIONS, "an integration")?;
+        app.require_raised_level(ClusterLevel::INTEGRATIONS, "an integration")?;
         let quotas = tx.quotas(tenant).await?;
         let max = quotas.effective().at_most(LimitCode::Integrations);
         if quotas.integrations >= max {

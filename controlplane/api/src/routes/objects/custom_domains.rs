@@ -57,7 +57,7 @@ impl ObjectResource for CustomDomain {
             return Err(Violation::new("/host", "invalid_domain", detail).into());
         }
         at.app
-            .require_nodes_of_level(ClusterLevel::CUSTOM_DOMAINS, "a custom domain")?;
+            .require_raised_level(ClusterLevel::CUSTOM_DOMAINS, "a custom domain")?;
         Ok(TenantObject::CustomDomain(object::CustomDomain {
             name,
             host,

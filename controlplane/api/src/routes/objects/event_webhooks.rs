@@ -63,7 +63,7 @@ impl ObjectResource for EventWebhook {
             events: put.events,
         });
         if webhook.has_webhook_options() {
-            at.app.require_nodes_of_level(
+            at.app.require_raised_level(
                 ClusterLevel::WEBHOOK_OPTIONS,
                 "a webhook with `headers` or the format `single`",
             )?;
