@@ -12,7 +12,6 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,8 +23,8 @@ COMPUTING = ("domain", "login-methods", "mqtt", "session", "sim", "tenancy")
 PROGRAMS_AT_ONCE = 2
 # These start next, so that none of them runs alone at the end.
 LONGEST = ("api", "serving", "tessera_shard", "ports")
-# A program hangs if it prints nothing for so long. Its total time would depend on the machine.
-SILENT_SECONDS_MAX = 1200
+# A program that runs longer hangs.
+SECONDS_MAX = 1200
 MEMORY_FOLDER = "/dev/shm"
 MEMORY_BYTES_NEEDED = 4 << 30
 
@@ -83,18 +82,10 @@ def memory_folder() -> str | None:
     return MEMORY_FOLDER if has_room and not system.f_flag & os.ST_NOEXEC else None
 
 
-def wait_unless_silent(process: subprocess.Popen[bytes], output: int) -> int:
-    while (seconds_left := os.fstat(output).st_mtime + SILENT_SECONDS_MAX - time.time()) > 0:
-        with suppress(subprocess.TimeoutExpired):
-            return process.wait(seconds_left)
-    process.terminate()
-    return process.wait()
-
-
 def run(program: Program) -> Result:
     begin = time.monotonic()
     niceness = "19" if program.only_computes() else "0"
-    command = ["nice", "-n", niceness, str(program.executable)]
+    command = ["nice", "-n", niceness, "timeout", "--foreground", str(SECONDS_MAX), str(program.executable)]
     # A file instead of a pipe, which a process that a failed test has left behind would keep open.
     with (
         tempfile.TemporaryFile("w+", errors="replace") as output,
@@ -102,7 +93,7 @@ def run(program: Program) -> Result:
     ):
         # PostgreSQL runs as another user if the tests run as root.
         os.chmod(folder, 0o1777)
-        process = subprocess.Popen(
+        status = subprocess.call(
             [*command, f"--test-threads={program.threads()}"],
             cwd=program.package,
             env={**os.environ, "TMPDIR": folder},
@@ -110,7 +101,6 @@ def run(program: Program) -> Result:
             stdout=output,
             stderr=output,
         )
-        status = wait_unless_silent(process, output.fileno())
         output.seek(0)
         result = Result(program, status == 0, output.read())
     verdict = "ok" if result.has_passed else f"FAILED with status {status}"
