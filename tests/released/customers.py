@@ -97,7 +97,9 @@ def publish_to_spread_devices(dev: Installation, login: Login, payload: str) -> 
 
 
 def postpone_expiries(dev: Installation) -> None:
-    """A control plane deletes these rows when they are old, so a test would not find them on a later date."""
+    """A control plane deletes or hides these when they are old, so a test would not find them on a later date."""
     dev.sql(f"update user_sessions set expires_at = '{FAR_FUTURE}', created_at = created_at + interval '99 years'")
     dev.sql(f"update links set expires_at = '{FAR_FUTURE}'")
     dev.sql("update audit_entries set at = at + interval '99 years'")
+    seconds = f"to_jsonb(extract(epoch from timestamptz '{FAR_FUTURE}')::bigint)"
+    dev.sql(f"update tenant_objects set body = jsonb_set(body, '{{secret,former_expires_at}}', {seconds}, false)")
