@@ -23,6 +23,7 @@ pub(crate) struct Services {
     members: ArcSwapOption<Started>,
     operators: ArcSwapOption<Started>,
     relay: ArcSwapOption<Started>,
+    config: ArcSwapOption<Started>,
 }
 
 struct Started {
@@ -44,6 +45,7 @@ impl Services {
             Service::Members => &self.members,
             Service::Operators => &self.operators,
             Service::Relay => &self.relay,
+            Service::Config => &self.config,
         }
     }
 
@@ -73,9 +75,11 @@ impl Services {
                 // The engine allows it, and would otherwise wait without end for a lost quorum.
                 Service::Engine => tokio::time::timeout(within, answer).await.ok(),
                 // A batch of messages that is dropped half way would be delivered twice.
-                Service::Frontend | Service::Members | Service::Operators | Service::Relay => {
-                    Some(answer.await)
-                }
+                Service::Frontend
+                | Service::Members
+                | Service::Operators
+                | Service::Relay
+                | Service::Config => Some(answer.await),
             };
             done(answer);
         });

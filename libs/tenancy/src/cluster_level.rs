@@ -91,6 +91,8 @@ impl ClusterLevel {
     pub const COMPARED_REPLICAS: Self = Self(5);
     /// Nodes sort and search clients, and count their messages, denials and drops.
     pub const CLIENT_ACTIVITY: Self = Self(5);
+    /// An ephemeral node copies the tenants that it needs from permanent nodes, instead of taking a snapshot.
+    pub const COPIED_TENANTS: Self = Self(5);
     /// A host name of the customer can lead to its tenant.
     pub const CUSTOM_DOMAINS: Self = Self(5);
     /// Integrations have managed credentials, whose messages are stamped and whose drops are counted.

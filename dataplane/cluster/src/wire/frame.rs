@@ -55,6 +55,8 @@ pub enum Service {
     Operators,
     /// Pings and relayed calls. Needs [`ClusterLevel::RELAY`](tessera_tenancy::ClusterLevel::RELAY).
     Relay,
+    /// Copies of tenants for ephemeral nodes. Needs [`ClusterLevel::COPIED_TENANTS`](tessera_tenancy::ClusterLevel::COPIED_TENANTS).
+    Config,
 }
 
 /// Whether a call was answered.
@@ -81,12 +83,13 @@ pub(crate) enum FrameError {
 }
 
 impl Service {
-    pub(crate) const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Engine,
         Self::Frontend,
         Self::Members,
         Self::Operators,
         Self::Relay,
+        Self::Config,
     ];
 
     pub(crate) const fn code(self) -> u8 {
@@ -96,6 +99,7 @@ impl Service {
             Self::Members => 3,
             Self::Operators => 4,
             Self::Relay => 5,
+            Self::Config => 6,
         }
     }
 

@@ -135,8 +135,18 @@ impl LocalStore {
     /// Visits the rows whose key starts with `prefix`, in key order. Return `Break` to end the
     /// scan.
     pub fn scan(&self, prefix: &[u8], visit: &mut Visit<'_>) -> Result<(), LocalStoreError> {
+        self.scan_from(prefix, prefix, visit)
+    }
+
+    /// Like [`scan`](Self::scan), but it skips the keys before `first`, which starts with `prefix`.
+    pub fn scan_from(
+        &self,
+        prefix: &[u8],
+        first: &[u8],
+        visit: &mut Visit<'_>,
+    ) -> Result<(), LocalStoreError> {
         let table = self.table()?;
-        for row in table.range(prefix..).map_err(failed)? {
+        for row in table.range(first..).map_err(failed)? {
             let (key, stored) = row.map_err(failed)?;
             let key = key.value();
             if !key.starts_with(prefix) {
