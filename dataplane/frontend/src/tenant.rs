@@ -8,9 +8,12 @@
 //! - `deduplication` keeps a repeated QoS 2 message or will from reaching a connection twice.
 //! - `publisher_rights` checks whether the publisher of a stored message may still publish it.
 //! - `eviction` drops messages of abandoned sessions when the tenant's storage is full.
+//! - `allowance` bounds how far a spread tenant can exceed its limits, and `backlogs` keeps its ordered groups in order.
 //! - `response_locks` lets one HTTP request at a time take any message of a response topic.
 //! - `rng` picks a random member of a shared subscription.
 
+pub(crate) mod allowance;
+pub(crate) mod backlogs;
 pub(crate) mod connection_limits;
 pub(crate) mod deduplication;
 pub(crate) mod eviction;
@@ -45,6 +48,8 @@ use crate::fairness::line::Line;
 use crate::metrics::Gauge;
 use crate::outbox::DeferredWakeups;
 use crate::peers::{NodeFigures, PeerStream, ReceivedStreams};
+use crate::tenant::allowance::Allowances;
+use crate::tenant::backlogs::Backlogs;
 use crate::tenant::connection_limits::ConnectionLimits;
 use crate::tenant::deduplication::DeliveredPublishes;
 use crate::tenant::eviction::Eviction;
@@ -84,6 +89,8 @@ pub(crate) struct Tenant {
     /// Receivers that have messages of a burst, and are woken at its end.
     pub(crate) deferred_wakeups: Arc<DeferredWakeups>,
     pub(crate) eviction: Eviction,
+    pub(crate) allowances: Allowances,
+    pub(crate) backlogs: Backlogs,
     /// The connections whose next PUBLISH waits for a rate of the tenant.
     pub(crate) publish_line: Line,
     /// The batches that other nodes sent.
@@ -236,6 +243,8 @@ impl Tenants {
             puts: StoreBatch::default(),
             deferred_wakeups: Arc::default(),
             eviction: Eviction::default(),
+            allowances: Allowances::default(),
+            backlogs: Backlogs::default(),
             publish_line: Line::default(),
             received: ReceivedStreams::default(),
             peer_streams: Mutex::default(),

@@ -10,6 +10,7 @@ mod full_queues;
 mod qos2_bursts;
 mod retained;
 mod spread;
+mod spread_races;
 mod waiting;
 mod wills;
 

@@ -249,10 +249,13 @@ impl Connection {
             targets = self.find_targets(message).await?;
         }
         fan_out.is_room_checked = false;
-        let mut blocked_since = None;
+        let mut blocked: Option<(Duration, usize)> = None;
         while !fan_out.turn(&self.state, &tenant, &publication, &targets, self.now) {
             if fan_out.is_blocked() {
-                let since = *blocked_since.get_or_insert(self.now);
+                // A message for many queues may need many allowances, so the time counts from its last progress.
+                let copies = fan_out.routed.stored_copies;
+                let last = blocked.filter(|&(_, before)| before == copies);
+                let (since, _) = *blocked.insert(last.unwrap_or((self.now, copies)));
                 self.pause_blocked(self.now.saturating_sub(since)).await?;
                 let session = self.session.as_ref().ok_or(End::Lost)?;
                 fan_out.has_pending_predecessor = session.waiting_bytes > 0;

@@ -11,10 +11,9 @@
 
 use std::sync::Arc;
 
+use futures_util::future::try_join_all;
 use tessera_dist::{OwnerEpoch, Receiver, RouteError, RouteOptions};
-use tessera_inbox::{
-    Inbox, Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState,
-};
+use tessera_inbox::{Intent, NewSubscription, SessionError, StoredSubscription, SubscriptionState};
 use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_session::QUEUE_PREFIX;
 use tessera_tenancy::LimitCode;
@@ -26,7 +25,9 @@ use super::subscription_state::SubscriptionLocation;
 use super::writer::WritePermit;
 use super::{Connection, End};
 use crate::outbox::EndReason;
+use crate::publish::route::{items_per_step, spend};
 use crate::state::FrontendState;
+use crate::tenant::allowance::Total;
 use crate::tenant::local::Member;
 
 /// Members that are added or removed while other connections of the tenant wait.
@@ -113,7 +114,7 @@ impl Session {
         let inbox = &state.inbox;
         let intents = match storing {
             Storing::New if self.tenant.id.is_spread() => {
-                Box::pin(self.subscribe_spread(inbox, subscriptions)).await?
+                Box::pin(self.subscribe_spread(state, subscriptions)).await?
             }
             Storing::New => inbox.subscribe(&self.inbox.session, subscriptions).await?,
             Storing::Granted => {
@@ -146,10 +147,10 @@ impl Session {
     /// A partition knows only its own members of a shared subscription, so all of them are counted in the routes.
     async fn subscribe_spread(
         &mut self,
-        inbox: &Inbox,
+        state: &Arc<FrontendState>,
         subscriptions: &[NewSubscription],
     ) -> Result<Vec<Intent>, SessionError> {
-        inbox.renew_outdated_figures(self.tenant.id).await;
+        state.inbox.renew_outdated_figures(self.tenant.id).await;
         let routes = self.tenant.routes.snapshot();
         let members_max = self
             .tenant
@@ -165,10 +166,13 @@ impl Session {
             .zip(&is_full)
             .filter(|(_, is_full)| !**is_full);
         let with_room = Vec::from_iter(with_room.map(|(new, _)| new.clone()));
-        let mut intents = inbox
-            .subscribe(&self.inbox.session, &with_room)
-            .await?
-            .into_iter();
+        let (tenant, total, mut steps) = (&self.tenant, Total::Subscriptions, Vec::new());
+        for some in with_room.chunks(items_per_step(state, tenant, total, 1)) {
+            tenant.allowances.until_renewed(&[total]).await;
+            steps.push(state.inbox.subscribe(&self.inbox.session, some));
+            spend(state, tenant, total, some.len() as u64);
+        }
+        let mut intents = try_join_all(steps).await?.into_iter().flatten();
         let intent = |is_full| match is_full {
             true => Some(Intent::ShareFull),
             false => intents.next(),

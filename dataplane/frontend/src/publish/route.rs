@@ -9,11 +9,13 @@ mod direct;
 mod local;
 mod locations;
 mod nodes;
+mod ordered;
 mod share;
 mod stored;
 
 pub(crate) use locations::{locate, until_located};
 pub(crate) use share::return_loan;
+pub(crate) use stored::spending::{items_per_step, spend};
 pub(crate) use stored::{submit_batches, submit_batches_soon};
 
 pub(crate) use crate::tenant::store_future::{
@@ -34,6 +36,7 @@ use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
 use self::nodes::RemoteOwners;
+use self::stored::spending::copies_per_step;
 use crate::diagnostics::{Affected, Loss};
 use crate::outbox::{HeldCopy, Outbox};
 use crate::peers::{Publisher, WireMessage};
@@ -41,6 +44,7 @@ use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
 use crate::state::stamps::PublisherNames;
 use crate::tenant::Tenant;
+use crate::tenant::allowance::Total;
 use crate::tenant::deduplication::Receivers;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
@@ -136,6 +140,8 @@ pub(crate) async fn route_in_turns(
 ) -> Routed {
     let mut fan_out = FanOut::new(None);
     let qos = publication.message.qos;
+    let totals = Total::of_message(false, needs_inbox(&publication.message, targets));
+    tenant.allowances.until_renewed(totals).await;
     if let Err(error) = locations::locate_in_turns(tenant, qos, targets).await {
         let failed = StoreFuture::failed(error);
         fan_out.routed.store_futures.push(failed);
@@ -290,8 +296,8 @@ impl FanOut {
         is_over
     }
 
-    /// Whether the message has to wait before this turn. It does if a store that it needs accepts no more for now, or
-    /// if that store may fail its predecessor, which it would then overtake.
+    /// Whether the message has to wait before this turn. It does if a store that it needs accepts no more for now, if
+    /// an allowance is spent, or if the store may fail its predecessor, which it would then overtake.
     #[inline]
     fn must_wait_for_store(
         &self,
@@ -304,8 +310,11 @@ impl FanOut {
         let waits_for_retain = self.retained.is_some()
             && ((checks_room && !state.retain.accepts_more(tenant.id))
                 || (checks_order && state.retain.is_failing(tenant.id)));
+        let is_queued = needs_inbox(&publication.message, targets);
+        let totals = || Total::of_message(self.retained.is_some(), is_queued);
         waits_for_retain
-            || (needs_inbox(&publication.message, targets)
+            || (tenant.id.is_spread() && tenant.allowances.is_any_spent(totals()))
+            || (is_queued
                 && ((checks_room && !state.inbox.accepts_more(tenant.id))
                     || (checks_order && state.inbox.is_failing(tenant.id))))
     }
@@ -363,16 +372,21 @@ impl Walk<'_> {
         {
             self.fan_out.done = targets.local.len();
         }
+        let queues_max = self.queues_per_insert(targets);
         while self.fan_out.done < span.end {
             self.give_to(targets, self.fan_out.done);
             if self.fan_out.is_blocked {
                 return false;
             }
             self.fan_out.done += 1;
-            // A publish that may come again goes to all its queues with one command.
-            if self.fan_out.inboxes.len() >= QUEUES_PER_INSERT && self.publication.origin.is_none()
-            {
+            if self.fan_out.inboxes.len() >= queues_max && self.fan_out.done < targets.len() {
                 self.insert();
+                if self.fan_out.can_wait
+                    && self.tenant.allowances.is_any_spent(&[Total::SessionBytes])
+                {
+                    self.fan_out.is_blocked = true;
+                    return false;
+                }
             }
         }
         let is_over = self.fan_out.done == targets.len();
@@ -384,6 +398,19 @@ impl Walk<'_> {
             }
         }
         is_over
+    }
+
+    #[inline]
+    fn queues_per_insert(&self, targets: &Targets) -> usize {
+        let message = &self.publication.message;
+        if self.publication.origin.is_some() {
+            // A publish that may come again goes to all its queues with one command.
+            usize::MAX
+        } else if needs_inbox(message, targets) && self.tenant.id.is_spread() {
+            QUEUES_PER_INSERT.min(copies_per_step(self.state, self.tenant, message))
+        } else {
+            QUEUES_PER_INSERT
+        }
     }
 
     /// Hands the message to the receiver at this position: first come sessions of this node, then stored queues,
@@ -406,6 +433,7 @@ impl Walk<'_> {
         };
         match at.checked_sub(nodes.len()) {
             None => self.node(nodes[at]),
+            Some(at) if self.could_overtake(&groups[at]) => self.ordered_group(&groups[at]),
             Some(at) => self.group(&groups[at]),
         }
     }

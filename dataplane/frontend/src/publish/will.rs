@@ -26,6 +26,7 @@ use crate::state::FrontendState;
 use crate::state::config_lag::ConfigLag;
 use crate::state::stamps::PublisherNames;
 use crate::tenant::Tenant;
+use crate::tenant::allowance::Total;
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
@@ -212,7 +213,9 @@ async fn publish_to_receivers(
     tenant: &Arc<Tenant>,
     will: &DueWill,
 ) -> Result<Routed, Transient> {
+    let totals = Total::of_message(will.message.retain, will.message.qos > Qos::AtMostOnce);
     loop {
+        tenant.allowances.until_renewed(totals).await;
         match publish_if_located(state, tenant, will).await? {
             Some(routed) => return Ok(routed),
             None => Box::pin(until_located(tenant)).await?,

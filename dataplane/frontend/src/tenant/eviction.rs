@@ -67,7 +67,7 @@ pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -
 }
 
 /// `None`: there is no limit, or no stored message may be dropped.
-fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
+pub(crate) fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
     limits.read(|values, settings| {
         let may_drop = settings.queue_overflow == QueueOverflow::DropOldest
             && level.allows(ClusterLevel::DROP_QUEUED);

@@ -1,7 +1,7 @@
 //! The limits of a tenant that this store enforces. A command carries them, so that every replica decides alike. A
 //! shard applies one command after another, so no race and no crash lets one too many pass.
 
-use tessera_store_base::{Reader, Writer};
+use tessera_store_base::{Reader, Writer, excess_max};
 use tessera_tenancy::PARTITIONS;
 
 use crate::session::TenantFigures;
@@ -24,20 +24,25 @@ pub struct TenantBounds {
 impl TenantBounds {
     /// The limits of one partition, if it and the others had so much a moment ago.
     ///
-    /// Clients come one by one and evenly, so it gets only its share of the free connections and sessions. One command can
-    /// need any part of the other limits, so it may use all that is free. Members of shared subscriptions are counted elsewhere.
+    /// Clients come one by one and evenly, so it gets only its share of the free connections and sessions. Other nodes may
+    /// have used that room meanwhile, so all shares together are no more than the excess that is tolerated.
+    ///
+    /// One command can need any part of the other limits, so it may use all that is free. The front end bounds that excess.
+    /// Members of shared subscriptions are counted elsewhere.
     pub(crate) fn of_partition(self, own: TenantFigures, others: TenantFigures) -> Self {
         let rest = |bound: u64, of_others| bound.saturating_sub(of_others);
-        let share = |rest: u64, own: u64| {
-            rest.min(own + rest.saturating_sub(own).div_ceil(PARTITIONS as u64))
+        let share = |bound: u64, own: u64, of_others: u64| {
+            let rest = rest(bound, of_others);
+            let of_free = rest.saturating_sub(own).div_ceil(PARTITIONS as u64);
+            rest.min(own + of_free.min(excess_max(bound) / PARTITIONS as u64))
         };
         Self {
             connections: self
                 .connections
-                .map(|bound| share(rest(bound, others.connections), own.connections)),
+                .map(|bound| share(bound, own.connections, others.connections)),
             sessions: self
                 .sessions
-                .map(|bound| share(rest(bound, others.sessions), own.sessions)),
+                .map(|bound| share(bound, own.sessions, others.sessions)),
             subscriptions: self
                 .subscriptions
                 .map(|bound| rest(bound, others.subscriptions)),
@@ -88,9 +93,13 @@ mod tests {
             subscriptions: count,
             ..TenantFigures::default()
         };
-        for (others, sessions, subscriptions) in
-            [(350, 30, 650), (989, 11, 11), (990, 10, 10), (2_000, 0, 0)]
-        {
+        for (others, sessions, subscriptions) in [
+            (350, 13, 650),
+            (940, 12, 60),
+            (989, 11, 11),
+            (990, 10, 10),
+            (2_000, 0, 0),
+        ] {
             let own = bounds.of_partition(with(10), with(others));
             assert_eq!(
                 (own.sessions, own.subscriptions, own.connections),

@@ -25,6 +25,11 @@ const WAIT_MAX: Duration = Duration::from_millis(500);
 /// How long a round waits for a partition.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
 
+/// How far a spread tenant may exceed a limit on a total: by a tenth, or by one for each partition.
+pub fn excess_max(limit: u64) -> u64 {
+    (limit / 10).max(PARTITIONS as u64)
+}
+
 /// Divides the positions `0..len` by the partition that each belongs to. They keep their order.
 pub fn by_partition(
     tenant: TenantId,
@@ -86,6 +91,8 @@ struct TenantCopy<F> {
     begun_at: Option<Instant>,
     rounds_begun: u64,
     rounds_ended: u64,
+    /// The round that must see all that is committed. Others save the leaders that work.
+    committed_round: u64,
 }
 
 impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
@@ -142,11 +149,15 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
         }
     }
 
-    /// Waits for figures that show at least what this node has stored.
+    /// Waits for figures that show all that was committed before the call.
     pub async fn refresh(&self, tenant: TenantId) {
         let copy = self.copy_of(tenant);
-        let begun = copy.known.lock().rounds_begun;
-        self.until_round(tenant, &copy, begun + 1).await;
+        let round = {
+            let mut known = copy.known.lock();
+            known.committed_round = known.rounds_begun + 1;
+            known.committed_round
+        };
+        self.until_round(tenant, &copy, round).await;
     }
 
     /// Drops the copy of a tenant whose rows are erased.
@@ -188,8 +199,17 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
         if known.rounds_begun == known.rounds_ended {
             known.rounds_begun += 1;
             known.begun_at = Some(Instant::now());
+            let freshness = match known.rounds_begun == known.committed_round {
+                true => Freshness::Committed,
+                false => Freshness::Seen,
+            };
             drop(known);
-            tokio::spawn(read_all(self.store.clone(), tenant, Arc::clone(copy)));
+            tokio::spawn(read_all(
+                self.store.clone(),
+                tenant,
+                freshness,
+                Arc::clone(copy),
+            ));
         }
     }
 }
@@ -204,6 +224,7 @@ impl<F> TenantCopy<F> {
 async fn read_all<M: StateMachine, F: Figures>(
     store: Store<M>,
     tenant: TenantId,
+    freshness: Freshness,
     copy: SharedCopy<F>,
 ) {
     let begun_at = Instant::now();
@@ -212,10 +233,7 @@ async fn read_all<M: StateMachine, F: Figures>(
             move || Query::key(F::key(id)),
             move |rows: &dyn Rows| F::read(rows, id),
         );
-        timeout(
-            ANSWER_WAIT_MAX,
-            store.query(id, Freshness::Seen, query, read),
-        )
+        timeout(ANSWER_WAIT_MAX, store.query(id, freshness, query, read))
     });
     let answers = join_all(queries).await;
     let mut known = copy.known.lock();

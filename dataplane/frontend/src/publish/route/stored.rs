@@ -1,5 +1,7 @@
 //! Messages for stored queues and for the store of retained messages.
 
+pub(super) mod spending;
+
 use std::iter::repeat_n;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +16,7 @@ use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
 use tessera_tenancy::{ClusterLevel, LimitCode};
 use tokio::sync::oneshot;
 
+use self::spending::{cost_of, spend};
 use super::Walk;
 use super::share::give_to_group;
 use crate::clock::waited;
@@ -22,6 +25,7 @@ use crate::metrics::DropReason;
 use crate::outbox::bounds::{Full, STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
+use crate::tenant::allowance::Total;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Pending, Size, SubmitPlan};
 use crate::tenant::store_future::{
@@ -79,9 +83,17 @@ impl Walk<'_> {
     /// Puts the message into the stored queues that were collected so far, with one command. A message for few queues
     /// shares it with others.
     pub(super) fn insert(&mut self) {
-        if self.fan_out.inboxes.is_empty() {
+        let copies @ 1.. = self.fan_out.inboxes.len() as u64 else {
             return;
+        };
+        self.submit_copies();
+        if self.tenant.id.is_spread() {
+            let bytes = copies * cost_of(&self.publication.message);
+            spend(self.state, self.tenant, Total::SessionBytes, bytes);
         }
+    }
+
+    fn submit_copies(&mut self) {
         let (state, tenant) = (self.state, self.tenant);
         let request = self.insert_request();
         let fallbacks = std::mem::take(&mut self.fan_out.fallbacks);
@@ -140,6 +152,15 @@ impl Walk<'_> {
     /// Stores the message as retained. This continues if the publisher's connection ends, because new subscribers
     /// wait for it.
     pub(super) fn retain(&mut self, publish: RetainedPublish) {
+        self.submit_retained(publish);
+        if self.tenant.id.is_spread() {
+            let bytes = cost_of(&self.publication.message);
+            spend(self.state, self.tenant, Total::RetainedMessages, 1);
+            spend(self.state, self.tenant, Total::RetainedBytes, bytes);
+        }
+    }
+
+    fn submit_retained(&mut self, publish: RetainedPublish) {
         let (state, tenant, publication) = (self.state, self.tenant, self.publication);
         self.fan_out.routed.stored_copies += 1;
         let request = PutRequest {
@@ -243,6 +264,7 @@ fn send_puts(
 ) -> Pending<Result<(), DeliveryError>> {
     let puts = puts.into_iter().map(|put| (put.request, put.publish));
     let (requests, publishes): (Vec<_>, Vec<_>) = puts.unzip();
+    let period = tenant.allowances.period(Total::RetainedMessages);
     let pending = state.retain.submit_puts(tenant.id, &requests);
     let (told, stored) = oneshot::channel();
     let count = requests.len();
@@ -250,6 +272,13 @@ fn send_puts(
     state.detach(async move {
         let outcomes = pending.await;
         drop(publishes);
+        if let Some(period) = period {
+            let has_replaced = |one: &&PutOutcome| **one == PutOutcome::Stored { replaced: true };
+            let replaced = outcomes.iter().flatten().filter(has_replaced).count() as u64;
+            tenant
+                .allowances
+                .refund(Total::RetainedMessages, replaced, period);
+        }
         if outcomes
             .iter()
             .flatten()

@@ -113,7 +113,9 @@ impl Inbox {
         let shared = share.map(|filter| shared_queue_name(filter.to_string().as_bytes()));
         let client = client.as_bytes();
         let name = shared.as_deref().unwrap_or(client);
-        let row = self.session_row(tenant.partition_of(client), name, Freshness::Seen);
+        // The order of a group depends on what a publisher has stored through its former node.
+        let freshness = share.map_or(Freshness::Seen, |_| Freshness::Committed);
+        let row = self.session_row(tenant.partition_of(client), name, freshness);
         Ok(row
             .await?
             .filter(|row| row.queue_messages() > 0)
