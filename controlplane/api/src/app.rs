@@ -22,6 +22,7 @@ use crate::contract::Contract;
 use crate::device_secret_key::DeviceSecretKey;
 use crate::event_feeds::EventFeeds;
 use crate::fair_permits::{FairPermits, Sharing};
+use crate::long_requests::LongRequests;
 use crate::mail::Mailer;
 use crate::metrics::{MailAttempts, PropagationTimes};
 use crate::oidc::OidcClient;
@@ -112,8 +113,9 @@ pub(crate) struct App {
     /// Transactions of visitors at once: a quarter of the connections to the database.
     pub(crate) visitor_connections: Semaphore,
     pub(crate) streams: Arc<Semaphore>,
-    /// Streams that read from the database at once: a quarter of its connections. The others are left to requests.
-    pub(crate) stream_reads: Arc<Semaphore>,
+    push_source: StoreSource,
+    /// They may use a quarter of the connections to the database.
+    pub(crate) long_requests: LongRequests,
     /// Reports of usage commit one at a time. The others wait for this one permit, so that they hold no connection meanwhile.
     pub(crate) meter_reports: Semaphore,
     pub(crate) tasks: TaskTracker,
@@ -142,6 +144,7 @@ impl App {
                 options.allowed_networks.clone(),
                 options.sign_in_proxy.clone(),
             ),
+            push_source: StoreSource::new(store.clone()),
             store,
             database_limit: options.database_limit,
             database_outage: Outage::default(),
@@ -193,7 +196,7 @@ impl App {
             password_hashing: PasswordHashing::new(cores),
             visitor_connections: Semaphore::new((connections / 4).max(1)),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
-            stream_reads: Arc::new(Semaphore::new((connections / 4).max(1))),
+            long_requests: LongRequests::new(options.database_limit, (connections / 4).max(1)),
             meter_reports: Semaphore::new(1),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
@@ -202,9 +205,6 @@ impl App {
 
     /// Where the nodes' streams read the configuration.
     pub(crate) fn push_source(&self) -> StoreSource {
-        StoreSource {
-            store: self.store.clone(),
-            reads: self.stream_reads.clone(),
-        }
+        self.push_source.clone()
     }
 }

@@ -28,7 +28,7 @@ use crate::error::ApiError;
 use crate::permits::RequestPermits;
 use crate::request_log::RequestSubject;
 
-/// Rows of one file at most.
+/// Rows at most of a file of the audit log, or of sorted usage.
 pub(crate) const ROWS_MAX: u32 = 100_000;
 /// How long a caller may take to receive one page.
 const PAGE_LIMIT: Duration = Duration::from_secs(30);
@@ -77,11 +77,11 @@ impl AsRef<[u8]> for Cell {
 }
 
 /// Refuses an export that would have too many rows.
-pub(crate) fn check_row_count(rows: u64) -> Result<(), ApiError> {
+pub(crate) fn check_row_count(rows: u64, advice: &str) -> Result<(), ApiError> {
     if rows <= u64::from(ROWS_MAX) {
         return Ok(());
     }
-    let detail = format!("a CSV export is limited to {ROWS_MAX} rows; choose a shorter time range");
+    let detail = format!("a CSV export is limited to {ROWS_MAX} rows; {advice}");
     Err(ApiError::new(ErrorCode::InvalidParameter, detail))
 }
 
@@ -227,8 +227,8 @@ mod tests {
 
     #[test]
     fn a_file_has_a_bounded_number_of_rows() {
-        assert!(check_row_count(100_000).is_ok());
-        let refused = check_row_count(100_001).unwrap_err();
+        assert!(check_row_count(100_000, "").is_ok());
+        let refused = check_row_count(100_001, "").unwrap_err();
         assert_eq!(refused.refusal().code, ErrorCode::InvalidParameter);
     }
 

@@ -1,6 +1,7 @@
 //! What happens to every request, before and after its route.
 
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::sync::Arc;
 
 use axum::extract::rejection::RawPathParamsRejection;
@@ -73,7 +74,7 @@ pub(crate) async fn edge(
     request
         .extensions_mut()
         .insert(DatabaseDeadline(started + app.database_limit));
-    request.extensions_mut().insert(about);
+    request.extensions_mut().insert(about.clone());
     if let Some(address) = address {
         request.extensions_mut().insert(address);
     }
@@ -81,7 +82,7 @@ pub(crate) async fn edge(
         Ok(()) => {
             // So other log lines have the id, too.
             let span = tracing::info_span!("request", id);
-            bounded(&app, request, next).instrument(span).await
+            bounded(&app, &about, request, next).instrument(span).await
         }
         Err(refused) => refused.into_response(),
     };
@@ -118,18 +119,19 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
     std::future::ready(ApiError::new(ErrorCode::MethodNotAllowed, detail)).await
 }
 
-async fn bounded(app: &App, mut request: Request, next: Next) -> Response {
+async fn bounded(app: &App, about: &RequestSubject, mut request: Request, next: Next) -> Response {
     let permits = match RequestPermits::try_acquire(permits_for(app, &request)) {
         Ok(permits) => permits,
         Err(refused) => return refused.into_response(),
     };
     request.extensions_mut().insert(permits.clone());
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
-    let route = AssertUnwindSafe(next.run(request)).catch_unwind();
+    let route = pin!(AssertUnwindSafe(next.run(request)).catch_unwind());
     let outcome = if reads {
-        match tokio::time::timeout(app.database_limit, route).await {
-            Ok(outcome) => outcome,
-            Err(_) => return ApiError::unavailable().into_response(),
+        let deadline = Instant::now() + app.database_limit;
+        match app.long_requests.within_limit(about, deadline, route).await {
+            Some(outcome) => outcome,
+            None => return ApiError::unavailable().into_response(),
         }
     } else {
         route.await

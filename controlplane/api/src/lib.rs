@@ -27,7 +27,7 @@
 //!   such a file hands over. `handler` gives all handlers one type.
 //! - `action_routes`: resources whose name is also that of an action.
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
-//! - [`time_limits`]: how long a request may take.
+//! - [`time_limits`]: how long a request may take. `long_requests`: more time for those that sum or search many tenants.
 //! - `sharing`: what several control planes learn from each other through the database.
 //! - `integrations`: their sealed secrets, what workers are assigned, and what they report.
 //! - `invoice_job`: closes months, and has their invoices mailed. `billing_mail`: the mails about invoices and credit limits.
@@ -45,7 +45,8 @@
 //!   sees no other one, and scopes are looked at only after it was found.
 //! - Only a platform role gets a transaction that sees everything, or an answer under `/v1/platform`.
 //! - A change and its entry in the audit log are committed together. An order to nodes has its entry before it is sent.
-//! - A write answers within [`ControlOptions::database_limit`], plus [`time_limits::WAIT_LIMIT`] if it waits.
+//! - A write answers within [`ControlOptions::database_limit`], plus [`time_limits::WAIT_LIMIT`] if it waits. Only those in
+//!   `long_requests` may take longer.
 //!
 //! # Decisions
 //! - A refusal that was decided inside the transaction (409, 412, …) is stored under its
@@ -90,6 +91,7 @@ mod json;
 mod links;
 mod list;
 mod logins;
+mod long_requests;
 mod mail;
 mod mail_delivery;
 mod members;

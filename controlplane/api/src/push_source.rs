@@ -10,8 +10,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 /// Allows a limited number of reads at once, so that connections are left for requests.
 #[derive(Debug, Clone)]
 pub(crate) struct StoreSource {
-    pub(crate) store: Store,
-    pub(crate) reads: Arc<Semaphore>,
+    store: Store,
+    change_reads: Arc<Semaphore>,
+    /// A snapshot can take minutes. It has permits of its own, so that changes for other nodes never wait for it.
+    snapshots: Arc<Semaphore>,
 }
 
 pub(crate) struct StoreSnapshot {
@@ -32,12 +34,12 @@ impl PushSource for StoreSource {
         after: HistoryPoint,
         revisions: usize,
     ) -> Result<Option<Vec<ChangeBatch>>, StoreError> {
-        let _permit = self.permit().await;
+        let _permit = permit_of(&self.change_reads).await;
         self.store.changes_after(after, rows(revisions)).await
     }
 
     async fn snapshot(&self) -> Result<StoreSnapshot, StoreError> {
-        let permit = self.permit().await;
+        let permit = permit_of(&self.snapshots).await;
         Ok(StoreSnapshot {
             reader: self.store.snapshot().await?,
             _permit: permit,
@@ -46,10 +48,20 @@ impl PushSource for StoreSource {
 }
 
 impl StoreSource {
-    /// `None` only if the semaphore were closed, which nobody does.
-    async fn permit(&self) -> Option<OwnedSemaphorePermit> {
-        self.reads.clone().acquire_owned().await.ok()
+    /// Changes and snapshots may each use a quarter of the connections.
+    pub(crate) fn new(store: Store) -> Self {
+        let at_once = (store.connections_max() / 4).max(1);
+        Self {
+            store,
+            change_reads: Arc::new(Semaphore::new(at_once)),
+            snapshots: Arc::new(Semaphore::new(at_once)),
+        }
     }
+}
+
+/// `None` only if the semaphore were closed, which nobody does.
+async fn permit_of(permits: &Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
+    Arc::clone(permits).acquire_owned().await.ok()
 }
 
 impl SnapshotSource for StoreSnapshot {

@@ -18,6 +18,8 @@ use crate::error::ApiError;
 const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 /// What [`App::require_upgraded_nodes`] asks for. It does not grow with releases, or each upgrade would take features away while it lasts.
 const UPGRADED: ClusterLevel = ClusterLevel(4);
+/// The most tenants that a node takes below [`ClusterLevel::UNBOUNDED_TENANTS`].
+const FORMER_TENANTS_MAX: u64 = 1_000_000;
 
 impl App {
     /// Refuses what nodes have known since level 4. Anything newer names its level in [`Self::require_raised_level`].
@@ -67,6 +69,18 @@ impl App {
             "{what} is not available until the operator has finished the upgrade by raising the cluster's level"
         );
         Err(ApiError::new(ErrorCode::UpgradeNeeded, detail))
+    }
+
+    /// Refuses a tenant that is one too many for older nodes. Call it after the transaction has created the tenant: it then holds
+    /// the revision counter, so two requests cannot both take the last place.
+    pub(crate) async fn check_tenant_count(&self, tx: &mut Tx) -> Result<(), ApiError> {
+        let level = ClusterLevel::UNBOUNDED_TENANTS;
+        let is_unbounded = self.all_nodes_know(level) && !self.raised_level.is_below(level);
+        if is_unbounded || tx.tenant_count().await? <= FORMER_TENANTS_MAX {
+            return Ok(());
+        }
+        let what = format!("room for more than {FORMER_TENANTS_MAX} tenants");
+        self.require_raised_level(level, &what)
     }
 
     /// Makes a transaction with many changes cheaper, unless a former control plane may still have to read them. Control planes

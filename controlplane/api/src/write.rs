@@ -5,6 +5,7 @@
 //!                                                 └─> stored answer ────────────────────────────────────> wait
 //! ```
 
+use std::pin::pin;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
@@ -497,8 +498,11 @@ impl Write {
         &self,
         writing: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
-        let limited = tokio::time::timeout_at(self.deadline, writing).await;
-        limited.unwrap_or_else(|_| Err(ApiError::unavailable()))
+        let (requests, writing) = (&self.app.long_requests, pin!(writing));
+        let limited = requests
+            .within_limit(&self.caller.about, self.deadline, writing)
+            .await;
+        limited.unwrap_or_else(|| Err(ApiError::unavailable()))
     }
 
     async fn answer(&self, settled: WriteResult) -> Response {

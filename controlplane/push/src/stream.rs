@@ -197,11 +197,11 @@ impl<S: PushSource> Stream<'_, S> {
     }
 
     async fn send_snapshot(&mut self, other_history: bool) -> Result<(), StreamEnd> {
-        let snapshot = self
-            .source
-            .snapshot()
-            .await
-            .map_err(|error| self.failed(&error))?;
+        // A node that waits long for its turn connects again. Its former streams must not pile up meanwhile.
+        let snapshot = tokio::select! {
+            snapshot = self.source.snapshot() => snapshot.map_err(|error| self.failed(&error))?,
+            () = self.lines.closed() => return Err(StreamEnd::Closed),
+        };
         let head = snapshot.head();
         if head.timeline != self.request.timeline {
             return Err(StreamEnd::Gap);

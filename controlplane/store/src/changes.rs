@@ -11,7 +11,7 @@ use crate::convert::{change_id, id_bytes, revision, signed, timeline};
 use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
-/// Changes that are kept. A node that is further behind gets a snapshot.
+/// Changes that are kept however old they are. Those of the last day are all kept. A node that is further behind gets a snapshot.
 pub const CHANGES_KEPT: u64 = 100_000;
 
 /// The newest and the oldest change.
@@ -136,10 +136,18 @@ impl Tx {
 
     /// Deletes some changes beyond [`CHANGES_KEPT`], and returns whether more may be left. A step is bounded by revisions,
     /// because a row may hold hundreds.
+    ///
+    /// A row stays until the next one is a day old: a node resumes from its last change, which may be much older than its absence.
+    /// A date far in the future comes from a wrong clock, and keeps nothing.
     pub async fn prune_changes(&mut self) -> Result<bool, StoreError> {
         let has_more = sqlx::query_scalar!(
-            r#"with up_to as (
-                    select revision - $1 as expired, (select min(revision) from config_changes) + $2 - 1 as step
+            r#"with oldest as (
+                    select revision, lead(created_at) over (order by revision) as followed_at
+                    from config_changes order by revision limit $2),
+                up_to as (
+                    select (select min(revision) from oldest) + $2 - 1 as step,
+                        least(revision - $1, (select min(revision) - 1 from oldest
+                            where followed_at between now() - interval '24 hours' and now() + interval '24 hours')) as expired
                     from config_head),
                 deleted as (delete from config_changes where revision = any(array(
                     select revision from config_changes where revision <= (select least(expired, step) from up_to)

@@ -8,7 +8,7 @@ use crate::convert::id_bytes;
 use crate::error::StoreError;
 use crate::store::Tx;
 
-/// Credentials whose labels one search examines. User names and prefixes are found by an index.
+/// Rows that one statement of a search examines. User names and prefixes are found by an index.
 pub const EXAMINED_MAX: u32 = 5_000;
 
 /// Which credentials are wanted. A credential must match every part.

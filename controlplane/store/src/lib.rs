@@ -7,6 +7,7 @@
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
 //!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved, `credential_uses` when they were
 //!   last used. [`credential_imports`] creates many at once, and [`credential_search`] finds them by a filter.
+//!   `tenant_search` does the same for tenants. `totals`: how many tenants there are, and what they use together.
 //! - [`integrations`], each with its managed credential; [`integration_workers`]: who runs them.
 //! - People: [`users`], [`user_sessions`], [`members`], [`links`]. [`attempts`] counts what may happen only so often.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
@@ -113,7 +114,9 @@ mod write_budgets;
 
 mod convert;
 mod pooler;
+mod tenant_search;
 mod tls_files;
+mod totals;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
 pub use attempts::Attempt;
@@ -157,8 +160,9 @@ pub use second_factors::{SecondFactorRow, SecondFactorSettingsRow};
 pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;
 pub use store::{Store, StoreOptions, Tx, View};
+pub use tenant_search::TenantFilter;
 pub use tenants::{
-    CreateTenantError, TenantDefaults, TenantFilter, TenantNew, TenantRef, TenantRow, TenantUpdate,
+    CreateTenantError, TenantDefaults, TenantNew, TenantRef, TenantRow, TenantUpdate,
 };
 pub use unknown_tenants::UnknownTenantRow;
 pub use usage::{NearLimitRow, UsageRow, dropped_by_reason};

@@ -150,9 +150,12 @@ impl Tx {
         period: Period,
         tenants: &[Vec<u8>],
     ) -> Result<BTreeMap<String, Vec<Peaks>>, StoreError> {
+        // The statistics know no rows of a new period. Without `offset 0`, PostgreSQL would read all of them for each report.
         let rows = sqlx::query!(
-            r#"select tenant_id, organization_id, connections_peak, stored_bytes_peak from usage
-            where tenant_id = any($1) and step = $2 and start = $3"#,
+            r#"select tenant_id as "tenant_id!", organization_id, connections_peak as "connections_peak!",
+                stored_bytes_peak as "stored_bytes_peak!"
+            from unnest($1::bytea[]) as reported (id),
+                lateral (select * from usage where tenant_id = id and step = $2 and start = $3 offset 0) used"#,
             tenants,
             period.step.as_str(),
             period.start

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use tessera_domain::billing::SpendStop;
-use tessera_domain::labels::LabelFilter;
 use tessera_tenancy::{
     ChangeBody, OrganizationId, PlanSlug, Revision, SettingValues, TenantId, TenantRecord,
     TenantSlug, TenantStatus,
@@ -12,7 +11,6 @@ use time::OffsetDateTime;
 
 use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
-use crate::organizations::id_list;
 use crate::reserved_slugs::is_about_reserved_slug;
 use crate::store::Tx;
 
@@ -88,21 +86,6 @@ pub enum TenantRef {
     Id(TenantId),
     /// By slug.
     Slug(TenantSlug),
-}
-
-/// Which tenants a list has: those that meet every condition that is given.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TenantFilter {
-    /// It has this id.
-    pub id: Option<TenantId>,
-    /// It belongs to one of these.
-    pub organizations: Option<Vec<OrganizationId>>,
-    /// It has this effective status.
-    pub status: Option<TenantStatus>,
-    /// Its slug contains this text.
-    pub slug_part: Option<String>,
-    /// It has this label.
-    pub label: Option<LabelFilter>,
 }
 
 /// The new state of a tenant.
@@ -207,34 +190,18 @@ impl Tx {
         row.map(TenantRow::try_from).transpose()
     }
 
-    /// At most `limit` tenants whose slug comes after `after`, by slug, of those that pass the filter.
-    pub async fn tenants(
+    /// Those of these tenants that exist, by slug.
+    pub(crate) async fn tenants_with_ids(
         &mut self,
-        after: &str,
-        limit: u32,
-        filter: &TenantFilter,
+        ids: &[Vec<u8>],
     ) -> Result<Vec<TenantRow>, StoreError> {
-        self.plan_for_given_values().await?;
-        let organizations = filter.organizations.as_deref().map(id_list);
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
                 stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
-            from tenants where slug > $1 and ($3::text is null
-                    or $3 = case when stopped_by_own_limit or stopped_by_organization then 'suspended' else status end)
-                and ($4::bytea is null or tenant_id = $4) and ($5::bytea[] is null or organization_id = any($5))
-                and ($6::text is null or strpos(slug, $6) > 0)
-                and ($7::text is null or labels ? $7) and ($8::text is null or labels ->> $7 = $8)
-            order by slug limit $2"#,
-            after,
-            i64::from(limit),
-            filter.status.map(status_text),
-            filter.id.as_ref().map(|id| id.as_bytes().as_slice()),
-            organizations.as_deref(),
-            filter.slug_part,
-            filter.label.as_ref().map(|label| label.name.as_str()),
-            filter.label.as_ref().and_then(|label| label.value.as_deref())
+            from tenants where tenant_id = any($1) order by slug"#,
+            ids
         )
         .fetch_all(&mut *self.sql)
         .await?;

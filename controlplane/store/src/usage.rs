@@ -84,19 +84,6 @@ impl Tx {
         rows.collect()
     }
 
-    /// What all tenants use together, by the name of the limit.
-    pub async fn usage_of_all(&mut self) -> Result<BTreeMap<String, f64>, StoreError> {
-        let rows = sqlx::query!(
-            r#"select name, sum(usage)::float8 as "usage!" from quota_usage group by name"#
-        )
-        .fetch_all(&mut *self.sql)
-        .await?;
-        let limits = rows
-            .into_iter()
-            .filter(|row| !row.name.starts_with(DROPPED_PREFIX));
-        Ok(limits.map(|row| (row.name, row.usage)).collect())
-    }
-
     /// At most `limit` of them after this slug and name, in that order.
     pub async fn near_limits(
         &mut self,

@@ -1,9 +1,10 @@
 //! Reads the history of usage, and deletes its expired rows. `metering` writes it.
 //!
-//! A parameter that may be null stands in a subquery. If the planner sees the null, it starts parallel workers for a scan that
-//! row security keeps it from removing.
+//! A parameter that may be null stands in a subquery if it turns a scan off. If the planner sees the null, it starts parallel workers
+//! for a scan that row security keeps it from removing.
 
-use sqlx::Executor as _;
+use std::cmp::Reverse;
+
 use tessera_domain::usage::{METER_MAX, Period, Step, TimeRange};
 use tessera_tenancy::{Meters, OrganizationId, TenantId};
 use time::OffsetDateTime;
@@ -12,6 +13,9 @@ use crate::convert::{id_bytes, signed, unsigned};
 use crate::error::StoreError;
 use crate::metering::columns_of;
 use crate::store::{STEP_ROWS_MAX, Tx};
+
+/// Rows of usage that one statement sums, give or take one for each period.
+const SUMMED_ROWS_MAX: usize = 20_000;
 
 /// The meters of a row that has a column for each.
 macro_rules! meters_of {
@@ -51,6 +55,33 @@ pub struct TenantUsageRow {
     pub rank: u64,
     /// What it has used.
     pub meters: Meters,
+}
+
+/// The rows of some periods, for a range of tenants. Both ends are included.
+struct UsageRows {
+    steps: Vec<String>,
+    starts: Vec<OffsetDateTime>,
+    organization: Option<Vec<u8>>,
+    first_tenant: Vec<u8>,
+    last_tenant: Vec<u8>,
+}
+
+impl UsageRows {
+    fn new(of: UsageOf, periods: &[Period]) -> Self {
+        let (steps, starts) = columns_of(periods);
+        Self {
+            steps,
+            starts,
+            organization: of.organization(),
+            first_tenant: of.tenant().unwrap_or_default(),
+            last_tenant: of.tenant().unwrap_or_else(|| vec![u8::MAX; 16]),
+        }
+    }
+
+    fn begin_after(&mut self, tenant: &[u8]) {
+        // One more byte sorts after the id, and before every later one.
+        self.first_tenant = [tenant, &[0]].concat();
+    }
 }
 
 impl UsageOf {
@@ -106,6 +137,8 @@ impl Tx {
 
     /// The sums over these periods of each tenant that has used anything. They are sorted by the meter with the name `sort`, the
     /// largest first, and then by id. `after` is the rank and the id of the last row of the page before.
+    ///
+    /// It sums a range of ids in each step. Without `sort` it stops when the page is full, and with it all tenants are read.
     pub async fn usage_by_tenant(
         &mut self,
         of: UsageOf,
@@ -113,9 +146,62 @@ impl Tx {
         (sort, after): (Option<&str>, Option<(u64, TenantId)>),
         limit: u32,
     ) -> Result<Vec<TenantUsageRow>, StoreError> {
-        let (steps, starts) = columns_of(periods);
-        // With many tenants PostgreSQL would compile the statement, which takes longer than it saves.
-        self.sql.execute("set local jit = off").await?;
+        self.plan_for_given_values().await?;
+        self.prefer_index_scans().await?;
+        let (mut rest, page_len) = (UsageRows::new(of, periods), limit as usize);
+        let mut rows_per_period = SUMMED_ROWS_MAX / periods.len().max(1);
+        if sort.is_none() {
+            rows_per_period = rows_per_period.min(page_len);
+            if let Some((_, tenant)) = after {
+                rest.begin_after(tenant.as_bytes());
+            }
+        }
+        let mut page = Vec::<TenantUsageRow>::new();
+        loop {
+            let end = self.end_of_usage_step(&rest, rows_per_period).await?;
+            let last = end.as_ref().unwrap_or(&rest.last_tenant);
+            page.extend(self.sum_usage(&rest, last, (sort, after), limit).await?);
+            // The sort is stable, so equal ranks stay in the order of their ids.
+            page.sort_by_key(|row| Reverse(row.rank));
+            page.truncate(page_len);
+            match end.filter(|_| sort.is_some() || page.len() < page_len) {
+                Some(end) => rest.begin_after(&end),
+                None => return Ok(page),
+            }
+        }
+    }
+
+    /// The first tenant at which a period has more than so many rows. `None`: no period has.
+    async fn end_of_usage_step(
+        &mut self,
+        rest: &UsageRows,
+        rows_per_period: usize,
+    ) -> Result<Option<Vec<u8>>, StoreError> {
+        let end = sqlx::query_scalar!(
+            r#"select tenant_id as "tenant_id!"
+            from unnest($1::text[], $2::timestamptz[]) as periods (period_step, period_start), lateral (
+                select tenant_id from usage where step = period_step and start = period_start
+                    and ($3::bytea is null or organization_id = $3) and tenant_id between $4 and $5
+                order by tenant_id offset $6 limit 1) ends
+            order by tenant_id limit 1"#,
+            &rest.steps,
+            &rest.starts,
+            rest.organization.as_deref(),
+            rest.first_tenant,
+            rest.last_tenant,
+            signed(rows_per_period as u64)?
+        );
+        Ok(end.fetch_optional(&mut *self.sql).await?)
+    }
+
+    /// One step of [`usage_by_tenant`](Self::usage_by_tenant), up to `last_tenant`.
+    async fn sum_usage(
+        &mut self,
+        rest: &UsageRows,
+        last_tenant: &[u8],
+        (sort, after): (Option<&str>, Option<(u64, TenantId)>),
+        limit: u32,
+    ) -> Result<Vec<TenantUsageRow>, StoreError> {
         // Sums of float8 are exact up to METER_MAX, and need much less time and memory than those of bigint.
         // `offset 0` makes PostgreSQL look up each period in an index, whatever it estimates.
         let rows = sqlx::query!(
@@ -129,11 +215,8 @@ impl Tx {
                     least(sum(connection_seconds::float8), $9::bigint)::bigint as connection_seconds,
                     max(connections_peak) as connections_peak, max(stored_bytes_peak) as stored_bytes_peak
                 from unnest($1::text[], $2::timestamptz[]) as periods (period_step, period_start), lateral (
-                    select * from usage where step = period_step and start = period_start and tenant_id = (select $3::bytea)
-                    union all select * from usage where step = period_step and start = period_start
-                        and organization_id = (select $4::bytea)
-                    union all select * from usage where step = period_step and start = period_start
-                        and (select $3 is null and $4 is null)
+                    select * from usage where step = period_step and start = period_start
+                        and ($3::bytea is null or organization_id = $3) and tenant_id between $4 and $10
                     offset 0) used
                 group by tenant_id
             ), ranked as (
@@ -150,15 +233,16 @@ impl Tx {
                 connections_peak as "connections_peak!", stored_bytes_peak as "stored_bytes_peak!"
             from ranked where $6::bigint is null or rank < $6 or (rank = $6 and tenant_id > $7)
             order by rank desc, tenant_id limit $8"#,
-            &steps,
-            &starts,
-            of.tenant(),
-            of.organization(),
+            &rest.steps,
+            &rest.starts,
+            rest.organization.as_deref(),
+            rest.first_tenant,
             sort,
             after.map(|(rank, _)| signed(rank)).transpose()?,
             after.map(|(_, tenant)| tenant.as_bytes().to_vec()),
             i64::from(limit),
-            signed(METER_MAX)?
+            signed(METER_MAX)?,
+            last_tenant
         )
         .fetch_all(&mut *self.sql)
         .await?;

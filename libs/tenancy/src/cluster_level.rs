@@ -93,6 +93,8 @@ impl ClusterLevel {
     pub const CLIENT_ACTIVITY: Self = Self(5);
     /// An ephemeral node copies the tenants that it needs from permanent nodes, instead of taking a snapshot.
     pub const COPIED_TENANTS: Self = Self(5);
+    /// There can be more than a million tenants.
+    pub const UNBOUNDED_TENANTS: Self = Self(5);
     /// A host name of the customer can lead to its tenant.
     pub const CUSTOM_DOMAINS: Self = Self(5);
     /// Integrations have managed credentials, whose messages are stamped and whose drops are counted.

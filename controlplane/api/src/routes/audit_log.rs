@@ -329,7 +329,7 @@ impl Reader {
     ) -> Result<Response, ApiError> {
         let count = tx.count_audit_entries(&query, ROWS_MAX + 1).await?;
         tx.commit().await?;
-        check_row_count(count)?;
+        check_row_count(count, "choose a shorter time range")?;
         let first = Some((self, query, None));
         let pages = stream::try_unfold(first, |state| async move {
             let Some((reader, query, after)) = state else {

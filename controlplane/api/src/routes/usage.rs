@@ -1,12 +1,12 @@
 //! `usage` and `usage.csv` of a tenant, an organization and the platform.
 
 use axum::response::{IntoResponse, Json, Response};
-use futures_util::{StreamExt as _, stream};
+use futures_util::{Stream, StreamExt as _, stream};
 use serde::Deserialize;
 use tessera_api_types::{ErrorCode, Page, Usage};
 use tessera_domain::Scope;
 use tessera_domain::usage::{Step, TimeRange};
-use tessera_store::{TenantUsageRow, Tx, UsageOf, View};
+use tessera_store::{Store, TenantUsageRow, Tx, UsageOf, View};
 use tessera_tenancy::TenantId;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
@@ -35,8 +35,8 @@ static COLUMNS: [&str; 12] = [
     "connections_peak",
     "stored_bytes_peak",
 ];
-/// Rows of a CSV that are formatted at once.
-const CSV_CHUNK_ROWS: usize = 1_000;
+/// Rows of a CSV that are sent at once.
+const CSV_CHUNK_ROWS: u32 = 1_000;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -145,7 +145,7 @@ async fn get_tenant_usage(
 /// Gets what a tenant has used, as CSV.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/usage.csv", tag = "usage",
     params(("tenant" = String, Path, description = "Its id or slug"), UsageParams),
-    responses((status = 200, content_type = "text/csv", body = String, description = "At most 100,000 rows")))]
+    responses((status = 200, content_type = "text/csv", body = String, description = "With `sort`, at most 100,000 rows")))]
 async fn get_tenant_usage_csv(
     read: Read,
     export: CsvExport,
@@ -153,7 +153,7 @@ async fn get_tenant_usage_csv(
     Params(params): Params<UsageParams>,
 ) -> Result<Response, ApiError> {
     let (tx, of) = begin_tenant(&read, &tenant).await?;
-    csv(export, tx, of, params).await
+    csv(&read.app, export, tx, of, params).await
 }
 
 /// A customer sees only what the tenant has used under its present organization.
@@ -193,7 +193,7 @@ async fn get_organization_usage(
 /// Gets what the tenants of an organization have used, as CSV.
 #[utoipa::path(get, path = "/v1/organizations/{organization}/usage.csv", tag = "usage",
     params(("organization" = String, Path, description = "Its id or slug"), UsageParams),
-    responses((status = 200, content_type = "text/csv", body = String, description = "At most 100,000 rows")))]
+    responses((status = 200, content_type = "text/csv", body = String, description = "With `sort`, at most 100,000 rows")))]
 async fn get_organization_usage_csv(
     read: Read,
     export: CsvExport,
@@ -203,7 +203,14 @@ async fn get_organization_usage_csv(
     let (tx, organization) = read
         .begin_organization(Scope::UsageRead, &organization)
         .await?;
-    csv(export, tx, UsageOf::Organization(organization.id), params).await
+    csv(
+        &read.app,
+        export,
+        tx,
+        UsageOf::Organization(organization.id),
+        params,
+    )
+    .await
 }
 
 /// Gets what all tenants have used.
@@ -223,14 +230,14 @@ async fn get_platform_usage(
 /// Gets what all tenants have used, as CSV.
 #[utoipa::path(get, path = "/v1/platform/usage.csv", tag = "usage",
     params(UsageParams),
-    responses((status = 200, content_type = "text/csv", body = String, description = "At most 100,000 rows")))]
+    responses((status = 200, content_type = "text/csv", body = String, description = "With `sort`, at most 100,000 rows")))]
 async fn get_platform_usage_csv(
     read: Read,
     export: CsvExport,
     Params(params): Params<UsageParams>,
 ) -> Result<Response, ApiError> {
     let tx = read.begin(Scope::UsageRead).await?;
-    csv(export, tx, UsageOf::Platform, params).await
+    csv(&read.app, export, tx, UsageOf::Platform, params).await
 }
 
 async fn page(
@@ -268,8 +275,9 @@ async fn page(
     Ok(Json(page).into_response())
 }
 
-/// One statement reads all rows. In pages, a tenant whose usage grows meanwhile could change its place and be missed.
+/// Sorted rows are read as one page. In several, a tenant whose usage grows meanwhile could change its place and be missed.
 async fn csv(
+    app: &App,
     export: CsvExport,
     mut tx: Tx,
     of: UsageOf,
@@ -277,12 +285,17 @@ async fn csv(
 ) -> Result<Response, ApiError> {
     let now = OffsetDateTime::now_utc();
     let range = params.range(now)?;
+    if let (Some(Grouping::Tenant), None, Some(view)) = (params.by, params.sort, view_of_many(of)) {
+        tx.commit().await?;
+        let pages = pages_by_id(app.store.clone(), view, of, range, now);
+        return export.respond("usage", &COLUMNS, pages).await;
+    }
     let (columns, usage): (&'static [&str], Vec<_>) = if params.is_by_tenant() {
         let (periods, order) = (range.cover(now), (params.sort.map(Meter::name), None));
         let rows = tx
             .usage_by_tenant(of, &periods, order, ROWS_MAX + 1)
             .await?;
-        check_row_count(rows.len() as u64)?;
+        check_row_count(rows.len() as u64, "ask for `by=tenant` without `sort`")?;
         (
             &COLUMNS,
             rows.into_iter().map(|row| sum_of(&range, row)).collect(),
@@ -291,8 +304,42 @@ async fn csv(
         (&COLUMNS[2..], series(&mut tx, of, &range, now).await?)
     };
     tx.commit().await?;
-    let chunks = stream::iter(usage).map(csv_row).chunks(CSV_CHUNK_ROWS);
+    let chunks = stream::iter(usage)
+        .map(csv_row)
+        .chunks(CSV_CHUNK_ROWS as usize);
     export.respond("usage", columns, chunks.map(Ok)).await
+}
+
+/// The view that has this usage, unless it is that of one tenant.
+fn view_of_many(of: UsageOf) -> Option<View> {
+    match of {
+        UsageOf::Tenant(_) => None,
+        UsageOf::Organization(id) => Some(View::organization(id)),
+        UsageOf::Platform => Some(View::Platform),
+    }
+}
+
+/// The rows of any number of tenants. Each page has its own transaction, so a slow caller holds no connection.
+fn pages_by_id(
+    store: Store,
+    view: View,
+    of: UsageOf,
+    range: TimeRange,
+    now: OffsetDateTime,
+) -> impl Stream<Item = Result<Vec<Row>, ApiError>> + Send + 'static {
+    stream::try_unfold(None, move |after: Option<(u64, TenantId)>| {
+        let (store, view) = (store.clone(), view.clone());
+        Box::pin(async move {
+            let (mut tx, periods) = (store.begin(view).await?, range.cover(now));
+            let rows = tx
+                .usage_by_tenant(of, &periods, (None, after), CSV_CHUNK_ROWS)
+                .await?;
+            tx.commit().await?;
+            let last = rows.last().map(|row| (row.rank, row.tenant));
+            let page = Vec::from_iter(rows.into_iter().map(|row| csv_row(sum_of(&range, row))));
+            Ok::<_, ApiError>(last.is_some().then_some((page, last)))
+        })
+    })
 }
 
 async fn series(

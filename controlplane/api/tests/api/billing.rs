@@ -13,6 +13,7 @@ mod prices;
 pub(crate) mod restores;
 mod spend_limits;
 mod suspensions;
+mod turns;
 mod upgrade;
 mod wrong_dates;
 

@@ -160,7 +160,8 @@ async fn a_step_of_pruning_is_bounded_by_changes_and_not_by_rows() {
     let oldest = async |store: &Store| store.config_head().await.unwrap().oldest_change.unwrap().0;
     // The job of the control plane must not prune in between.
     let age = format!(
-        "update jobs set due_at = now() + interval '1 day' where name = 'prune'; update config_head set revision = {}",
+        "update jobs set due_at = now() + interval '1 day' where name = 'prune';
+        update config_changes set created_at = now() - interval '25 hours'; update config_head set revision = {}",
         CHANGES_KEPT + 2_100
     );
     let mut owner = rig.database.owner().await;

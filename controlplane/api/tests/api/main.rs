@@ -38,6 +38,7 @@ mod history;
 mod hostile;
 mod idempotency;
 mod identity;
+mod idle_tenants;
 mod integrations;
 mod issuers;
 mod jobs;

@@ -80,9 +80,14 @@ async fn changes_beyond_what_is_kept_are_forgotten() {
         .execute(&mut owner)
         .await
         .unwrap();
-    assert!(!committed(&store, Tx::prune_changes).await);
-    let head = store.config_head().await.unwrap();
-    assert_eq!(head.oldest_change, Some(Revision(2)));
+    for (hours, oldest) in [(23, 1), (25, 2)] {
+        let age =
+            format!("update config_changes set created_at = now() - interval '{hours} hours'");
+        rig.execute(&age).await;
+        assert!(!committed(&store, Tx::prune_changes).await);
+        let head = store.config_head().await.unwrap();
+        assert_eq!(head.oldest_change, Some(Revision(oldest)));
+    }
 }
 
 #[tokio::test]

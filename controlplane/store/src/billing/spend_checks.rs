@@ -150,7 +150,11 @@ impl Tx {
         };
         let (revision, month) = (signed(row.revision)?, billed.month.start());
         let begun_with = check.limit_revision.zip(check.month);
-        if !is_locked || begun_with.is_some_and(|begun_with| begun_with != (revision, month)) {
+        let must_wait = match begun_with {
+            Some(begun_with) => begun_with != (revision, month),
+            None => self.merge_waiting_checks(&check).await?,
+        };
+        if !is_locked || must_wait {
             // It begins anew at the end of the queue, so that a limit that keeps changing holds up no other one.
             self.remove_check(check.position).await?;
             self.queue_check(kind, id).await?;
@@ -159,21 +163,13 @@ impl Tx {
         let (mut range, mut spent) = (InvoiceRange::of(row.subject), Money::ZERO);
         if begun_with.is_some() {
             (range.first_tenant, spent) = (check.next_tenant_id, money(check.spent)?);
-        } else {
-            // This check sees all usage for which the subject's other entries were queued so far.
-            self.run(sqlx::query!(
-                "delete from spend_checks where subject_id = $1 and position <> $2 and is_of_credit_limit = $3",
-                id,
-                check.position,
-                check.is_of_credit_limit
-            ))
-            .await?;
         }
         let tenants = self.counted_tenants(row.subject, billed, &range).await?;
         let spent = spent.plus(spent_by(kind, row.subject, &tenants));
         if let Some(rest) = rest_after(&range, &tenants) {
+            // It goes on at the end of the queue, so that a large organization delays no other customer's stop.
             self.run(sqlx::query!(
-                r#"update spend_checks set limit_revision = $2, month = $3, next_tenant_id = $4, spent = $5
+                r#"update spend_checks set position = default, limit_revision = $2, month = $3, next_tenant_id = $4, spent = $5
                 where position = $1"#,
                 check.position,
                 revision,
@@ -187,6 +183,21 @@ impl Tx {
             notices.extend(self.note_spent(row, spent).await?);
         }
         Ok(tenants.len())
+    }
+
+    /// Removes the limit's other checks that have not begun, since this one will see all usage for which they were queued.
+    /// Returns whether one has begun. That must end first, or steady usage would keep any from ending.
+    async fn merge_waiting_checks(&mut self, check: &Check) -> Result<bool, StoreError> {
+        let has_begun = sqlx::query_scalar!(
+            r#"with merged as (
+                delete from spend_checks where subject_id = $1 and is_of_credit_limit = $2 and month is null and position <> $3)
+            select exists (select from spend_checks where subject_id = $1 and is_of_credit_limit = $2 and month is not null
+                and position <> $3) as "has_begun!""#,
+            check.subject_id,
+            check.is_of_credit_limit,
+            check.position
+        );
+        Ok(has_begun.fetch_one(&mut *self.sql).await?)
     }
 
     /// Returns whether the limit exists, and nobody else has locked it.

@@ -78,7 +78,7 @@ pub(super) async fn begin(
         Some(tenant) => (tenant.status, tenant),
         None => (
             wanted.tenant.status,
-            create(&mut tx, id, &wanted.tenant).await?,
+            create(app, &mut tx, id, &wanted.tenant).await?,
         ),
     };
     let attempt = suspend(
@@ -290,7 +290,12 @@ async fn follow_deletions(
 }
 
 /// The backup decides the plan only of a tenant that this database has never billed.
-async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
+async fn create(
+    app: &App,
+    tx: &mut Tx,
+    id: TenantId,
+    saved: &SavedTenant,
+) -> Result<TenantRow, ApiError> {
     if id.is_partition() {
         // It would share its keys with a spread tenant.
         return Err(ApiError::new(
@@ -314,6 +319,7 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
         defaults: TenantDefaults::Recovered,
     };
     let tenant = tx.create_tenant(&new).await?;
+    app.check_tenant_count(tx).await?;
     match &former {
         Some(former) => tx.resume_billing(&tenant, former).await?,
         None => tx.set_saved_plan_version(id, saved).await?,

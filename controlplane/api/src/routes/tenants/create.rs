@@ -118,7 +118,7 @@ async fn write_new_tenant(
         wanted.defaults = TenantDefaults::ForOldNodes;
     }
     let id = TenantId::new(random_bytes()?, wanted.is_spread);
-    let about = write.caller.about.clone();
+    let (app, about) = (write.app.clone(), write.caller.about.clone());
     if write.caller.has_on_platform(Scope::TenantsCreate) {
         if wanted.is_spread {
             write.app.require_upgraded_nodes("a spread tenant")?;
@@ -126,7 +126,7 @@ async fn write_new_tenant(
         let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {
                 let new = resolved(tx, id, wanted).await?;
-                let row = create_or_find(tx, &new, None, &if_taken).await?;
+                let row = create_or_find(&app, tx, &new, None, &if_taken).await?;
                 about.tenant(row.id);
                 Ok(created_or_unchanged(row, id))
             })
@@ -155,7 +155,7 @@ async fn write_new_tenant(
         move |tx, organization| {
             Box::pin(async move {
                 let new = wanted.into_new(id, Some(organization.id));
-                let row = create_or_find(tx, &new, Some(&organization), &if_taken).await?;
+                let row = create_or_find(&app, tx, &new, Some(&organization), &if_taken).await?;
                 about.tenant(row.id);
                 Ok(created_or_unchanged(row, id))
             })
@@ -172,6 +172,7 @@ async fn write_new_tenant(
 
 /// `limited_by`: the locked organization of a customer.
 async fn create_or_find(
+    app: &App,
     tx: &mut Tx,
     new: &TenantNew,
     limited_by: Option<&OrganizationRow>,
@@ -204,7 +205,9 @@ async fn create_or_find(
     {
         return Ok(row);
     }
-    Ok(created?)
+    let row = created?;
+    app.check_tenant_count(tx).await?;
+    Ok(row)
 }
 
 async fn existing(
@@ -293,6 +296,7 @@ async fn tenant_with_id(
 
 /// Creates a tenant that nodes have data of. It is not new, so it does not get the settings of new tenants.
 pub(in crate::routes) async fn adopt(
+    app: &App,
     tx: &mut Tx,
     id: TenantId,
     wanted: CheckedTenant,
@@ -301,7 +305,9 @@ pub(in crate::routes) async fn adopt(
         defaults: TenantDefaults::Recovered,
         ..resolved(tx, id, wanted).await?
     };
-    Ok(created(tx.create_tenant(&new).await?))
+    let row = tx.create_tenant(&new).await?;
+    app.check_tenant_count(tx).await?;
+    Ok(created(row))
 }
 
 fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiError> {
