@@ -3,6 +3,7 @@
 //! # Contents
 //! - [`rows`]: what is measured. [`figure`]: CPU time and memory of a broker. [`table`]: the result.
 //! - [`footprint`]: what else a broker takes from the machine.
+//! - [`deployment`]: the clusters that are measured. [`coordination`]: what their nodes send and commit.
 //! - [`growth`]: another scenario, which repeats a measurement with more and more tenants and connections.
 //! - [`pairs`]: another one, which sends the traffic that its options describe to any running broker.
 //! - [`clients`]: clients that cost little CPU. [`tls`]: how they use TLS.
@@ -10,12 +11,14 @@
 //!
 //! # Decisions
 //! - Each measurement begins with a new process of the broker. So no row profits or suffers from what an earlier one
-//!   left in its memory or in its background work.
+//!   left in its memory or in its background work. Only the rows of one cluster share a start, because it takes long.
 //! - The brokers take turns at each row, so that a change of the machine's speed concerns all of them.
 //! - A broker is judged by its CPU time, not by the time on the clock: others may use the machine, too.
 
 pub(crate) mod broker;
 pub(crate) mod clients;
+mod coordination;
+mod deployment;
 mod figure;
 mod footprint;
 pub(crate) mod growth;
@@ -30,13 +33,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum as _};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, geteuid, getrlimit, setrlimit};
 
-use crate::interruption;
+use crate::{interruption, machines};
+use broker::Broker;
+use deployment::Deployment;
 use figure::Figure;
-use programs::{Program, ProgramPaths, Source};
+use programs::{Peers, Program, ProgramPaths, Source};
 use rows::Row;
-use table::{Cannot, Comparison, Failure, Measured};
+use table::{Cannot, Case, Comparison, Failure, Measured};
+
+/// A broker that needs a warm-up gets the time of so many measurements for it.
+const WARM_UP_FACTOR: u32 = 6;
 
 /// Options of the scenario. It uses the running `tessera dev` of the ready file, if there is one.
 #[derive(Debug, Clone, Args)]
@@ -45,7 +53,20 @@ pub(crate) struct CompareOptions {
     /// the search path
     #[arg(long, value_name = "PATH")]
     tessera: Option<PathBuf>,
-    /// What is measured, separated by commas. Default: everything
+    /// Another version of `tessera`, which gets a column of its own
+    #[arg(long, value_name = "PATH")]
+    old_binary: Option<PathBuf>,
+    /// The other brokers are those that sync a message to disk before they acknowledge it
+    #[arg(long)]
+    durable: bool,
+    /// The clusters of the rows that need one, separated by commas: 3 is three nodes, 6-spread is six with a spread tenant,
+    /// and 3+2 has the clients on two ephemeral nodes. Needs root. Default: 3
+    #[arg(long, value_delimiter = ',')]
+    clusters: Vec<Deployment>,
+    /// A file for the results as JSON. It is written after each measurement
+    #[arg(long, value_name = "PATH")]
+    output: Option<PathBuf>,
+    /// What is measured, separated by commas. Default: the rows of clusters if --clusters is given, and else everything
     #[arg(long, value_delimiter = ',')]
     rows: Vec<Row>,
     /// How often everything is measured
@@ -58,17 +79,53 @@ pub(crate) struct CompareOptions {
     paths: ProgramPaths,
 }
 
+/// The rows that are measured with one start of a broker.
+#[derive(Debug)]
+enum Batch {
+    Single(Row),
+    Cluster(Deployment, Vec<Row>),
+}
+
+/// A comparison in progress.
+#[derive(Debug)]
+struct Run<'a> {
+    options: &'a CompareOptions,
+    /// Clusters need one, because their ports are fixed.
+    has_private_network: bool,
+    comparison: Comparison,
+}
+
 /// Measures all brokers. Every process that it starts has ended when it returns.
 pub(crate) async fn run(
     ready_file: Option<PathBuf>,
     options: &CompareOptions,
 ) -> anyhow::Result<Comparison> {
+    let batches = options.batches();
+    let has_clusters = batches.iter().any(|batch| batch.deployment().is_some());
+    let has_private_network = has_clusters && ready_file.is_none() && geteuid().is_root();
+    if has_private_network {
+        machines::enter_namespaces().await?;
+    }
     raise_open_files()?;
     let folder = tempfile::tempdir()?;
     let tessera = source(ready_file, options.tessera.clone());
-    let mut found = programs::find(tessera, &options.paths, folder.path());
-    let mut comparison = Comparison::new(options.rounds, options.seconds, found.absent);
-    let measuring = measure(&mut found.programs, options, &mut comparison);
+    let peers = if options.durable {
+        Peers::Durable
+    } else {
+        Peers::InMemory
+    };
+    let mut found = programs::find(tessera, peers, &options.paths, folder.path());
+    if let Some(old) = &options.old_binary {
+        found
+            .programs
+            .push(Program::old_tessera(old, folder.path())?);
+    }
+    let mut run = Run {
+        options,
+        has_private_network,
+        comparison: Comparison::new(options.rounds, options.seconds, found.absent),
+    };
+    let measuring = run.measure_all(&mut found.programs, &batches);
     let outcome = interruption::watch(measuring).await;
     for program in found.programs {
         let name = program.name();
@@ -78,51 +135,128 @@ pub(crate) async fn run(
     }
     drop(folder);
     outcome.or_exit()?;
-    Ok(comparison)
+    Ok(run.comparison)
 }
 
-async fn measure(
-    programs: &mut [Program],
-    options: &CompareOptions,
-    comparison: &mut Comparison,
-) -> anyhow::Result<()> {
-    let rows = match options.rows.is_empty() {
-        true => Row::value_variants(),
-        false => &options.rows,
-    };
-    let time = Duration::from_secs(options.seconds);
-    for round in 1..=options.rounds {
-        for &row in rows {
-            for program in &mut *programs {
-                let (broker, name) = (program.name(), name_of(row));
-                if let Some(reason) = program.cannot(row) {
-                    comparison.pass_over(Cannot {
-                        row: name,
-                        broker,
-                        reason,
-                    });
-                    continue;
+impl CompareOptions {
+    fn batches(&self) -> Vec<Batch> {
+        let mut rows = self.rows.clone();
+        if rows.is_empty() {
+            rows.extend(Row::value_variants());
+            rows.retain(|row| self.clusters.is_empty() || row.needs_cluster());
+        }
+        let (on_clusters, single): (Vec<_>, Vec<_>) =
+            rows.into_iter().partition(|row| row.needs_cluster());
+        let mut batches = Vec::from_iter(single.into_iter().map(Batch::Single));
+        if !on_clusters.is_empty() {
+            let default = self.clusters.is_empty().then(Deployment::default);
+            let clusters = self.clusters.iter().copied().chain(default);
+            batches.extend(clusters.map(|cluster| Batch::Cluster(cluster, on_clusters.clone())));
+        }
+        batches
+    }
+}
+
+impl Batch {
+    fn rows(&self) -> &[Row] {
+        match self {
+            Self::Single(row) => std::slice::from_ref(row),
+            Self::Cluster(_, rows) => rows,
+        }
+    }
+
+    const fn deployment(&self) -> Option<Deployment> {
+        match self {
+            Self::Single(_) => None,
+            Self::Cluster(deployment, _) => Some(*deployment),
+        }
+    }
+}
+
+impl Run<'_> {
+    async fn measure_all(
+        &mut self,
+        programs: &mut [Program],
+        batches: &[Batch],
+    ) -> anyhow::Result<()> {
+        self.save()?;
+        for round in 1..=self.options.rounds {
+            for batch in batches {
+                for program in &mut *programs {
+                    self.measure_batch(program, batch, round).await?;
+                    program.rest().await?;
                 }
-                let outcome = measure_once(program, row, time).await;
-                program.rest().await?;
-                note(comparison, (round, broker, name), outcome);
+            }
+        }
+        Ok(())
+    }
+
+    async fn measure_batch(
+        &mut self,
+        program: &mut Program,
+        batch: &Batch,
+        round: u32,
+    ) -> anyhow::Result<()> {
+        let (broker, mut running) = (program.name(), None);
+        let time = Duration::from_secs(self.options.seconds);
+        for &row in batch.rows() {
+            let case = Case {
+                row: name_of(row),
+                cluster: batch.deployment().map(|cluster| cluster.to_string()),
+            };
+            if let Some(reason) = self.cannot(program, batch) {
+                self.comparison.pass_over(Cannot {
+                    case,
+                    broker,
+                    reason,
+                });
+            } else {
+                // After a failure the broker starts anew, because it may still be busy.
+                let measuring = async {
+                    let started = match running.take() {
+                        Some(started) => started,
+                        None => start(program, batch, time).await?,
+                    };
+                    let figures = measure(row, &started, time).await?;
+                    running = Some(started);
+                    Ok(figures)
+                };
+                note(&mut self.comparison, (round, broker, case), measuring.await);
+            }
+            self.save()?;
+        }
+        Ok(())
+    }
+
+    fn cannot(&self, program: &Program, batch: &Batch) -> Option<&'static str> {
+        match batch {
+            Batch::Single(row) => program.cannot(*row),
+            Batch::Cluster(deployment, _) if self.has_private_network => {
+                program.cannot_form(*deployment)
+            }
+            Batch::Cluster(..) => {
+                Some("this row starts a cluster of its own: run it as root, without a ready file")
             }
         }
     }
-    Ok(())
+
+    fn save(&self) -> anyhow::Result<()> {
+        let output = self.options.output.as_ref();
+        output.map_or(Ok(()), |path| self.comparison.save(path))
+    }
 }
 
 /// Adds what was measured, or why it was not.
 fn note(
     comparison: &mut Comparison,
-    (round, broker, row): (u32, &'static str, String),
+    (round, broker, case): (u32, &'static str, Case),
     outcome: anyhow::Result<Vec<Figure>>,
 ) {
     match outcome {
         Ok(figures) => {
             for figure in figures {
                 let measured = Measured {
-                    row: row.clone(),
+                    case: case.clone(),
                     broker,
                     figure,
                 };
@@ -132,9 +266,9 @@ fn note(
         }
         Err(error) => {
             let error = format!("{error:#}");
-            say(&format!("round {round}, {broker}, {row}: failed: {error}"));
+            say(&format!("round {round}, {broker}, {case}: failed: {error}"));
             comparison.fail(Failure {
-                row,
+                case,
                 broker,
                 round,
                 error,
@@ -143,12 +277,19 @@ fn note(
     }
 }
 
-async fn measure_once(
-    program: &mut Program,
-    row: Row,
-    time: Duration,
-) -> anyhow::Result<Vec<Figure>> {
-    let broker = program.start_for(row).await?;
+async fn start(program: &mut Program, batch: &Batch, time: Duration) -> anyhow::Result<Broker> {
+    let broker = match batch {
+        Batch::Single(row) => program.start(row.transport()).await?,
+        Batch::Cluster(deployment, _) => program.start_cluster(*deployment).await?,
+    };
+    if program.needs_warm_up() {
+        measure(Row::DevicesCluster, &broker, WARM_UP_FACTOR * time).await?;
+    }
+    Ok(broker)
+}
+
+async fn measure(row: Row, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
+    let broker = broker.clone();
     tokio::task::spawn_blocking(move || row.measure(&broker, time)).await?
 }
 

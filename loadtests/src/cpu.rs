@@ -30,6 +30,14 @@ pub(crate) fn used_with_children(parent: u32) -> anyhow::Result<Duration> {
     Ok(duration_of(ticks))
 }
 
+/// The number and the model of the machine's cores, if the kernel names one.
+pub(crate) fn description() -> Option<String> {
+    let info = std::fs::read_to_string("/proc/cpuinfo").ok()?;
+    let cores = Vec::from_iter(info.lines().filter(|line| line.starts_with("model name")));
+    let (_, model) = cores.first()?.split_once(": ")?;
+    Some(format!("{} × {model}", cores.len()))
+}
+
 fn used_by(pid: u32) -> anyhow::Result<Duration> {
     Ok(duration_of(stat_of(pid)?.ticks))
 }

@@ -1,112 +1,126 @@
-//! Measures what a tenant without connections costs a node.
+//! Measures what dormant tenants cost: one installation has only the active tenants, and another has them among many.
+//!
+//! # Contents
+//! - [`population`]: the tenants, and what they store. [`installation`]: what is measured with them.
+//! - [`aims`]: how much more the many may cost.
+//! - [`running`]: a smaller measurement for a `tessera dev` that runs already.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+mod aims;
+mod installation;
+mod population;
+mod running;
+
+use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::ensure;
 use clap::Args;
 use serde::Serialize;
-use tessera_sdk::rest::Wait;
-use tessera_sdk::types::TenantEnsure;
-use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::contract_rounds::tenants;
-use crate::target::TargetOptions;
+use self::aims::Aim;
+use self::installation::{Figures, Installation};
+use self::population::{GROUP, Population};
+use crate::compare::{raise_open_files, say};
+use crate::machines::{self, Machines};
 use crate::{cpu, memory, report};
-
-/// Requests at the same time. More would only wait: the database commits one change after the other.
-const AT_ONCE: u64 = 2;
-/// How long the idle node is watched: it measures the usage of all tenants three times.
-const IDLE: Duration = Duration::from_secs(15);
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct IdleOptions {
-    /// Tenants to create. They stay in the installation
-    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
-    tenants: u64,
+    /// Tenants, each with a credential. Every tenth has a persistent session and a retained message
+    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
+    tenants: u32,
+    /// How many of them have a connected device. Up to as many dormant ones are asked to log in
+    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    active: u32,
     /// Their plan
     #[arg(long, default_value = "free")]
     plan: String,
+    /// Permanent nodes. The first one is measured
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=3))]
+    nodes: u8,
+    /// How long the idle node is watched. A node reports usage once a minute
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3_600))]
+    seconds: u32,
 }
 
 #[derive(Debug, Serialize)]
-struct Cost {
+struct Outcome {
     scenario: &'static str,
-    tenants: u64,
-    before: Idle,
-    after: Idle,
-    bytes_per_tenant: u64,
+    processor: Option<String>,
+    active: u32,
+    nodes: u8,
+    aims: Vec<Aim>,
+    alone: Figures,
+    among_many: Figures,
 }
 
-/// The first node while nothing happens.
+/// A node while no client sends anything.
 #[derive(Debug, Serialize)]
 struct Idle {
     memory_bytes: u64,
-    cpu_ms_per_second: u128,
+    cpu_ms_per_second: f64,
 }
 
 impl IdleOptions {
-    /// Prints one line of JSON.
+    /// Prints one line of JSON. Fails if an aim is missed.
     pub(crate) async fn run(&self, ready: Option<PathBuf>) -> anyhow::Result<()> {
-        let ready = ready.context("idle-tenants needs --ready-file")?;
-        let pids = TargetOptions::from_ready_file(&ready)?.pids;
-        let pid = *pids.first().context("the ready file names no node")?;
-        let before = Idle::measure(pid).await?;
-        self.create(&ready).await?;
-        let after = Idle::measure(pid).await?;
-        report::print_json(&Cost {
+        if let Some(ready) = ready {
+            return self.measure_running(&ready).await;
+        }
+        ensure!(
+            self.tenants >= self.active + GROUP,
+            "--tenants must exceed --active by at least {GROUP}"
+        );
+        machines::enter_namespaces().await?;
+        raise_open_files()?;
+        let alone = self.measure(self.active).await?;
+        let among_many = self.measure(self.tenants).await?;
+        let outcome = Outcome {
             scenario: "idle-tenants",
-            tenants: self.tenants,
-            bytes_per_tenant: after.memory_bytes.saturating_sub(before.memory_bytes) / self.tenants,
-            before,
-            after,
-        });
+            processor: cpu::description(),
+            active: self.active,
+            nodes: self.nodes,
+            aims: aims::compare(&alone, &among_many),
+            alone,
+            among_many,
+        };
+        say(&aims::table(&outcome.aims));
+        report::print_json(&outcome);
+        ensure!(
+            outcome.aims.iter().all(Aim::is_met),
+            "dormant tenants cost more than the table allows"
+        );
         Ok(())
     }
 
-    /// Returns when the nodes have them all.
-    async fn create(&self, ready: &Path) -> anyhow::Result<()> {
-        let api = tenants::api(ready)?;
-        let ensure = TenantEnsure {
-            plan: self.plan.clone(),
-            organization: Some("demo".to_owned()),
-            labels: BTreeMap::new(),
+    async fn measure(&self, tenants: u32) -> anyhow::Result<Figures> {
+        let population = Population {
+            tenants,
+            active: self.active,
         };
-        let (count, mut tasks) = (self.tenants, JoinSet::new());
-        for first in 0..AT_ONCE {
-            let (api, ensure) = (api.clone(), ensure.clone());
-            tasks.spawn(async move {
-                for number in (first..count).step_by(usize::try_from(AT_ONCE)?) {
-                    let slug = format!("idle-{}-{number}", std::process::id());
-                    // Nodes apply changes in order, so waiting for the last one is enough.
-                    let is_last = number + AT_ONCE >= count;
-                    let wait = if is_last {
-                        Wait::Applied
-                    } else {
-                        Wait::Committed
-                    };
-                    api.ensure_tenant(&slug, &ensure, wait).await?;
-                }
-                anyhow::Ok(())
-            });
-        }
-        tasks.join_all().await.into_iter().collect()
+        Machines::with_new(async |machines| {
+            let mut installation = Installation {
+                machines,
+                population,
+                options: self,
+            };
+            installation.measure().await
+        })
+        .await
     }
-}
 
-impl Idle {
-    async fn measure(pid: u32) -> anyhow::Result<Self> {
-        // The first round of measuring usage takes its memory.
-        sleep(IDLE).await;
+    async fn watch(&self, pid: u32) -> anyhow::Result<Idle> {
+        let time = Duration::from_secs(self.seconds.into());
+        // The node first finishes what the last clients have caused.
+        sleep(time / 4).await;
         let before = cpu::used(&[pid])?;
-        sleep(IDLE).await;
+        sleep(time).await;
         let used = cpu::used(&[pid])?.saturating_sub(before);
-        Ok(Self {
+        Ok(Idle {
             memory_bytes: memory::anonymous(pid)?,
-            cpu_ms_per_second: used.as_millis() / u128::from(IDLE.as_secs()),
+            cpu_ms_per_second: 1_000.0 * used.div_duration_f64(time),
         })
     }
 }

@@ -5,6 +5,7 @@
 
 mod control_plane;
 mod namespaces;
+mod topology;
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -19,14 +20,16 @@ use tokio::time::{Instant, sleep};
 pub(crate) use self::control_plane::sql;
 use self::control_plane::{API, ControlPlane};
 pub(crate) use self::namespaces::{enter_namespaces, run};
-use crate::compare::programs::{Child, wait_for_port};
+pub(crate) use self::topology::Topology;
+use crate::child::{Child, wait_for_port};
 use crate::contract_rounds::tenants;
 use crate::target::kill;
 
-const MQTT_PORT: u16 = 1883;
+pub(crate) const MQTT_PORT: u16 = 1883;
 /// Where an ephemeral node takes messages over HTTP.
 pub(crate) const HTTP_PORT: u16 = 8083;
-const ADMIN_PORT: u16 = 7881;
+/// Where a node serves its metrics.
+pub(crate) const ADMIN_PORT: u16 = 7881;
 /// Where a node listens for the others.
 pub(crate) const CLUSTER_PORT: u16 = 7882;
 /// Node N is in the zone N modulo this, unless its version knows no zones.
@@ -134,6 +137,16 @@ impl Machines {
             self.serves(node).await?;
         }
         self.settled().await
+    }
+
+    /// Starts all nodes of a new cluster, and waits until it is settled.
+    pub(crate) async fn start_all(&mut self, topology: Topology) -> anyhow::Result<()> {
+        self.start_up_to(topology.permanent).await?;
+        for node in topology.permanent..topology.nodes() {
+            self.start_ephemeral(node).await?;
+            self.serves(node).await?;
+        }
+        self.settled().await.map(drop)
     }
 
     /// Waits until a node has opened its port for devices.

@@ -6,19 +6,19 @@
 //! - `cost`: counts what a message costs a node, and compares it with bounds.
 //! - `noisy_neighbour`: measures a quiet tenant beside fourteen kinds of load of another one.
 //! - `http_messages`: measures publishing over HTTP beside MQTT, and the delay of events. `http_client`: its client.
-//! - `idle_tenants`: measures the memory of tenants without connections. `live_change`: how soon a changed limit holds.
+//! - `idle_tenants`: measures what dormant tenants cost a node. `live_change`: how soon a changed limit holds.
 //! - `many_tenants`: measures the control plane and PostgreSQL with many tenants. `backups`: their backup and restore.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
 //!   received. `kill-rounds` is a preset of it.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `scaling`: what a load costs each node of clusters
 //!   of several sizes. `ephemeral_start`: how soon a new ephemeral node serves. `rebalancing`: how ranges follow the load.
-//!   `machines`: the cluster of these four.
+//!   `machines`: starts the clusters of all scenarios.
 //! - `engine_rounds`: kills a process with shard engines under load, and looks for acknowledged writes that are
 //!   missing.
 //! - `read_your_subscribe`: publishes right after a SUBACK, and looks for messages that do not arrive.
 //! - `fan_out`: measures the bytes written to disk for a message to many inboxes.
 //! - `engine_host`: the process that `engine_rounds` kills. `engine_wire`: the requests to it, and its answers.
-//! - `interruption`: what happens after Ctrl-C.
+//! - `interruption`: what happens after Ctrl-C. `child`: a process that ends with this one.
 //! - `client`: a small MQTT client. `target`: the broker and its processes.
 //! - `cpu`, `memory`: CPU time and memory of the broker's processes. `report`: prints the figures of a run, as text and as JSON.
 //!
@@ -26,6 +26,7 @@
 //! itself.
 
 mod backups;
+mod child;
 mod client;
 mod cluster_rounds;
 mod compare;
@@ -87,7 +88,8 @@ enum Scenario {
     /// Publishes to a running `tessera dev` over HTTP and over MQTT, and measures rates and CPU time. Measures also how soon
     /// a subscriber gets the event of a connect
     HttpMessages(http_messages::HttpOptions),
-    /// Creates many tenants in a running `tessera dev`, and measures the memory and CPU time that they cost its node
+    /// Measures memory, CPU time, starts and logins with active tenants alone, and among many dormant ones. Needs root and
+    /// PostgreSQL. With a ready file, it only adds tenants to that `tessera dev`, and measures memory and CPU time
     IdleTenants(idle_tenants::IdleOptions),
     /// Starts installations with 2,000 and 20,000 tenants. Measures pages of usage, audit log and tenants, and the work of
     /// PostgreSQL. Needs root and PostgreSQL

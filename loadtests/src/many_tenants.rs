@@ -2,8 +2,8 @@
 //! and what PostgreSQL writes and computes in a minute.
 
 mod database;
-mod pages;
-mod population;
+pub(crate) mod pages;
+pub(crate) mod population;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -81,7 +81,7 @@ impl ManyTenantsOptions {
         let (usage_rows, audit_rows) = database::add_history(self.history_days).await?;
         let mut devices = connect(&population.devices).await?;
         let steady_at = Instant::now() + STEADY_AFTER;
-        let pages = pages::time_all(&machines.api, &population, self.history_days).await?;
+        let pages = pages::time_all(&machines.api, population.tenants, self.history_days).await?;
         sleep_until(steady_at).await;
         let minute = watch_a_minute(machines.control_plane.database_pid()).await?;
         if let Some(ended) = devices.try_join_next() {

@@ -20,7 +20,7 @@ use self::quiet::Latencies;
 use self::table::{Measurement, Table};
 use self::tenant::{Installation, User};
 use crate::compare::broker::Transport;
-use crate::compare::programs::{self, Program, ProgramPaths};
+use crate::compare::programs::{self, Peers, Program, ProgramPaths};
 use crate::compare::{say, source};
 use crate::interruption;
 use crate::machines::{self, Machines};
@@ -80,7 +80,9 @@ impl NeighbourOptions {
     ) -> anyhow::Result<()> {
         let folder = tempfile::tempdir()?;
         let tessera = source(ready_file, self.tessera.clone());
-        for mut program in programs::find(tessera, &self.paths, folder.path()).programs {
+        for mut program in
+            programs::find(tessera, Peers::InMemory, &self.paths, folder.path()).programs
+        {
             let outcome = interruption::watch(self.measure(&mut program, table)).await;
             program.end().await?;
             outcome.or_exit()?;

@@ -16,9 +16,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use self::nodes::{Nodes, Topology};
+use self::nodes::Nodes;
 use crate::compare::raise_open_files;
-use crate::machines::{self, Machines};
+use crate::machines::{self, Machines, Topology};
 use crate::report;
 
 const PAYLOAD: &[u8] = &[0; 256];

@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use super::damage;
 use super::network::{self, Proxies};
 use super::probes::Probes;
-use crate::compare::programs::Child;
+use crate::child::Child;
 use crate::contract_rounds::Clients;
 use crate::machines::{Machines, Version, ZONES};
 use crate::target::send_signal;

@@ -71,8 +71,28 @@ pub(crate) struct Broker {
     pub(crate) others: Vec<Login>,
     /// The process that serves the clients.
     pub(crate) pid: u32,
-    /// The port for TCP and the process of each further node, if the row needs a cluster.
-    pub(crate) further_nodes: Vec<(SocketAddrV4, u32)>,
+    /// `None` unless the row needs a cluster. Then port and process are those of its first serving node.
+    pub(crate) cluster: Option<Cluster>,
+}
+
+/// The nodes of a broker.
+#[derive(Debug, Clone)]
+pub(crate) struct Cluster {
+    /// The ports for TCP of the nodes that serve clients.
+    pub(crate) mqtt_addresses: Vec<SocketAddrV4>,
+    /// Where Tessera's nodes serve their metrics.
+    pub(crate) admin_addresses: Vec<SocketAddrV4>,
+    /// Also those of nodes without clients.
+    pub(crate) pids: Vec<u32>,
+}
+
+impl Port {
+    pub(crate) fn tcp(address: SocketAddrV4) -> Self {
+        Self {
+            address: address.into(),
+            carrier: Carrier::Tcp,
+        }
+    }
 }
 
 impl From<&Broker> for Endpoint {
@@ -114,17 +134,29 @@ impl Broker {
         }
     }
 
-    /// The same broker for the clients of each node.
-    pub(crate) fn nodes(&self) -> Vec<Self> {
-        let further = self.further_nodes.iter().map(|&(address, pid)| Self {
-            port: Port {
-                address: address.into(),
-                carrier: Carrier::Tcp,
-            },
-            pid,
-            ..self.clone()
-        });
-        std::iter::once(self.clone()).chain(further).collect()
+    /// One for each node that serves clients.
+    pub(crate) fn endpoints(&self) -> Vec<Endpoint> {
+        let Some(cluster) = &self.cluster else {
+            return vec![self.into()];
+        };
+        let endpoint = |address| Endpoint {
+            port: Port::tcp(address),
+            login: self.login.clone(),
+        };
+        cluster
+            .mqtt_addresses
+            .iter()
+            .copied()
+            .map(endpoint)
+            .collect()
+    }
+
+    /// The processes of all nodes.
+    pub(crate) fn pids(&self) -> &[u32] {
+        match &self.cluster {
+            Some(cluster) => &cluster.pids,
+            None => std::slice::from_ref(&self.pid),
+        }
     }
 
     /// The same broker for the clients of each user.

@@ -37,10 +37,10 @@ pub(crate) enum Unit {
 }
 
 /// One figure of one measurement.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Figure {
     /// A line of the table has this name.
-    pub(crate) name: &'static str,
+    pub(crate) name: String,
     pub(crate) unit: Unit,
     pub(crate) value: f64,
 }
@@ -59,15 +59,22 @@ impl CpuMeter {
     }
 
     /// The figure for something that was done `count` times since the start.
-    #[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
-    pub(crate) fn figure(&self, name: &'static str, count: u64) -> anyhow::Result<Figure> {
+    pub(crate) fn figure(&self, name: &str, count: u64) -> anyhow::Result<Figure> {
         let used = cpu::used(&[self.pid])?.saturating_sub(self.used_before);
+        Figure::per_cpu_second(name, count, used)
+    }
+}
+
+impl Figure {
+    /// The figure for something that was done `count` times with this CPU time.
+    #[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
+    pub(crate) fn per_cpu_second(name: &str, count: u64, used: Duration) -> anyhow::Result<Self> {
         ensure!(
             used >= CPU_MIN,
             "{count} were done with {used:?} of CPU time, which is too little to measure: use more --seconds"
         );
-        Ok(Figure {
-            name,
+        Ok(Self {
+            name: name.to_owned(),
             unit: Unit::PerCpuSecond,
             value: count as f64 / used.as_secs_f64(),
         })
@@ -93,7 +100,7 @@ impl MemoryMeter {
         ensure!(count > 0, "nothing was done");
         let grown = memory::anonymous(self.pid)?.saturating_sub(self.before);
         Ok(Figure {
-            name,
+            name: name.to_owned(),
             unit: Unit::Bytes,
             value: grown as f64 / count as f64,
         })

@@ -12,6 +12,7 @@ use crate::cpu;
 /// What all processes together have used in some time.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Footprint {
+    pub(super) cpu: Duration,
     /// 1 is a whole core.
     pub(super) cores: f64,
     /// The kernel counts whole pages, and nothing for a file system in memory.
@@ -63,6 +64,7 @@ impl Counters {
         });
         let cpu = self.cpu.saturating_sub(before.cpu);
         Footprint {
+            cpu,
             cores: cpu.div_duration_f64(self.at - before.at),
             written_bytes: self.written_bytes.saturating_sub(before.written_bytes),
             context_switches: switches.sum(),

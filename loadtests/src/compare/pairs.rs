@@ -13,7 +13,7 @@ use tessera_mqtt::Qos;
 use super::broker::{Carrier, Endpoint, Login, Port};
 use super::clients::packets::Session;
 use super::raise_open_files;
-use super::rows::traffic::shapes::{Audience, Pace, Shape};
+use super::rows::traffic::shapes::{Audience, Figures, Pace, Shape};
 use super::rows::traffic::{self, Placement};
 use super::rows::workload::{self, Workload as _};
 use crate::cpu;
@@ -110,6 +110,7 @@ impl PairsOptions {
         ensure!(self.payload_bytes >= 8, "a payload has at least 8 bytes");
         Ok(Shape {
             name: "pairs",
+            figures: Figures::Throughput,
             topics: "load/pairs/+/data",
             publishers: self.pairs,
             publisher_session: Session::Clean,

@@ -1,32 +1,34 @@
 //! The programs of the brokers: found, started, and ended with this process.
 //!
 //! # Contents
-//! - [`child`]: a process that ends with this one, whatever happens.
-//! - [`tessera`]: a running `tessera dev`, or one that is started here.
-//! - [`peer`]: another broker. [`mosquitto`], [`flashmq`], [`rumqttd`], [`nats`]: what is special about each.
+//! - [`tessera`]: a running `tessera dev`, or one that is started here. [`cluster`]: several nodes of it.
+//! - [`peer`]: another broker. [`mosquitto`], [`flashmq`], [`rumqttd`], [`nats`], [`scripted`]: what is special about each.
 
-mod child;
+mod cluster;
 mod flashmq;
 mod mosquitto;
 mod nats;
 mod peer;
 mod rumqttd;
+mod scripted;
 mod tessera;
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use clap::Args;
 
 use super::broker::{Broker, Transport};
+use super::deployment::Deployment;
 use super::rows::Row;
 use flashmq::FLASHMQ;
 use mosquitto::MOSQUITTO;
-use nats::NATS;
+use nats::{NATS, NATS_DURABLE};
 use peer::{Peer, Product};
 use rumqttd::RUMQTTD;
+use scripted::{ARTEMIS, RABBITMQ};
 
-pub(crate) use child::{Child, free_ports, wait_for_port};
 pub(crate) use tessera::{NAME as TESSERA, Source, Tessera};
 
 /// A row needs one tenant, or two that have nothing to do with each other.
@@ -35,8 +37,23 @@ const TENANTS: usize = 2;
 /// Debian has servers here, but the search path of users does not name it.
 const SERVERS: &str = "/usr/sbin";
 
-/// The other brokers that can be measured.
-const PRODUCTS: [&Product; 4] = [&MOSQUITTO, &RUMQTTD, &NATS, &FLASHMQ];
+/// The other brokers of a run.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Peers {
+    /// They acknowledge a message that is only in memory.
+    InMemory,
+    /// They sync a message for a persistent session to disk first, as Tessera does.
+    Durable,
+}
+
+impl Peers {
+    const fn products(self) -> &'static [&'static Product] {
+        match self {
+            Self::InMemory => &[&MOSQUITTO, &RUMQTTD, &NATS, &FLASHMQ],
+            Self::Durable => &[&RABBITMQ, &NATS_DURABLE, &ARTEMIS],
+        }
+    }
+}
 
 /// A broker that can be measured.
 #[derive(Debug)]
@@ -63,6 +80,12 @@ pub(crate) struct ProgramPaths {
     /// The program `flashmq`. Default: the one in the search path
     #[arg(long, value_name = "PATH")]
     flashmq: Option<PathBuf>,
+    /// The program `rabbitmq-server`, for `compare --durable`. Default: the one in the search path
+    #[arg(long, value_name = "PATH")]
+    rabbitmq_server: Option<PathBuf>,
+    /// The program `artemis`, for `compare --durable`. Default: the one in the search path
+    #[arg(long, value_name = "PATH")]
+    artemis: Option<PathBuf>,
     #[arg(long, env = "PATH", hide = true, default_value = "")]
     search_path: OsString,
 }
@@ -76,7 +99,12 @@ pub(crate) struct Found {
 }
 
 /// Finds the brokers of this machine. They write only into `folder`.
-pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path) -> Found {
+pub(crate) fn find(
+    tessera: Option<Source>,
+    peers: Peers,
+    paths: &ProgramPaths,
+    folder: &Path,
+) -> Found {
     let mut found = Found::default();
     match tessera.or_else(|| paths.find("tessera").map(Source::Program)) {
         Some(source) => {
@@ -88,8 +116,8 @@ pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path)
     if paths.only_tessera {
         return found;
     }
-    for product in PRODUCTS {
-        match paths.find(product.name) {
+    for &product in peers.products() {
+        match paths.find(product.program) {
             Some(path) => {
                 let peer = Peer::new(product, path, folder);
                 found.programs.push(Program::Peer(Box::new(peer)));
@@ -101,9 +129,20 @@ pub(crate) fn find(tessera: Option<Source>, paths: &ProgramPaths, folder: &Path)
 }
 
 impl Program {
+    /// A second version of Tessera. It writes only into `folder`.
+    pub(crate) fn old_tessera(program: &Path, folder: &Path) -> anyhow::Result<Self> {
+        let found = program.canonicalize();
+        let found = found.with_context(|| format!("--old-binary {}", program.display()))?;
+        let folder = folder.join("old");
+        std::fs::create_dir(&folder)?;
+        let mut tessera = Tessera::new(Source::Program(found), &folder, TENANTS);
+        tessera.name = "Tessera, old";
+        Ok(Self::Tessera(Box::new(tessera)))
+    }
+
     pub(crate) const fn name(&self) -> &'static str {
         match self {
-            Self::Tessera(_) => TESSERA,
+            Self::Tessera(tessera) => tessera.name,
             Self::Peer(peer) => peer.product.name,
         }
     }
@@ -111,14 +150,30 @@ impl Program {
     /// Why the broker cannot do this row. `None`: it can.
     pub(crate) fn cannot(&self, row: Row) -> Option<&'static str> {
         match self {
-            Self::Tessera(tessera) if row.needs_cluster() => tessera
-                .program()
-                .is_none()
-                .then_some("this row starts a cluster of its own: use no ready file"),
             Self::Tessera(_) => None,
-            Self::Peer(_) if row.needs_cluster() => Some("it is only started as a single node"),
             Self::Peer(peer) => (peer.product.cannot)(row),
         }
+    }
+
+    /// The same for a cluster.
+    pub(crate) fn cannot_form(&self, deployment: Deployment) -> Option<&'static str> {
+        let Deployment {
+            topology,
+            is_spread,
+        } = deployment;
+        match self {
+            Self::Peer(_) if is_spread || topology.ephemeral > 0 => {
+                Some("it has neither spread tenants nor ephemeral nodes")
+            }
+            Self::Peer(peer) if topology.permanent > 1 && !peer.product.forms_clusters => {
+                Some("it is only started as a single node")
+            }
+            Self::Tessera(_) | Self::Peer(_) => None,
+        }
+    }
+
+    pub(crate) fn needs_warm_up(&self) -> bool {
+        matches!(self, Self::Peer(peer) if peer.product.needs_warm_up)
     }
 
     /// Starts a new process of the broker, and waits until it accepts connections. An earlier one ends first.
@@ -129,11 +184,11 @@ impl Program {
         }
     }
 
-    /// The same with the transport and the number of nodes that the row needs.
-    pub(crate) async fn start_for(&mut self, row: Row) -> anyhow::Result<Broker> {
+    /// The same for a cluster, whose clients use TCP. This process must have a private network.
+    pub(crate) async fn start_cluster(&mut self, deployment: Deployment) -> anyhow::Result<Broker> {
         match self {
-            Self::Tessera(tessera) if row.needs_cluster() => tessera.start_cluster().await,
-            Self::Tessera(_) | Self::Peer(_) => self.start(row.transport()).await,
+            Self::Tessera(tessera) => tessera.start_cluster(deployment).await,
+            Self::Peer(peer) => peer.start_cluster(deployment.topology.permanent).await,
         }
     }
 
@@ -162,6 +217,8 @@ impl ProgramPaths {
             "rumqttd" => &self.rumqttd,
             "nats-server" => &self.nats_server,
             "flashmq" => &self.flashmq,
+            "rabbitmq-server" => &self.rabbitmq_server,
+            "artemis" => &self.artemis,
             _ => &None,
         };
         let given = given.clone();
@@ -201,15 +258,20 @@ mod tests {
             rumqttd: None,
             nats_server: None,
             flashmq: None,
+            rabbitmq_server: None,
+            artemis: None,
             search_path: folder.path().into(),
         };
-        let found = find(None, &paths, folder.path());
+        let found = find(None, Peers::InMemory, &paths, folder.path());
         let names: Vec<_> = found.programs.iter().map(Program::name).collect();
         assert!(names.starts_with(&["mosquitto", "rumqttd"]), "{names:?}");
-        assert_eq!(names.len() + found.absent.len(), 1 + PRODUCTS.len());
+        assert_eq!(
+            names.len() + found.absent.len(),
+            1 + Peers::InMemory.products().len()
+        );
 
         paths.only_tessera = true;
-        let found = find(None, &paths, folder.path());
+        let found = find(None, Peers::InMemory, &paths, folder.path());
         assert_eq!((found.programs.len(), found.absent), (0, vec![TESSERA]));
     }
 }

@@ -83,12 +83,18 @@ pub(crate) enum Row {
     SharedBursts,
     /// CPU, writes to disk and context switches at 100 messages per second to persistent sessions
     Light,
-    /// The same as light, at 500 messages per second on three nodes
+    /// On each of --clusters: 200 publishers send 500 messages per second in all to one persistent session each
     LightCluster,
+    /// The same as light-cluster with 2,000 messages per second, at QoS 0 and to transient sessions
+    TransientCluster,
+    /// The same clients as in light-cluster, with one message in flight each
+    DevicesCluster,
+    /// The same as devices-cluster with 50 publishers, and 32 messages in flight each
+    BurstsCluster,
 }
 
 impl Row {
-    /// Measures the row once. The broker must have just started, and its port must have the row's transport.
+    /// Measures the row once. The broker's port must have the row's transport.
     pub(crate) fn measure(self, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
         match self {
             Self::PairsQos0 => traffic::run(shapes::PAIRS_QOS_0, broker, time),
@@ -120,12 +126,21 @@ impl Row {
             Self::SharedBursts => traffic::run(shapes::SHARED_BURSTS, broker, time),
             Self::Light => traffic::run(shapes::LIGHT, broker, time),
             Self::LightCluster => traffic::run(shapes::LIGHT_CLUSTER, broker, time),
+            Self::TransientCluster => traffic::run(shapes::TRANSIENT_CLUSTER, broker, time),
+            Self::DevicesCluster => traffic::run(shapes::DEVICES_CLUSTER, broker, time),
+            Self::BurstsCluster => traffic::run(shapes::BURSTS_CLUSTER, broker, time),
         }
     }
 
-    /// Whether the broker must be a cluster of three nodes.
+    /// Whether it is measured on each of `--clusters`.
     pub(crate) const fn needs_cluster(self) -> bool {
-        matches!(self, Self::LightCluster)
+        matches!(
+            self,
+            Self::LightCluster
+                | Self::TransientCluster
+                | Self::DevicesCluster
+                | Self::BurstsCluster
+        )
     }
 
     /// What the clients of this row use.
@@ -152,7 +167,10 @@ impl Row {
             | Self::StoredPublishers
             | Self::SharedBursts
             | Self::Light
-            | Self::LightCluster => Transport::Tcp,
+            | Self::LightCluster
+            | Self::TransientCluster
+            | Self::DevicesCluster
+            | Self::BurstsCluster => Transport::Tcp,
             Self::WebsocketQos0 | Self::WebsocketQos1 => Transport::WebSocket,
             Self::TlsQos0 | Self::TlsQos1 | Self::TlsFull | Self::TlsResumed | Self::TlsIdle => {
                 Transport::Tls

@@ -2,17 +2,29 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
+use std::path::Path;
 
+use anyhow::Context as _;
 use serde::Serialize;
+use time::OffsetDateTime;
 
 use super::figure::{Figure, Unit};
+use crate::cpu;
 use crate::report::print_json;
+
+/// What is measured, and on which nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(crate) struct Case {
+    /// The name that `--rows` knows.
+    pub(crate) row: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cluster: Option<String>,
+}
 
 /// A figure of one broker.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Measured {
-    /// The name that `--rows` knows.
-    pub(crate) row: String,
+    pub(crate) case: Case,
     pub(crate) broker: &'static str,
     pub(crate) figure: Figure,
 }
@@ -20,7 +32,8 @@ pub(crate) struct Measured {
 /// A measurement whose work was not done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Failure {
-    pub(crate) row: String,
+    #[serde(flatten)]
+    pub(crate) case: Case,
     pub(crate) broker: &'static str,
     pub(crate) round: u32,
     pub(crate) error: String,
@@ -29,7 +42,8 @@ pub(crate) struct Failure {
 /// A row that a broker has no means for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Cannot {
-    pub(crate) row: String,
+    #[serde(flatten)]
+    pub(crate) case: Case,
     pub(crate) broker: &'static str,
     pub(crate) reason: &'static str,
 }
@@ -38,6 +52,8 @@ pub(crate) struct Cannot {
 #[derive(Debug, Serialize)]
 pub(crate) struct Comparison {
     scenario: &'static str,
+    date: String,
+    processor: Option<String>,
     rounds: u32,
     seconds: u64,
     /// Brokers that are not installed.
@@ -52,8 +68,9 @@ pub(crate) struct Comparison {
 /// One line of the table.
 #[derive(Debug, Serialize)]
 struct Line {
-    row: String,
-    name: &'static str,
+    #[serde(flatten)]
+    case: Case,
+    name: String,
     unit: Unit,
     /// By broker, one value for each round.
     values: BTreeMap<&'static str, Values>,
@@ -69,9 +86,11 @@ pub(super) struct Values {
 
 impl Comparison {
     /// `absent` has the names of brokers that are not installed.
-    pub(crate) const fn new(rounds: u32, seconds: u64, absent: Vec<&'static str>) -> Self {
+    pub(crate) fn new(rounds: u32, seconds: u64, absent: Vec<&'static str>) -> Self {
         Self {
             scenario: "compare",
+            date: OffsetDateTime::now_utc().date().to_string(),
+            processor: cpu::description(),
             rounds,
             seconds,
             absent,
@@ -84,15 +103,18 @@ impl Comparison {
 
     pub(crate) fn add(&mut self, measured: Measured) {
         let Measured {
-            row,
+            case,
             broker,
             figure,
         } = measured;
         self.know(broker);
-        let known = self.lines.iter().position(|line| line.name == figure.name);
+        let known = self
+            .lines
+            .iter()
+            .position(|line| line.case == case && line.name == figure.name);
         let at = known.unwrap_or_else(|| {
             self.lines.push(Line {
-                row,
+                case,
                 name: figure.name,
                 unit: figure.unit,
                 values: BTreeMap::new(),
@@ -126,9 +148,20 @@ impl Comparison {
         }
     }
 
-    fn has_failed(&self, row: &str, broker: &str) -> bool {
+    fn has_failed(&self, case: &Case, broker: &str) -> bool {
         let mut failures = self.failures.iter();
-        failures.any(|failure| failure.row == row && failure.broker == broker)
+        failures.any(|failure| failure.case == *case && failure.broker == broker)
+    }
+
+    fn is_passed_over(&self, case: &Case, broker: &str) -> bool {
+        let mut all = self.cannot.iter();
+        all.any(|cannot| cannot.case == *case && cannot.broker == broker)
+    }
+
+    /// Writes what has been measured so far as JSON.
+    pub(crate) fn save(&self, path: &Path) -> anyhow::Result<()> {
+        let json = serde_json::to_string(self)? + "\n";
+        std::fs::write(path, json).with_context(|| format!("writing {}", path.display()))
     }
 
     /// Prints the table on standard error, and one line of JSON on standard output.
@@ -147,12 +180,18 @@ impl Comparison {
         writeln!(out, "| | unit | {} |", self.brokers.join(" | "))?;
         writeln!(out, "|---|---|{}", "---|".repeat(self.brokers.len()))?;
         for line in &self.lines {
-            write!(out, "| {} | {} |", line.name, line.unit.name())?;
+            write!(
+                out,
+                "| {} | {} |",
+                line.case.title(&line.name),
+                line.unit.name()
+            )?;
             for broker in &self.brokers {
                 let cell = match line.values.get(broker) {
-                    _ if self.has_failed(&line.row, broker) => "failed".to_owned(),
+                    _ if self.has_failed(&line.case, broker) => "failed".to_owned(),
                     Some(values) => values.cell(line.unit),
-                    None => "cannot".to_owned(),
+                    None if self.is_passed_over(&line.case, broker) => "cannot".to_owned(),
+                    None => "–".to_owned(),
                 };
                 write!(out, " {cell} |")?;
             }
@@ -160,20 +199,20 @@ impl Comparison {
         }
         for failure in &self.failures {
             let Failure {
-                row,
+                case,
                 broker,
                 round,
                 error,
             } = failure;
-            writeln!(out, "\n{broker} failed at {row} in round {round}: {error}")?;
+            writeln!(out, "\n{broker} failed at {case} in round {round}: {error}")?;
         }
         for Cannot {
-            row,
+            case,
             broker,
             reason,
         } in &self.cannot
         {
-            writeln!(out, "\n{broker} cannot do {row}: {reason}")?;
+            writeln!(out, "\n{broker} cannot do {case}: {reason}")?;
         }
         for name in &self.absent {
             writeln!(out, "\n{name}: not installed")?;
@@ -182,10 +221,26 @@ impl Comparison {
     }
 }
 
+impl Case {
+    fn title(&self, name: &str) -> String {
+        match &self.cluster {
+            Some(cluster) => format!("{name} ({cluster})"),
+            None => name.to_owned(),
+        }
+    }
+}
+
+impl fmt::Display for Case {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.title(&self.row))
+    }
+}
+
 impl fmt::Display for Measured {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Figure { name, unit, value } = self.figure;
-        let (broker, value, unit) = (self.broker, unit.show(value), unit.name());
+        let Figure { name, unit, value } = &self.figure;
+        let name = self.case.title(name);
+        let (broker, value, unit) = (self.broker, unit.show(*value), unit.name());
         write!(f, "{broker}, {name}: {value} ({unit})")
     }
 }
@@ -231,6 +286,9 @@ impl Unit {
 
     /// Three digits are exact enough.
     fn show(self, value: f64) -> String {
+        if self == Self::Count && value < 1.0 {
+            return format!("{value:.3}");
+        }
         if matches!(self, Self::PercentOfCore | Self::Count) && value < 100.0 {
             return format!("{value:.1}");
         }
@@ -255,12 +313,19 @@ pub(super) fn with_commas(digits: &str) -> String {
 mod tests {
     use super::*;
 
+    fn case() -> Case {
+        Case {
+            row: "pairs-qos0".to_owned(),
+            cluster: None,
+        }
+    }
+
     fn measured(broker: &'static str, value: f64) -> Measured {
         Measured {
-            row: "pairs-qos0".to_owned(),
+            case: case(),
             broker,
             figure: Figure {
-                name: "Messages",
+                name: "Messages".to_owned(),
                 unit: Unit::PerCpuSecond,
                 value,
             },
@@ -290,7 +355,7 @@ mod tests {
         comparison.add(measured("Tessera", 5.0));
         comparison.add(measured("mosquitto", 5.0));
         comparison.fail(Failure {
-            row: "pairs-qos0".to_owned(),
+            case: case(),
             broker: "mosquitto",
             round: 2,
             error: "messages are missing".to_owned(),
@@ -306,7 +371,7 @@ mod tests {
         let mut comparison = Comparison::new(1, 5, Vec::new());
         comparison.add(measured("Tessera", 5.0));
         let cannot = Cannot {
-            row: "pairs-qos0".to_owned(),
+            case: case(),
             broker: "nats-server",
             reason: "it is too small",
         };
@@ -317,6 +382,19 @@ mod tests {
         let reason = "nats-server cannot do pairs-qos0: it is too small";
         assert_eq!(table.matches(reason).count(), 1, "{table}");
         assert!(comparison.is_clean());
+    }
+
+    #[test]
+    fn each_cluster_has_a_line_of_its_own() {
+        let mut comparison = Comparison::new(1, 5, Vec::new());
+        for (cluster, value) in [("1 node", 9.0), ("3 nodes", 4.0)] {
+            let mut measured = measured("Tessera", value);
+            measured.case.cluster = Some(cluster.to_owned());
+            comparison.add(measured);
+        }
+        let table = comparison.markdown().unwrap();
+        let line = "| Messages (3 nodes) | per CPU-second of the broker | 4 |";
+        assert!(table.contains(line), "{table}");
     }
 
     #[test]

@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use super::profile::Counts;
+use crate::child::{Child, free_ports, wait_for_port};
 use crate::compare::broker::{Broker, Transport};
-use crate::compare::programs::{Child, Source, Tessera, free_ports, wait_for_port};
+use crate::compare::programs::{Source, Tessera};
 
 /// How long the node is left alone to count what it does in the background, and how often. It looks for its control plane
 /// every two seconds.

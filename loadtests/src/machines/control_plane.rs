@@ -17,7 +17,7 @@ use tessera_tenancy::encode_hex;
 use tokio::time::{sleep, timeout};
 
 use super::namespaces::run;
-use crate::compare::programs::Child;
+use crate::child::Child;
 use crate::contract_rounds::tenants;
 
 /// Where the REST API listens, and where nodes connect.
@@ -44,7 +44,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 pub(crate) struct ControlPlane {
     folder: PathBuf,
     database: Child,
-    /// `None` while it is replaced.
+    /// `None` while it is stopped.
     process: Option<Child>,
     starts: u32,
 }
@@ -78,9 +78,7 @@ impl ControlPlane {
 
     /// Stops the control plane if it runs, and starts this version of `tessera` on the same database.
     pub(crate) async fn restart_as(&mut self, program: &Path) -> anyhow::Result<()> {
-        if let Some(former) = self.process.take() {
-            former.stop().await?;
-        }
+        self.stop().await?;
         let platform_key = self.key_file("platform");
         let arguments = [
             "control",
@@ -108,14 +106,20 @@ impl ControlPlane {
         self.database.pid
     }
 
-    pub(super) fn key_file(&self, name: &str) -> PathBuf {
+    pub(crate) fn key_file(&self, name: &str) -> PathBuf {
         self.folder.join(name).with_extension("key")
     }
 
-    pub(super) async fn end(self) -> anyhow::Result<()> {
-        if let Some(process) = self.process {
+    /// PostgreSQL goes on.
+    pub(crate) async fn stop(&mut self) -> anyhow::Result<()> {
+        if let Some(process) = self.process.take() {
             process.stop().await?;
         }
+        Ok(())
+    }
+
+    pub(super) async fn end(mut self) -> anyhow::Result<()> {
+        self.stop().await?;
         self.database.stop().await
     }
 }

@@ -10,7 +10,7 @@ use tessera_sdk::types::{CreatedApiKey, NewApiKey, Role};
 use time::OffsetDateTime;
 use tokio::time::{Instant, sleep};
 
-use super::population::{LARGE, Population, slug};
+use super::population::{LARGE, slug};
 
 /// How often each page is read.
 const TIMES: usize = 9;
@@ -18,7 +18,7 @@ const TIMES: usize = 9;
 const PAUSE: Duration = Duration::from_millis(10);
 
 #[derive(Debug, Serialize)]
-pub(super) struct PageTime {
+pub(crate) struct PageTime {
     request: String,
     /// Whose key has read it.
     by: &'static str,
@@ -27,9 +27,9 @@ pub(super) struct PageTime {
     max_ms: f64,
 }
 
-pub(super) async fn time_all(
+pub(crate) async fn time_all(
     platform: &Client,
-    population: &Population,
+    tenants: u32,
     history_days: u32,
 ) -> anyhow::Result<Vec<PageTime>> {
     let (api, first) = (platform.api(), slug(0));
@@ -52,7 +52,7 @@ pub(super) async fn time_all(
         ("platform", of_platform, "platform".to_owned()),
     ] {
         let client = client_with(platform, &key)?;
-        for request in requests(&path, population, history_days) {
+        for request in requests(&path, tenants, history_days) {
             let time = time(&client, by, &request).await;
             times.push(time.with_context(|| format!("reading {request}"))?);
         }
@@ -61,11 +61,11 @@ pub(super) async fn time_all(
 }
 
 /// Paths below `/v1`, with their queries.
-fn requests(owner: &str, population: &Population, history_days: u32) -> Vec<String> {
+fn requests(owner: &str, tenants: u32, history_days: u32) -> Vec<String> {
     let beginning = OffsetDateTime::now_utc() - time::Duration::days(history_days.min(30).into());
     let month = format!("{}T00:00:00Z", beginning.date());
     // The last tenant of the large organization: a search must pass all others to find it.
-    let last = (population.tenants - 1) / 2 * 2;
+    let last = (tenants - 1) / 2 * 2;
     vec![
         format!("{owner}/usage"),
         format!("{owner}/usage?from={month}"),

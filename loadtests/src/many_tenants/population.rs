@@ -25,8 +25,16 @@ pub(super) struct Population {
     pub(super) devices: Vec<Access>,
 }
 
-pub(super) fn slug(number: u32) -> String {
+pub(crate) fn slug(number: u32) -> String {
     format!("site-{number:06}")
+}
+
+/// The slug of a tenant's organization.
+pub(crate) fn organization(number: u32) -> String {
+    match number % 2 {
+        0 => LARGE.to_owned(),
+        _ => format!("small-{}", number / GROUP),
+    }
 }
 
 impl Population {
@@ -58,14 +66,13 @@ impl Population {
 }
 
 async fn create_group(client: &Client, group: u32, tenants: u32) -> anyhow::Result<Vec<Access>> {
-    let small = format!("small-{group}");
-    create_organization(client, &small).await?;
+    create_organization(client, &organization(group * GROUP + 1)).await?;
     let mut devices = Vec::new();
     for number in group * GROUP..tenants.min((group + 1) * GROUP) {
         let tenant = TenantCreate {
             slug: slug(number),
             plan: "pro".to_owned(),
-            organization: Some(if number % 2 == 0 { LARGE } else { &small }.to_owned()),
+            organization: Some(organization(number)),
             labels: BTreeMap::from([("customer".to_owned(), number.to_string())]),
         };
         client.create_tenant(&tenant, Wait::Committed).await?;

@@ -10,10 +10,11 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::nodes::{Held, Nodes, PerNode, Topology};
+use super::nodes::{Held, Nodes, PerNode};
 use super::{IDLE, Load, PAYLOAD};
 use crate::client::Client;
 use crate::contract_rounds::tenants;
+use crate::machines::Topology;
 
 const TOPIC: &str = "stored";
 /// Messages that a publisher sends at once.

@@ -9,10 +9,11 @@ use serde::Serialize;
 use tessera_mqtt::Qos;
 use tokio::time::sleep;
 
-use super::nodes::{Nodes, PerNode, Topology};
+use super::nodes::{Nodes, PerNode};
 use super::{IDLE, Load, PAYLOAD};
 use crate::client::Client;
 use crate::contract_rounds::tenants;
+use crate::machines::Topology;
 use crate::target::Target;
 
 const PERMANENT_NODES: usize = 3;

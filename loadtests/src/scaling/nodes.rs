@@ -11,16 +11,9 @@ use tokio::time::sleep;
 
 use super::IDLE;
 use crate::contract_rounds::tenants::Access;
-use crate::machines::{Machines, mqtt_address};
+use crate::machines::{Machines, Topology, mqtt_address};
 use crate::target::Target;
 use crate::{cpu, memory};
-
-/// How many nodes of each kind a cluster has.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Topology {
-    pub(super) permanent: usize,
-    pub(super) ephemeral: usize,
-}
 
 /// A cluster. Clients use its ephemeral nodes if it has some, and else all. Figures are those of these serving nodes.
 #[derive(Debug)]
@@ -76,39 +69,18 @@ impl PerNode {
     }
 }
 
-impl Topology {
-    pub(super) fn permanent(nodes: u16) -> Self {
-        Self {
-            permanent: nodes.into(),
-            ephemeral: 0,
-        }
-    }
-}
-
 impl<'a> Nodes<'a> {
     pub(super) async fn start(
         machines: &'a mut Machines,
         topology: Topology,
     ) -> anyhow::Result<Self> {
-        machines.start_up_to(topology.permanent).await?;
-        for node in (topology.permanent..).take(topology.ephemeral) {
-            machines.start_ephemeral(node).await?;
-            machines.serves(node).await?;
-        }
-        machines.settled().await?;
+        machines.start_all(topology).await?;
         Ok(Self { machines, topology })
     }
 
     /// The numbers of the nodes that clients use.
     pub(super) const fn serving(&self) -> Range<usize> {
-        let Topology {
-            permanent,
-            ephemeral,
-        } = self.topology;
-        match ephemeral {
-            0 => 0..permanent,
-            _ => permanent..permanent + ephemeral,
-        }
+        self.topology.serving()
     }
 
     pub(super) fn ready_file(&self) -> PathBuf {

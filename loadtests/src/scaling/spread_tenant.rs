@@ -9,10 +9,11 @@ use serde::Serialize;
 use tessera_mqtt::{Message, Qos, TopicName};
 use tokio::task::JoinSet;
 
-use super::nodes::{Held, Nodes, PerNode, Topology};
+use super::nodes::{Held, Nodes, PerNode};
 use super::{Load, PAYLOAD};
 use crate::client::Client;
 use crate::contract_rounds::tenants;
+use crate::machines::Topology;
 use crate::target::Target;
 
 /// Clients that work at the same time. Each cluster size of the default divides it.

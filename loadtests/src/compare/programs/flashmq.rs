@@ -2,14 +2,10 @@
 
 use std::net::SocketAddrV4;
 
-use super::peer::{Product, Setup};
+use super::peer::{Launch, Product, Setup};
 
-pub(super) const FLASHMQ: Product = Product {
-    name: "flashmq",
-    file_ending: "conf",
-    configuration,
-    cannot: |_row| None,
-};
+pub(super) const FLASHMQ: Product =
+    Product::new("flashmq", Launch::Configured("broker.conf", configuration));
 
 /// Without `storage_dir` it stores nothing. Without `inet_protocol`, its ports would be open to other machines over IPv6.
 fn configuration(setup: &Setup) -> String {

@@ -1,13 +1,11 @@
 //! mosquitto.
 
-use super::peer::{Product, Setup};
+use super::peer::{Launch, Product, Setup};
 
-pub(super) const MOSQUITTO: Product = Product {
-    name: "mosquitto",
-    file_ending: "conf",
-    configuration,
-    cannot: |_row| None,
-};
+pub(super) const MOSQUITTO: Product = Product::new(
+    "mosquitto",
+    Launch::Configured("broker.conf", configuration),
+);
 
 /// Without `socket_domain`, the port for WebSocket would be open to other machines.
 fn configuration(setup: &Setup) -> String {

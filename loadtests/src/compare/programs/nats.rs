@@ -1,18 +1,27 @@
 //! nats-server, with its port for MQTT.
 
-use super::peer::{Product, Setup};
+use super::peer::{Launch, Product, Setup};
 use crate::compare::broker::Transport;
 use crate::compare::rows::Row;
 
 pub(super) const NATS: Product = Product {
-    name: "nats-server",
-    file_ending: "conf",
-    configuration,
     cannot,
+    ..Product::new(
+        "nats-server",
+        Launch::Configured("broker.conf", |setup| configuration(setup, "")),
+    )
+};
+
+pub(super) const NATS_DURABLE: Product = Product {
+    name: "nats-server, synced",
+    launch: Launch::Configured("broker.conf", |setup| {
+        configuration(setup, ", sync_interval: always")
+    }),
+    ..NATS
 };
 
 /// Its MQTT port needs `jetstream`, which writes sessions and messages to disk. The port is either encrypted or not.
-fn configuration(setup: &Setup) -> String {
+fn configuration(setup: &Setup, store_options: &str) -> String {
     let Setup {
         ports, key_file, ..
     } = setup;
@@ -27,7 +36,7 @@ fn configuration(setup: &Setup) -> String {
     format!(
         "server_name: compare\n\
          listen: \"{}\"\n\
-         jetstream {{ store_dir: \"{}\" }}\n\
+         jetstream {{ store_dir: \"{}\"{store_options} }}\n\
          mqtt {{\n\
          listen: \"{mqtt}\"\n\
          max_ack_pending: 65535\n\

@@ -1,23 +1,58 @@
-//! Another broker, with a configuration for measurements: nothing is stored on disk if it can do without, nobody logs in,
-//! and its limits do not decide the result.
+//! Another broker, with a configuration for measurements: nobody logs in, and its limits do not decide the result.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use super::child::{Child, free_ports, wait_for_port};
-use crate::compare::broker::{Broker, Ports, Transport};
+use anyhow::Context as _;
+use tokio::time::{sleep, timeout};
+
+use crate::child::{Child, free_ports, wait_for_port};
+use crate::client::Client;
+use crate::compare::broker::{Broker, Cluster, Ports, Transport};
 use crate::compare::rows::Row;
+use crate::target::Target;
+
+/// Brokers in Erlang and Java start slowly.
+const START_MAX: Duration = Duration::from_mins(3);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What is special about a broker.
 #[derive(Debug)]
 pub(super) struct Product {
-    /// The name of its program, and in the table.
+    /// Its name in the table.
     pub(super) name: &'static str,
-    /// The ending of its configuration file's name.
-    pub(super) file_ending: &'static str,
-    pub(super) configuration: fn(&Setup) -> String,
-    /// Why it cannot do a row. `None`: it can.
+    pub(super) program: &'static str,
+    pub(super) launch: Launch,
+    /// Why it cannot do a row that needs no cluster. `None`: it can.
     pub(super) cannot: fn(Row) -> Option<&'static str>,
+    pub(super) forms_clusters: bool,
+    /// It compiles its code while it runs, and is slow at first.
+    pub(super) needs_warm_up: bool,
+}
+
+/// How a node is started.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Launch {
+    /// With `-c` and a configuration file, of which this is the name and the content.
+    Configured(&'static str, fn(&Setup) -> String),
+    /// By a shell script, which must end with `exec`. It gets the program, an empty folder, the port for MQTT, and the
+    /// number of the node from 0.
+    Script(&'static str),
+}
+
+impl Product {
+    /// A broker that runs as a single node, and can do every row.
+    pub(super) const fn new(program: &'static str, launch: Launch) -> Self {
+        Self {
+            name: program,
+            program,
+            launch,
+            cannot: |_row| None,
+            forms_clusters: false,
+            needs_warm_up: false,
+        }
+    }
 }
 
 /// What a configuration is made from.
@@ -40,7 +75,7 @@ pub(crate) struct Peer {
     pub(super) product: &'static Product,
     program: PathBuf,
     folder: PathBuf,
-    running: Option<Child>,
+    running: Vec<Child>,
 }
 
 impl Peer {
@@ -48,45 +83,109 @@ impl Peer {
         Self {
             product,
             program,
-            folder: folder.join(product.name),
-            running: None,
+            folder: folder.join(product.program),
+            running: Vec::new(),
         }
     }
 
     pub(super) async fn start(&mut self, transport: Transport) -> anyhow::Result<Broker> {
         self.stop().await?;
-        let setup = Setup::create(&self.folder, transport)?;
-        let file = self
-            .folder
-            .join("broker")
-            .with_extension(self.product.file_ending);
-        std::fs::write(&file, (self.product.configuration)(&setup))?;
-        let log = self.folder.join("log");
-        // `flashmq` locks a file in the home folder, and would not start beside another process of the same user.
-        let home = format!("HOME={}", self.folder.display());
-        let (program, file) = (self.program.to_string_lossy(), file.to_string_lossy());
-        let mut child = Child::start(Path::new("env"), &[&home, &program, "-c", &file], log)?;
-        wait_for_port(setup.ports.address(transport), Some(&mut child)).await?;
-        let pid = child.pid;
-        self.running = Some(child);
+        let (ports, pid) = self.add_node(transport).await?;
+        broker(ports, pid, transport)
+    }
+
+    pub(super) async fn start_cluster(&mut self, nodes: usize) -> anyhow::Result<Broker> {
+        self.stop().await?;
+        let (first, pid) = self.add_node(Transport::Tcp).await?;
+        let mut mqtt_addresses = vec![first.tcp];
+        for _ in 1..nodes {
+            mqtt_addresses.push(self.add_node(Transport::Tcp).await?.0.tcp);
+        }
+        let cluster = Some(Cluster {
+            mqtt_addresses,
+            admin_addresses: Vec::new(),
+            pids: self.running.iter().map(|node| node.pid).collect(),
+        });
         Ok(Broker {
-            port: setup.ports.port(transport)?,
-            ca_file: setup.ports.ca_file,
-            login: None,
-            others: Vec::new(),
-            pid,
-            further_nodes: Vec::new(),
+            cluster,
+            ..broker(first, pid, Transport::Tcp)?
         })
+    }
+
+    /// Returns its ports and its process when it accepts connections.
+    async fn add_node(&mut self, transport: Transport) -> anyhow::Result<(Ports, u32)> {
+        let node = self.running.len().to_string();
+        let folder = self.folder.join(&node);
+        let setup = Setup::create(&folder, transport)?;
+        let address = setup.ports.address(transport);
+        // `flashmq` locks a file in the home folder, and nodes in Erlang find their shared secret there.
+        let home = format!("HOME={}", self.folder.display());
+        let program = self.program.to_string_lossy();
+        let start =
+            |arguments: &[&str]| Child::start(Path::new("env"), arguments, folder.join("log"));
+        let mut child = match self.product.launch {
+            Launch::Configured(name, content) => {
+                let file = folder.join(name);
+                std::fs::write(&file, content(&setup))?;
+                start(&[&home, &program, "-c", &file.to_string_lossy()])?
+            }
+            Launch::Script(script) => {
+                let (data, port) = (setup.data.to_string_lossy(), address.port().to_string());
+                start(&[
+                    &home, "sh", "-c", script, "sh", &program, &data, &port, &node,
+                ])?
+            }
+        };
+        match self.product.launch {
+            Launch::Configured(..) => wait_for_port(address, Some(&mut child)).await?,
+            Launch::Script(_) => wait_for_connack(address, &mut child).await?,
+        }
+        let pid = child.pid;
+        self.running.push(child);
+        Ok((setup.ports, pid))
     }
 
     /// Removes its data, too.
     pub(super) async fn stop(&mut self) -> anyhow::Result<()> {
-        if let Some(child) = self.running.take() {
-            child.stop().await?;
+        while let Some(node) = self.running.pop() {
+            node.stop().await?;
+        }
+        if self.folder.exists() {
             std::fs::remove_dir_all(&self.folder)?;
         }
         Ok(())
     }
+}
+
+/// A broker may open its port before it can serve.
+async fn wait_for_connack(address: SocketAddrV4, child: &mut Child) -> anyhow::Result<()> {
+    let target = Target {
+        address: address.to_string(),
+        addresses: Vec::new(),
+        username: None,
+        password: None,
+        pids: Vec::new(),
+    };
+    let waiting = async {
+        while Client::connect(&target, "probe").await.is_err() {
+            child.check()?;
+            sleep(CHECK_INTERVAL).await;
+        }
+        anyhow::Ok(())
+    };
+    let waited = timeout(START_MAX, waiting).await;
+    waited.with_context(|| format!("no CONNACK from {address} within {START_MAX:?}"))?
+}
+
+fn broker(ports: Ports, pid: u32, transport: Transport) -> anyhow::Result<Broker> {
+    Ok(Broker {
+        port: ports.port(transport)?,
+        ca_file: ports.ca_file,
+        login: None,
+        others: Vec::new(),
+        pid,
+        cluster: None,
+    })
 }
 
 impl Setup {

@@ -1,13 +1,11 @@
 //! rumqttd.
 
-use super::peer::{Product, Setup};
+use super::peer::{Launch, Product, Setup};
 use crate::compare::rows::Row;
 
 pub(super) const RUMQTTD: Product = Product {
-    name: "rumqttd",
-    file_ending: "toml",
-    configuration,
     cannot,
+    ..Product::new("rumqttd", Launch::Configured("broker.toml", configuration))
 };
 
 fn configuration(setup: &Setup) -> String {

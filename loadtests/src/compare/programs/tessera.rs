@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use rustix::process::Signal;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, RetryPolicy, Wait};
@@ -14,15 +14,16 @@ use tessera_sdk::types::{CredentialCreate, QuotaOverride, QuotasPut, TenantEnsur
 use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
 
-use super::child::{Child, free_ports, signal, wait_for_port};
-use crate::compare::broker::{Broker, Carrier, Login, Port, Ports, Transport};
+use super::cluster::Installation;
+use crate::child::{Child, free_ports, signal, wait_for_port};
+use crate::compare::broker::{Broker, Login, Ports, Transport};
+use crate::compare::deployment::Deployment;
 
 pub(crate) const NAME: &str = "Tessera";
 
 /// How long `tessera dev` may take to be ready: PostgreSQL creates a database first.
 const READY_MAX: Duration = Duration::from_secs(180);
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
-const CLUSTER_NODES: u8 = 3;
 
 /// Where Tessera comes from.
 #[derive(Debug, Clone)]
@@ -39,9 +40,6 @@ struct ReadyFile {
     platform_api_key: String,
     mqtt_host: Ipv4Addr,
     mqtt_port: u16,
-    /// Of all nodes, in the order of `node_pids`.
-    #[serde(default)]
-    mqtt_ports: Vec<u16>,
     mqtts_port: u16,
     ws_port: u16,
     ca_file: PathBuf,
@@ -51,6 +49,8 @@ struct ReadyFile {
 /// An installation, which may run already.
 #[derive(Debug)]
 pub(crate) struct Tessera {
+    /// Its name in the table.
+    pub(super) name: &'static str,
     source: Source,
     folder: PathBuf,
     ready_file: PathBuf,
@@ -60,7 +60,7 @@ pub(crate) struct Tessera {
     started: Option<Child>,
     tenants: Option<Tenants>,
     /// A second installation, which runs only while a row needs a cluster.
-    cluster: Option<Child>,
+    cluster: Option<Installation>,
 }
 
 /// The tenants of this run.
@@ -83,6 +83,7 @@ impl Tessera {
             Source::Program(_) => folder.join("ready.json"),
         };
         Self {
+            name: NAME,
             source,
             folder: folder.to_owned(),
             ready_file,
@@ -96,7 +97,7 @@ impl Tessera {
     /// Starts the installation if it does not run. Then it ends the node, which `tessera dev` starts again.
     pub(crate) async fn start(&mut self, transport: Transport) -> anyhow::Result<Broker> {
         if let (Source::Program(program), None) = (&self.source, &self.started) {
-            self.started = Some(start_dev(program, &self.folder, &self.ready_file, 1)?);
+            self.started = Some(start_dev(program, &self.folder, &self.ready_file)?);
             wait_for_node(&self.ready_file, self.started.as_mut(), None).await?;
         }
         let before = read(&self.ready_file)?;
@@ -127,62 +128,26 @@ impl Tessera {
             login: logins.pop(),
             others,
             pid,
-            further_nodes: Vec::new(),
+            cluster: None,
         })
     }
 
-    /// The program `tessera`. `None`: somebody else has started it.
-    pub(super) fn program(&self) -> Option<&Path> {
-        match &self.source {
-            Source::ReadyFile(_) => None,
-            Source::Program(program) => Some(program),
-        }
-    }
-
-    /// Starts a new installation with three nodes, for clients that use TCP.
-    pub(super) async fn start_cluster(&mut self) -> anyhow::Result<Broker> {
+    /// Starts a second, new installation.
+    pub(super) async fn start_cluster(&mut self, deployment: Deployment) -> anyhow::Result<Broker> {
         self.stop_cluster().await?;
-        let program = self
-            .program()
-            .context("a cluster needs the program tessera")?;
-        let folder = self.cluster_folder();
-        std::fs::create_dir_all(&folder)?;
-        let ready_file = folder.join("ready.json");
-        self.cluster = Some(start_dev(program, &folder, &ready_file, CLUSTER_NODES)?);
-        let ready = wait_for_node(&ready_file, self.cluster.as_mut(), None).await?;
-        let mut nodes = Vec::new();
-        for (&port, &pid) in ready.mqtt_ports.iter().zip(&ready.node_pids) {
-            let address = SocketAddrV4::new(ready.mqtt_host, port);
-            wait_for_port(address, self.cluster.as_mut()).await?;
-            nodes.push((address, pid));
-        }
-        let (&(address, pid), further) = nodes
-            .split_first()
-            .context("the ready file names no node")?;
-        Ok(Broker {
-            port: Port {
-                address: address.into(),
-                carrier: Carrier::Tcp,
-            },
-            ca_file: ready.ca_file.clone(),
-            login: Tenants::create(ready, 1).await?.logins().pop(),
-            others: Vec::new(),
-            pid,
-            further_nodes: further.to_vec(),
-        })
+        let Source::Program(program) = &self.source else {
+            bail!("a cluster needs the program tessera");
+        };
+        let installation = self.cluster.insert(Installation::new(program).await?);
+        installation.start(deployment).await
     }
 
     /// Removes its data, too.
     pub(super) async fn stop_cluster(&mut self) -> anyhow::Result<()> {
-        if let Some(child) = self.cluster.take() {
-            child.stop().await?;
-            std::fs::remove_dir_all(self.cluster_folder())?;
+        if let Some(installation) = self.cluster.take() {
+            installation.end().await?;
         }
         Ok(())
-    }
-
-    fn cluster_folder(&self) -> PathBuf {
-        self.folder.join("cluster")
     }
 
     /// Gives the last tenant every limit, each with the largest value that it can have.
@@ -255,7 +220,7 @@ impl Tenants {
     }
 }
 
-fn start_dev(program: &Path, folder: &Path, ready_file: &Path, nodes: u8) -> anyhow::Result<Child> {
+fn start_dev(program: &Path, folder: &Path, ready_file: &Path) -> anyhow::Result<Child> {
     let [mqtt, api] = free_ports()?;
     let (mqtt, api) = (mqtt.port().to_string(), api.port().to_string());
     let data = data_folder(folder);
@@ -271,8 +236,6 @@ fn start_dev(program: &Path, folder: &Path, ready_file: &Path, nodes: u8) -> any
         &mqtt,
         "--api-port",
         &api,
-        "--nodes",
-        &nodes.to_string(),
     ];
     Child::start(program, &arguments, folder.join("tessera.log"))
 }

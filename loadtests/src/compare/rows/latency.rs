@@ -61,7 +61,7 @@ pub(crate) fn run(broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>
 #[expect(clippy::cast_precision_loss, reason = "far below 2^52")]
 fn figure((name, (latency, at)): (&'static str, (&Histogram<u64>, f64))) -> Figure {
     Figure {
-        name,
+        name: name.to_owned(),
         unit: Unit::Microseconds,
         value: latency.value_at_quantile(at) as f64,
     }

@@ -2,9 +2,10 @@
 //!
 //! # Contents
 //! - [`shapes`]: who sends how much to whom in each row. [`placement`]: where they connect.
-//! - [`exchange`]: the clients, which check that each message arrives once.
+//! - [`exchange`]: the clients, which check that each message arrives once. [`measurement`]: their figures.
 
 mod exchange;
+mod measurement;
 mod placement;
 pub(crate) mod shapes;
 
@@ -16,11 +17,10 @@ use anyhow::{anyhow, ensure};
 use mio::Waker;
 use rustix::thread::set_current_timer_slack;
 
-use super::workload::{self, WARM_UP, Workload as _, wait_until};
+use super::workload::{Workload as _, wait_until};
 use crate::compare::broker::Broker;
 use crate::compare::clients::connections::Connections;
-use crate::compare::figure::{CpuMeter, Figure, Unit};
-use crate::compare::footprint::Counters;
+use crate::compare::figure::Figure;
 use exchange::Exchange;
 pub(crate) use placement::Placement;
 use shapes::{Pace, Rate, Shape};
@@ -28,15 +28,12 @@ use shapes::{Pace, Rate, Shape};
 pub(crate) fn run(shape: Shape, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
     let placement = Placement::on_nodes(broker);
     with_clients(shape, &placement, |connections, exchange| {
-        match shape.pace {
-            Pace::InFlight(_) => {
-                let figure = workload::measure(shape.name, broker, connections, exchange, time)?;
-                Ok(vec![figure])
-            }
-            Pace::Rate(rate) => with_timer(rate, &connections.waker()?, exchange.begin, || {
-                measure_at_rate((shape.name, rate), broker, connections, exchange, time)
-            }),
-        }
+        let Pace::Rate(rate) = shape.pace else {
+            return measurement::take(shape, broker, connections, exchange, time);
+        };
+        with_timer(rate, &connections.waker()?, exchange.begin, || {
+            measurement::take(shape, broker, connections, exchange, time)
+        })
     })
 }
 
@@ -97,37 +94,4 @@ fn wake_when_due(
         waker.wake()?;
     }
     Ok(())
-}
-
-#[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
-fn measure_at_rate(
-    (name, rate): (&'static str, Rate),
-    broker: &Broker,
-    connections: &mut Connections,
-    exchange: &mut Exchange,
-    time: Duration,
-) -> anyhow::Result<Vec<Figure>> {
-    let pids: Vec<u32> = broker.nodes().iter().map(|node| node.pid).collect();
-    workload::work_for(connections, exchange, WARM_UP)?;
-    let (meter, counters) = (CpuMeter::start(broker.pid)?, Counters::read(&pids)?);
-    let before = exchange.done();
-    workload::work_for(connections, exchange, time)?;
-    let messages = exchange.done() - before;
-    ensure!(messages > 0, "no message has arrived within {time:?}");
-    let used = Counters::read(&pids)?.since(&counters);
-    let names = rate.names;
-    let throughput = rate.has_throughput.then(|| meter.figure(name, messages));
-    let throughput = throughput.transpose()?;
-    workload::finish(connections, exchange)?;
-
-    let each = |count: u64| count as f64 / messages as f64;
-    let latency = exchange.latency.value_at_quantile(0.99) as f64;
-    let figures = [
-        (names.latency, Unit::Microseconds, latency),
-        (names.cpu, Unit::PercentOfCore, 100.0 * used.cores),
-        (names.written, Unit::Bytes, each(used.written_bytes)),
-        (names.switches, Unit::Count, each(used.context_switches)),
-    ];
-    let figures = figures.map(|(name, unit, value)| Figure { name, unit, value });
-    Ok(throughput.into_iter().chain(figures).collect())
 }

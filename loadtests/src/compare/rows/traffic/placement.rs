@@ -25,11 +25,14 @@ struct Part<'a> {
 }
 
 impl Placement {
-    /// In a cluster, the two clients of a pair use different nodes.
+    /// In a cluster, each combination of a publisher's node and a subscriber's node has equally many pairs. A load
+    /// balancer that chooses at random gives the same on average.
     pub(crate) fn on_nodes(broker: &Broker) -> Self {
-        let mut placement = Self::among(&broker.nodes());
-        placement.subscribers.rotate_left(1);
-        placement
+        let nodes = broker.endpoints();
+        Self {
+            subscribers: vec![nodes.clone(); nodes.len()].concat(),
+            publishers: nodes,
+        }
     }
 
     /// Both clients of a pair belong to the same of these users.

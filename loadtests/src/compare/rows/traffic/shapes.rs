@@ -11,6 +11,7 @@ use crate::compare::clients::packets::Session;
 pub(crate) struct Shape {
     /// The line of the table that has its throughput.
     pub(crate) name: &'static str,
+    pub(crate) figures: Figures,
     /// A filter for all its topics. In the topic of a publisher, its number stands for the `+`.
     pub(crate) topics: &'static str,
     pub(crate) publishers: usize,
@@ -48,38 +49,21 @@ pub(crate) enum Pace {
 pub(crate) struct Rate {
     /// Messages of all publishers together.
     per_second: u64,
-    /// `false`: the load is so light that the CPU time of some brokers is too little to divide by.
-    pub(super) has_throughput: bool,
-    pub(super) names: &'static Names,
 }
 
-/// The lines of the table for a load with a fixed rate.
-#[derive(Debug)]
-pub(super) struct Names {
-    pub(super) latency: &'static str,
-    pub(super) cpu: &'static str,
-    pub(super) written: &'static str,
-    pub(super) switches: &'static str,
-}
-
-/// A [`Pace::Rate`] whose lines begin with the same words.
-macro_rules! rate {
-    ($per_second:literal, $load:literal, has_throughput: $has_throughput:literal) => {
-        Pace::Rate(Rate {
-            per_second: $per_second,
-            has_throughput: $has_throughput,
-            names: &Names {
-                latency: concat!($load, ": 99th percentile of latency"),
-                cpu: concat!($load, ": CPU"),
-                written: concat!($load, ": written to disk for each message"),
-                switches: concat!($load, ": context switches for each message"),
-            },
-        })
-    };
+/// What is reported. The text begins the names of the lines with details.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Figures {
+    Throughput,
+    /// Latency, and what each message takes from the machine. The load is so light that the CPU time of some brokers is too
+    /// little to divide by.
+    Details(&'static str),
+    Both(&'static str),
 }
 
 pub(crate) const PAIRS_QOS_0: Shape = Shape {
     name: "Messages to one subscriber each, QoS 0, 64 B",
+    figures: Figures::Throughput,
     topics: "compare/online/+/data",
     publishers: 50,
     publisher_session: Session::Clean,
@@ -136,6 +120,7 @@ pub(crate) const OFFLINE: Shape = Shape {
 };
 pub(crate) const DEVICES: Shape = Shape {
     name: "Devices: messages of 2,000 persistent pairs, 1 in flight each, QoS 1, 256 B",
+    figures: Figures::Throughput,
     topics: "compare/traffic/+",
     publishers: 2_000,
     publisher_session: Session::Clean,
@@ -153,14 +138,16 @@ pub(crate) const DEVICES_TRANSIENT: Shape = Shape {
 };
 pub(crate) const COMMANDS: Shape = Shape {
     name: "Commands: 2,000 messages per second of 2,000 persistent pairs, QoS 1, 256 B",
-    pace: rate!(2_000, "Commands", has_throughput: true),
+    figures: Figures::Both("Commands"),
+    pace: Pace::Rate(Rate { per_second: 2_000 }),
     ..DEVICES
 };
 pub(crate) const FLEET: Shape = Shape {
     name: "Fleet: 5,000 messages per second of 5,000 publishers to 5 persistent members, QoS 1, 256 B",
     publishers: 5_000,
     audience: Audience::OneOf(5),
-    pace: rate!(5_000, "Fleet", has_throughput: true),
+    figures: Figures::Both("Fleet"),
+    pace: Pace::Rate(Rate { per_second: 5_000 }),
     ..DEVICES
 };
 pub(crate) const BROADCAST: Shape = Shape {
@@ -201,13 +188,35 @@ pub(crate) const SHARED_BURSTS: Shape = Shape {
 pub(crate) const LIGHT: Shape = Shape {
     name: "100 stored messages per second",
     publishers: 100,
-    pace: rate!(100, "100 stored messages per second", has_throughput: false),
+    figures: Figures::Details("100 stored messages per second"),
+    pace: Pace::Rate(Rate { per_second: 100 }),
     ..DEVICES
 };
 pub(crate) const LIGHT_CLUSTER: Shape = Shape {
-    name: "500 stored messages per second on three nodes",
-    publishers: 500,
-    pace: rate!(500, "500 stored messages per second on three nodes", has_throughput: false),
+    name: "Light: 500 messages per second of 200 persistent pairs, QoS 1, 256 B",
+    figures: Figures::Both("Light"),
+    pace: Pace::Rate(Rate { per_second: 500 }),
+    ..DEVICES_CLUSTER
+};
+pub(crate) const TRANSIENT_CLUSTER: Shape = Shape {
+    name: "Transient: 2,000 messages per second of 200 transient pairs, QoS 0, 256 B",
+    figures: Figures::Both("Transient"),
+    pace: Pace::Rate(Rate { per_second: 2_000 }),
+    subscriber_session: Session::Clean,
+    qos: Qos::AtMostOnce,
+    ..DEVICES_CLUSTER
+};
+pub(crate) const DEVICES_CLUSTER: Shape = Shape {
+    name: "Devices: messages of 200 persistent pairs, 1 in flight each, QoS 1, 256 B",
+    figures: Figures::Both("Devices"),
+    publishers: 200,
+    ..DEVICES
+};
+pub(crate) const BURSTS_CLUSTER: Shape = Shape {
+    name: "Bursts: messages of 50 persistent pairs, 32 in flight each, QoS 1, 256 B",
+    figures: Figures::Both("Bursts"),
+    publishers: 50,
+    pace: Pace::InFlight(32),
     ..DEVICES
 };
 
