@@ -8,9 +8,11 @@
 //!   So the node reads its own writes and never goes back in time, as with a replica.
 //! - `watch` keeps one call open for each range, with which the leader sends its notices. `watch_positions` knows how
 //!   far they have come for each key.
+//! - `own_replicas` lets a replica on this node answer queries and watches, while it keeps up with the leader.
 
 mod frozen;
 mod map;
+mod own_replicas;
 mod query;
 mod watch;
 mod watch_positions;
@@ -39,6 +41,7 @@ use crate::spread::Layouts;
 use crate::status::RangeStatus;
 
 pub(crate) use frozen::RemoteView;
+use own_replicas::OwnReplicas;
 use watch::Watch;
 use watch_positions::WatchPositions;
 
@@ -57,6 +60,7 @@ pub(crate) struct RemoteStore {
     watcher: OnceLock<Arc<dyn Watcher>>,
     pub(crate) watch_positions: Arc<WatchPositions>,
     pub(crate) interests: Arc<Interests>,
+    pub(crate) own_replicas: Arc<OwnReplicas>,
     /// The name under which groups remember the batches of these proposers.
     sender: NodeId,
     /// In the order of their first keys. Ranges never end, so none is removed.
@@ -106,6 +110,7 @@ impl RemoteStore {
             watcher: OnceLock::new(),
             watch_positions: Arc::default(),
             interests: Arc::default(),
+            own_replicas: Arc::default(),
             ranges: RwLock::default(),
             version: AtomicU64::new(0),
             disk: tokio::sync::watch::Sender::default(),
@@ -139,6 +144,7 @@ impl RemoteStore {
                 watcher: Arc::clone(watcher),
                 positions: Arc::clone(&self.watch_positions),
                 interests: Arc::clone(&self.interests),
+                own_replicas: Arc::clone(&self.own_replicas),
             };
             self.spawn(watch.run());
         }

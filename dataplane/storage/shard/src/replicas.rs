@@ -118,10 +118,16 @@ impl Replicas {
 
     pub(crate) fn remove(&self, shard: ShardId) {
         self.by_shard.write().remove(&shard);
+        if let Some(remote) = self.for_spread().remote() {
+            remote.own_replicas.remove(shard);
+        }
         self.version.fetch_add(1, Ordering::AcqRel);
     }
 
     pub(crate) fn add(&self, replica: Arc<Replica>) {
+        if let Some(remote) = self.for_spread().remote() {
+            remote.own_replicas.add(&replica.state.group);
+        }
         self.by_shard.write().insert(replica.shard(), replica);
         self.version.fetch_add(1, Ordering::AcqRel);
     }

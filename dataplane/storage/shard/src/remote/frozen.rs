@@ -37,7 +37,7 @@ impl RemoteStore {
             tenant: *tenant.as_bytes(),
         };
         let (view, _) = self
-            .call_leader(tenant, Freshness::Committed, request)
+            .call_range(tenant, Freshness::Committed, request)
             .await?;
         let reader = ViewReader {
             link: self.link.clone(),

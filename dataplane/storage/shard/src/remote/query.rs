@@ -1,4 +1,4 @@
-//! Gets copies of rows from the leader of their range.
+//! Gets copies of rows from this node's replica of their range, or from its leader.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -53,13 +53,13 @@ impl RemoteStore {
             query: query.clone(),
         };
         let (Extracted { extract, index }, range) =
-            self.call_leader(tenant, freshness, request).await?;
+            self.call_range(tenant, freshness, request).await?;
         range.note_seen(index);
         Ok(extract)
     }
 
-    /// Repeats a request until the leader of the tenant's range answers. `request` gets the log index that the rows must show.
-    pub(super) async fn call_leader<T: DeserializeOwned>(
+    /// Repeats a request until the tenant's range answers. `request` gets the log index that the rows must show.
+    pub(super) async fn call_range<T: DeserializeOwned>(
         &self,
         tenant: TenantId,
         freshness: Freshness,
@@ -71,8 +71,14 @@ impl RemoteStore {
                 return Err(ReadError::Closed);
             }
             if let Some((UsedRange { range, .. }, _)) = self.find(tenant) {
-                let request = request((freshness == Freshness::Seen).then(|| range.seen()));
-                if let Some(answer) = range.call_leader(request, ANSWER_WAIT_MAX).await {
+                let at_least = (freshness == Freshness::Seen).then(|| range.seen());
+                let own = &self.own_replicas;
+                if at_least.is_some_and(|seen| own.has_applied(&range, seen))
+                    && let Some(answer) = own.call(&range, request(at_least), ANSWER_WAIT_MAX).await
+                {
+                    return Ok((answer, range));
+                }
+                if let Some(answer) = range.call_leader(request(at_least), ANSWER_WAIT_MAX).await {
                     return Ok((answer, range));
                 }
             }

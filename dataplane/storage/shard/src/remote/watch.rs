@@ -1,4 +1,4 @@
-//! Gets the notices of one range from its leader, and finds out whether more are to come.
+//! Gets the notices of one range from this node's replica or from the leader, and finds out whether more are to come.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,6 +8,7 @@ use tokio::task::yield_now;
 use tokio::time::{sleep, timeout};
 
 use super::RemoteStore;
+use super::own_replicas::{LagCheck, OwnReplicas};
 use super::watch_positions::{WatchPosition, WatchPositions};
 use crate::error::ReadError;
 use crate::interests::{Interest, Interests};
@@ -31,15 +32,24 @@ pub(super) struct Watch {
     pub(super) watcher: Arc<dyn Watcher>,
     pub(super) positions: Arc<WatchPositions>,
     pub(super) interests: Arc<Interests>,
+    pub(super) own_replicas: Arc<OwnReplicas>,
+}
+
+/// Who is asked for notices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Source {
+    OwnReplica,
+    Leader,
 }
 
 impl Watch {
     /// Runs until it is dropped.
     pub(super) async fn run(self) {
-        let mut after = None;
+        let (mut after, mut lag) = (None, LagCheck::new(&self.range));
         loop {
+            let watched = self.next(self.source(after, &mut lag), after).await;
             // A replica that has applied nothing may lack what happened before a split.
-            let Some(watched) = self.next(after).await.filter(|watched| watched.index() > 0) else {
+            let Some(watched) = watched.filter(|watched| watched.index() > 0) else {
                 sleep(RETRY_PAUSE).await;
                 continue;
             };
@@ -50,17 +60,26 @@ impl Watch {
         }
     }
 
-    /// A new interest replaces the open request. The second one does not wait and is not replaced, so that a stream of
-    /// new interests cannot keep the notices from arriving.
-    async fn next(&self, after: Option<u64>) -> Option<Watched> {
-        tokio::select! {
-            biased;
-            watched = self.request(after, true) => watched,
-            () = self.range.filter_in_use.until_outdated() => self.request(after, false).await,
+    fn source(&self, after: Option<u64>, lag: &mut LagCheck) -> Source {
+        let (own, range) = (&self.own_replicas, &self.range);
+        let has_notices = after.is_some_and(|after| own.keeps_notices_after(range, after));
+        match lag.keeps_up(own, range) && has_notices {
+            true => Source::OwnReplica,
+            false => Source::Leader,
         }
     }
 
-    async fn request(&self, after: Option<u64>, waits: bool) -> Option<Watched> {
+    /// A new interest replaces the open request. The second one does not wait and is not replaced, so that a stream of
+    /// new interests cannot keep the notices from arriving.
+    async fn next(&self, source: Source, after: Option<u64>) -> Option<Watched> {
+        tokio::select! {
+            biased;
+            watched = self.request(source, after, true) => watched,
+            () = self.range.filter_in_use.until_outdated() => self.request(source, after, false).await,
+        }
+    }
+
+    async fn request(&self, source: Source, after: Option<u64>, waits: bool) -> Option<Watched> {
         let (interests, version) = self.interests.filter();
         self.range.filter_in_use.set(version);
         let request = RemoteRequest::Watch {
@@ -68,7 +87,11 @@ impl Watch {
             after,
             options: WatchOptions { interests, waits },
         };
-        self.range.call_leader(request, ANSWER_WAIT_MAX).await
+        let (own, range) = (&self.own_replicas, &self.range);
+        match source {
+            Source::OwnReplica => own.call(range, request, ANSWER_WAIT_MAX).await,
+            Source::Leader => range.call_leader(request, ANSWER_WAIT_MAX).await,
+        }
     }
 
     async fn take(&self, watched: Watched) {

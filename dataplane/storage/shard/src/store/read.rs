@@ -81,7 +81,7 @@ impl<M: StateMachine> Store<M> {
         }
     }
 
-    /// Gets the rows of a query from the leader, to read them later. Only for what is remote.
+    /// Gets the rows of a query, to read them later. Only for what is remote.
     pub fn extract(
         &self,
         tenant: TenantId,

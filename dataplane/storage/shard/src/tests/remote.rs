@@ -1,19 +1,21 @@
 //! A node without replicas proposes, queries and watches.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{join, join_all};
 use parking_lot::Mutex;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, until};
+use super::delayed::LOST;
 use super::determinism::simulate;
 use super::kit::{Counters, FILL, LARGE_NOTICE, key_of, tenant};
+use crate::wire::{RemoteRequest, Request};
 use crate::{
     Capacity, DiskState, DiskUse, Engine, Faults, Freshness, KeyRange, Layout, NodePlacement,
     PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind, Subject,
@@ -347,5 +349,97 @@ fn a_group_forgets_a_node_that_has_been_missing_from_the_members_for_long() {
         nodes.cluster.stop(2).await;
         nodes.cluster.start(2).await;
         assert!(!remembers(&nodes.cluster, 2).await, "its rows are deleted");
+    });
+}
+
+/// A follower that uses a partition, of which it has a replica.
+struct WithPartition {
+    nodes: WithRemote,
+    follower: u64,
+    partition: TenantId,
+    told: Arc<Told>,
+}
+
+impl WithPartition {
+    /// Once it has a first row, the chosen requests from and to the follower are lost.
+    async fn losing(is_lost: fn(&Request) -> bool) -> Self {
+        let (mut cluster, cut) = (Cluster::simulated(1), Arc::new(OnceLock::<u64>::new()));
+        let affected = Arc::clone(&cut);
+        cluster.delay = Some(Arc::new(move |from: u64, to: u64, request: &Request| {
+            let is_affected = affected.get().is_some_and(|node| [from, to].contains(node));
+            match is_affected && is_lost(request) {
+                true => LOST,
+                false => Duration::ZERO,
+            }
+        }));
+        let nodes = WithRemote::begin(cluster).await;
+        // The layout may want another leader.
+        sleep(Duration::from_secs(3)).await;
+        let begun = Self {
+            follower: nodes.cluster.leader(1, 7).await % 3 + 1,
+            nodes,
+            partition: TenantId::new([7; 16], true).partition_of(b"a"),
+            told: Arc::default(),
+        };
+        begun.store().watch_with(Arc::<Told>::clone(&begun.told));
+        begun.add(b"first").await;
+        sleep(Duration::from_secs(3)).await;
+        cut.set(begun.follower).unwrap();
+        begun
+    }
+
+    fn store(&self) -> &Store<Counters> {
+        &self.nodes.cluster.nodes[&self.follower].store
+    }
+
+    async fn add(&self, name: &'static [u8]) {
+        let command = Bytes::from_static(name);
+        self.store()
+            .propose(self.partition, &[], command)
+            .await
+            .unwrap();
+    }
+
+    async fn has(&self, name: &[u8], freshness: Freshness) -> Result<bool, ReadError> {
+        let key = key_of(self.partition, name);
+        let (query, read) = (|| Query::key(key.clone()), |rows: &dyn Rows| rows.get(&key));
+        let row = self.store().query(self.partition, freshness, query, read);
+        Ok(row.await?.is_some())
+    }
+
+    async fn until_told(&self, name: &[u8]) {
+        let key = key_of(self.partition, name);
+        until(|| self.told.keys.lock().contains(&key[..]).then_some(())).await;
+    }
+}
+
+#[test]
+fn a_current_replica_answers_the_watch_of_its_node_and_the_queries_that_need_no_leader() {
+    simulate(async {
+        let used = WithPartition::losing(|request| {
+            matches!(
+                request,
+                Request::Remote(RemoteRequest::Query { .. } | RemoteRequest::Watch { .. })
+            )
+        })
+        .await;
+        for name in [b"a", b"b", b"c"] {
+            used.add(name).await;
+            used.until_told(name).await;
+            assert_eq!(used.has(name, Freshness::Seen).await, Ok(true));
+        }
+        assert!(used.has(b"first", Freshness::Committed).await.is_err());
+    });
+}
+
+#[test]
+fn the_leader_answers_queries_and_the_watch_when_the_replica_of_a_node_stands_still() {
+    simulate(async {
+        let used = WithPartition::losing(|request| matches!(request, Request::Append(_))).await;
+        let lost = used.told.lost.lock().len();
+        used.add(b"second").await;
+        assert_eq!(used.has(b"second", Freshness::Seen).await, Ok(true));
+        used.until_told(b"second").await;
+        assert_eq!(used.told.lost.lock().len(), lost);
     });
 }
