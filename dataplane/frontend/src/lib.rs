@@ -20,6 +20,7 @@
 //! Other nodes:
 //! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
 //! - `cluster` handles their calls, and renews this node's leases.
+//! - `forwarding` chooses the node for a forwarded connection, and takes those of other nodes ([`ConnectionForwarder`]).
 //!
 //! Operating:
 //! - `connected` finds this node's connections from outside their tasks.
@@ -64,6 +65,7 @@ mod counts;
 mod diagnostics;
 mod event_log;
 mod fairness;
+mod forwarding;
 mod frontend;
 mod management;
 mod metrics;
@@ -79,6 +81,7 @@ pub use background::Background;
 pub use clock::Environment;
 pub use event_log::LogError;
 pub use event_log::render::{LastEnd, LastSeen};
+pub use forwarding::{ConnectionForwarder, ForwardingNetwork};
 pub use frontend::served_slots::ServedSlots;
 pub use frontend::stores::{OpeningStores, Stores, StoresError};
 pub use frontend::{Frontend, Services, TenantLive};

@@ -53,7 +53,6 @@ use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::catch_up::{CatchUp, Ports};
-use self::forward::ConnectionForwarder;
 use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
 use self::member_info::{MemberInfo, OwnMemberInfo};
@@ -335,8 +334,12 @@ impl ClusterMember {
         load: DevicesLoad,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
         let (view, info) = (self.view.clone(), self.info.clone());
-        let forwarder =
-            ConnectionForwarder::start(view.clone(), self.link.clone(), frontend.clone());
+        let forwarder = forward::start(
+            view.clone(),
+            self.link.clone(),
+            &self.membership,
+            frontend.clone(),
+        );
         let removing =
             silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
         let serving = Serving {

@@ -15,7 +15,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::dial::connect_from;
 use super::{Link, Shared};
-use crate::tls::expected_name;
+use crate::tls::{certified_node, expected_name};
 
 const FIRST_BYTE: u8 = b'S';
 /// Streams that wait to be taken. More are closed, and their nodes try another one.
@@ -29,15 +29,14 @@ pub struct ArrivedStream {
 }
 
 impl ArrivedStream {
-    /// Does the handshake, on the caller's runtime. Fails unless the other end is a member. The caller limits the time.
-    pub async fn accept(self) -> io::Result<server::TlsStream<TcpStream>> {
+    /// Does the handshake, on the caller's runtime. Returns the member at the other end, and fails if it is none.
+    /// The caller limits the time.
+    pub async fn accept(self) -> io::Result<(NodeId, server::TlsStream<TcpStream>)> {
         let mut stream = TcpStream::from_std(self.stream)?;
         stream.read_u8().await?;
         let stream = TlsAcceptor::from(self.tls).accept(stream).await?;
-        if stream.get_ref().1.peer_certificates().is_none() {
-            return Err(io::ErrorKind::PermissionDenied.into());
-        }
-        Ok(stream)
+        let from = certified_node(stream.get_ref().1.peer_certificates());
+        Ok((from.ok_or(io::ErrorKind::PermissionDenied)?, stream))
     }
 }
 
@@ -106,7 +105,8 @@ mod tests {
 
         let (opened, accepted) = tokio::join!(link.open_stream(node), accept());
         opened.unwrap().write_u8(7).await.unwrap();
-        assert_eq!(accepted.unwrap().read_u8().await.unwrap(), 7);
+        let (from, mut accepted) = accepted.unwrap();
+        assert_eq!((from, accepted.read_u8().await.unwrap()), (node, 7));
 
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_u8(FIRST_BYTE).await.unwrap();

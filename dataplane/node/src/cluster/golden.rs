@@ -5,7 +5,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::forward::{Introduction, TAKEN};
 use super::member_info::MemberInfo;
 use super::requests::{MemberRequest, MemberResponse};
 use super::status::MemberReport;
@@ -68,16 +67,4 @@ fn the_report_of_a_member_names_its_relays_from_level_4_on() {
     assert_kept::<MemberReport>(
         &json!({"connections": 9, "connections_passed_on": 8, "replicas": [], "relayed": relayed}),
     );
-}
-
-#[test]
-fn the_introduction_of_a_forwarded_connection_keeps_the_released_form() {
-    let handshake = json!({"server_names": ["acme.localhost"], "certificates": [[48, 0]], "is_passed_on": false});
-    for (address, details) in [("127.0.0.1:1", Value::Null), ("[::1]:1", handshake)] {
-        let peer = json!({"address": address, "details": details});
-        assert_kept::<Introduction>(
-            &json!({"tenant": "ten_00000000000000000000000005", "peer": peer}),
-        );
-    }
-    assert_eq!(TAKEN, 1);
 }

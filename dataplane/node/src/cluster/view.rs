@@ -41,17 +41,6 @@ impl ClusterView {
         Arc::clone(&self.layouts.borrow())
     }
 
-    /// Waits until the layout is as wanted.
-    pub(super) async fn until(&self, mut is_wanted: impl FnMut(&Layout) -> bool) {
-        // The sender lives as long as any receiver.
-        drop(
-            self.layouts
-                .clone()
-                .wait_for(|layout| is_wanted(layout))
-                .await,
-        );
-    }
-
     pub(super) fn is_leaving(&self) -> bool {
         self.own_placement_is(|own| own.state == PlacementState::Leaving)
     }
