@@ -6,6 +6,7 @@ mod broadcasts;
 mod connections;
 mod consumers;
 mod exactly_once;
+mod forwarding;
 mod full_queues;
 mod qos2_bursts;
 mod retained;

@@ -55,6 +55,8 @@ pub(crate) struct ConnectionRecord {
     pub(crate) key: Key,
     pub(crate) connection: Connection,
     pub(crate) node: Option<Node>,
+    /// Its client has connected to another node than the one that serves it.
+    pub(crate) is_forwarded: bool,
     pub(crate) request: Connect,
     pub(crate) connect: Moment,
     pub(crate) connected: Option<Moment>,
@@ -240,6 +242,12 @@ pub(crate) struct Read {
 }
 
 impl<'a> Analysis<'a> {
+    pub(crate) fn note_forwarded(&mut self, connection: Connection, to: Node) {
+        if let Some(record) = self.connections.get_mut(&connection) {
+            (record.node, record.is_forwarded) = (Some(to), true);
+        }
+    }
+
     /// Finds the subscriptions that match the topics of the received messages.
     pub(crate) fn match_received(&mut self) {
         for received in &self.received {

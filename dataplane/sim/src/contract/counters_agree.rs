@@ -31,7 +31,8 @@ fn seen(entries: &[Entry], tenant: Tenant, figure: Figure) -> u64 {
             who.tenant == tenant && matches!(act, Act::Deliver(_))
         }
         (
-            Event::NodeEnded { .. }
+            Event::Forwarded { .. }
+            | Event::NodeEnded { .. }
             | Event::CutOff { .. }
             | Event::TenantsMoved { .. }
             | Event::Health(_)

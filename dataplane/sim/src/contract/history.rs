@@ -86,6 +86,8 @@ pub struct Entry {
 pub enum Event {
     /// A client did something, or received something.
     Act { who: Who, act: Act },
+    /// The node of a connection has forwarded it to this one, which serves it.
+    Forwarded { connection: Connection, to: Node },
     /// The process of a node is killed. Recorded just before. `None`: all nodes.
     NodeEnded { node: Option<Node> },
     /// Nodes are cut off from each other until then. Other nodes may assume that such a node is dead, and that its

@@ -52,7 +52,6 @@ struct ClientState {
 pub(crate) struct Replay<'a> {
     analysis: Analysis<'a>,
     clients: BTreeMap<Key, ClientState>,
-    nodes: BTreeMap<Connection, Node>,
     last: Micros,
 }
 
@@ -89,7 +88,6 @@ impl<'a> Replay<'a> {
                 invalid: None,
             },
             clients: BTreeMap::new(),
-            nodes: BTreeMap::new(),
             last: Micros(0),
         }
     }
@@ -104,6 +102,9 @@ impl<'a> Replay<'a> {
             self.last = entry.at;
             match &entry.event {
                 Event::Act { who, act } => self.act(moment, who, act),
+                Event::Forwarded { connection, to } => {
+                    self.analysis.note_forwarded(*connection, *to);
+                }
                 Event::NodeEnded { node } => self.node_ended(moment, *node),
                 Event::CutOff { until } => self.analysis.cut_offs.push((entry.at, *until)),
                 Event::TenantsMoved { since } => self.analysis.moves.push((*since, entry.at)),
@@ -118,12 +119,9 @@ impl<'a> Replay<'a> {
 
     fn act(&mut self, moment: Moment, who: &Who, act: &'a Act) {
         let key = (who.tenant, who.client);
-        if let Some(node) = who.node {
-            self.nodes.insert(who.connection, node);
-        }
         self.count_unanswered(moment, who.connection, act);
         match act {
-            Act::Connect(request) => self.connect(moment, key, who.connection, request),
+            Act::Connect(request) => self.connect(moment, who, request),
             Act::Connected {
                 session_present,
                 epoch,
@@ -213,7 +211,8 @@ impl<'a> Replay<'a> {
         invalid.get_or_insert_with(|| format!("entry {}: {what}", moment.0));
     }
 
-    fn connect(&mut self, moment: Moment, key: Key, connection: Connection, request: &Connect) {
+    fn connect(&mut self, moment: Moment, who: &Who, request: &Connect) {
+        let (key, connection) = ((who.tenant, who.client), who.connection);
         if let Some(will) = &request.will {
             let will = (connection, will.clone());
             self.analysis.wills.insert(will.1.message, will);
@@ -221,7 +220,8 @@ impl<'a> Replay<'a> {
         let record = ConnectionRecord {
             key,
             connection,
-            node: self.nodes.get(&connection).copied(),
+            node: who.node,
+            is_forwarded: false,
             request: request.clone(),
             connect: moment,
             connected: None,
@@ -413,8 +413,7 @@ impl<'a> Replay<'a> {
         let at = self.analysis.at(moment);
         let mut affected = Vec::new();
         for record in self.analysis.connections.values_mut() {
-            let its_node = self.nodes.get(&record.connection).copied();
-            let is_affected = node.is_none() || its_node.is_none() || its_node == node;
+            let is_affected = node.is_none() || record.node.is_none() || record.node == node;
             if record.closed.is_none() && record.node_ended.is_none() && is_affected {
                 record.node_ended = Some(moment);
                 affected.push(record.key);

@@ -11,6 +11,11 @@ impl fmt::Display for Entry {
         write!(f, "{seconds}.{micros:06} s ")?;
         match &self.event {
             Event::Act { who, act } => write!(f, "{}: {}", who_text(who), act_text(act)),
+            Event::Forwarded { connection, to } => write!(
+                f,
+                "connection {} is forwarded to node {}",
+                connection.0, to.0
+            ),
             Event::NodeEnded { node: Some(node) } => {
                 write!(f, "the process of node {} ends", node.0)
             }

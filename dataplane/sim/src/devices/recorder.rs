@@ -28,7 +28,7 @@ struct Shared {
     history: Mutex<History>,
     connections: AtomicU32,
     messages: AtomicU64,
-    /// Number of node processes that ended.
+    /// Number of node processes that ended, and of forwarded connections that broke.
     ends: AtomicU64,
     /// When the last entry was made.
     last: AtomicU64,
@@ -79,6 +79,12 @@ impl Recorder {
     /// Records that the process of a node will be killed now. `None`: all nodes.
     pub fn node_ends(&self, node: Option<Node>) {
         self.event(Event::NodeEnded { node });
+        self.0.ends.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// A forwarded connection ends, although the serving node has not closed it. So its end does not show that a DISCONNECT
+    /// has arrived.
+    pub(crate) fn stream_breaks(&self) {
         self.0.ends.fetch_add(1, Ordering::SeqCst);
     }
 
@@ -181,7 +187,7 @@ impl ConnectionLog {
         }
     }
 
-    /// How many node processes have ended so far.
+    /// How many node processes have ended so far, and forwarded connections have broken.
     pub(crate) fn ends(&self) -> u64 {
         self.recorder.0.ends.load(Ordering::SeqCst)
     }

@@ -14,6 +14,7 @@ use crate::rng::Rng;
 use crate::service::log_reader::LogReader;
 use crate::service::members::Members;
 use crate::service::plan::Plan;
+use crate::service::streams::Streams;
 
 /// The plan of a run, and the simulated surroundings that all its nodes and clients share.
 #[derive(Debug)]
@@ -28,6 +29,7 @@ pub(crate) struct Environment {
     pub(crate) peers: SimNet,
     /// Between relays.
     pub(crate) relays: SimNet,
+    pub(crate) streams: Streams,
     pub(crate) members: Members,
     pub(crate) time: TimeNeverJumps,
     /// How many cuts keep the messages of the first node from the second.
@@ -39,8 +41,10 @@ impl Environment {
         let seed = plan.seed;
         let quiet = NetFaults::none(plan.net.usual_max);
         let net = |part| SimNet::new(quiet, Rng::of_part(seed, part), journal.clone(), None);
+        let recorder = Recorder::new(Some(journal.clone()));
         Arc::new(Self {
-            recorder: Recorder::new(Some(journal.clone())),
+            streams: Streams::new(recorder.clone()),
+            recorder,
             log_reader: Arc::default(),
             shards: net(2),
             peers: net(3),
@@ -58,6 +62,7 @@ impl Environment {
         self.shards.disconnect(node);
         self.peers.disconnect(node);
         self.relays.disconnect(node);
+        self.streams.disconnect(node);
         self.members.stop(node);
     }
 
@@ -67,6 +72,7 @@ impl Environment {
         self.shards.cut(from, to);
         self.peers.cut(from, to);
         self.relays.cut(from, to);
+        self.streams.silence(&[from, to]);
     }
 
     pub(crate) fn mend(&self, from: NodeId, to: NodeId) {
@@ -77,6 +83,9 @@ impl Environment {
             self.shards.mend(from, to);
             self.peers.mend(from, to);
             self.relays.mend(from, to);
+            if !cuts.contains_key(&(to, from)) {
+                self.streams.reset(from, to);
+            }
         }
     }
 

@@ -35,6 +35,8 @@ struct List {
 struct Record {
     /// Of two records of a node, the one with more changes is newer.
     changes: u64,
+    /// How many processes of the node have begun.
+    starts: u64,
     placement: NodePlacement,
     /// When the owner of the list last reached this node.
     reached_at: Instant,
@@ -116,7 +118,15 @@ impl Members {
         });
         if let Some(list) = self.0.lock().get_mut(&node) {
             list.is_running = true;
+            list.records.entry(node).and_modify(|own| own.starts += 1);
         }
+    }
+
+    /// How often a node has started, as far as another has heard. `None`: that one does not reach it.
+    pub(crate) fn starts_of(&self, node: NodeId, seen_by: NodeId) -> Option<u64> {
+        let lists = self.0.lock();
+        let record = lists.get(&seen_by)?.records.get(&node)?;
+        (record.reached_at.elapsed() < UNREACHABLE_AFTER).then_some(record.starts)
     }
 
     /// The process of the node has ended.
@@ -179,7 +189,7 @@ impl List {
         for (node, theirs) in &other.records {
             let ours = self.records.entry(*node).or_insert_with(|| theirs.clone());
             if theirs.changes > ours.changes {
-                ours.changes = theirs.changes;
+                (ours.changes, ours.starts) = (theirs.changes, theirs.starts);
                 ours.placement.clone_from(&theirs.placement);
             }
         }
@@ -190,6 +200,7 @@ impl Record {
     fn new(node: &NodePlan) -> Self {
         Self {
             changes: 0,
+            starts: 0,
             placement: NodePlacement {
                 roles: node.roles.clone(),
                 is_ephemeral: node.is_ephemeral,

@@ -29,6 +29,7 @@ use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
+use crate::service::forwarding::Forwarding;
 use crate::service::log_reader::LogReader;
 use crate::service::network::Link;
 use crate::service::pipe::{CutHandle, ServerEnd};
@@ -127,7 +128,9 @@ impl Process {
 
     /// Whether it still has connections or votes, and so cannot leave yet.
     pub(crate) fn has_work(&self) -> bool {
-        self.frontend.metrics().connections.get() > 0 || !self.engine.voting_shards().is_empty()
+        let metrics = self.frontend.metrics();
+        let connections = metrics.connections.get() + metrics.connections_forwarded.get();
+        connections > 0 || !self.engine.voting_shards().is_empty()
     }
 
     /// The state of its replicas, as text.
@@ -307,6 +310,13 @@ impl Node {
         };
         let frontend = Frontend::start(services, frontend_environment);
         if let Some(view) = view.clone() {
+            let forwarding = Forwarding {
+                env: Arc::clone(env),
+                view: view.clone(),
+                relay: link.relay.clone(),
+                stop: stop.clone(),
+            };
+            spawn_until(&stop, forwarding.start(frontend.clone()));
             let parts = (engine.clone(), stores.clone(), frontend.clone());
             spawn_until(&stop, view.follow(Arc::clone(env), parts));
         } else {
@@ -434,7 +444,10 @@ impl Node {
         env.recorder.node_ends(self.name());
         match stop {
             Stop::Kill => {}
-            Stop::CutPower => self.disk.cut_power(),
+            Stop::CutPower => {
+                self.disk.cut_power();
+                env.streams.cut_power(self.id);
+            }
             Stop::Shutdown => {
                 process.frontend.shutdown().await;
                 process.stop.cancel();

@@ -1,5 +1,5 @@
-//! A simulated connection between a device and its node. It carries bytes in both directions until one side closes it or
-//! is cut off.
+//! A simulated connection between a device and its node, or between two nodes if it is forwarded. It carries bytes in both
+//! directions until one side closes it or is cut off.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -14,7 +14,7 @@ use tessera_frontend::DeviceStream;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
 use tokio::sync::Notify;
 
-use crate::devices::Wire;
+use crate::devices::{Recorder, Wire};
 
 /// Most bytes that one read or write moves.
 const BURST_BYTES_MAX: usize = 4_096;
@@ -40,8 +40,20 @@ struct State {
     capacity: usize,
     /// Nothing more is sent. What has arrived can still be read.
     is_closed: bool,
-    /// The server waits for it to be readable, or writable.
+    /// Nothing arrives, and neither side learns that the other has closed it.
+    is_silent: bool,
+    /// A node waits for it to be readable, or writable.
     wakers: Vec<Waker>,
+}
+
+impl State {
+    fn is_seen_closed(&self) -> bool {
+        self.is_closed && !self.is_silent
+    }
+
+    fn is_readable(&self) -> bool {
+        !self.is_silent && (self.is_closed || !self.bytes.is_empty())
+    }
 }
 
 impl Way {
@@ -69,19 +81,18 @@ impl Way {
     }
 
     fn is_readable(&self) -> bool {
-        let state = self.state.lock();
-        state.is_closed || !state.bytes.is_empty()
+        self.state.lock().is_readable()
     }
 
     fn is_writable(&self) -> bool {
         let state = self.state.lock();
-        state.is_closed || state.bytes.len() < state.capacity
+        state.is_seen_closed() || state.bytes.len() < state.capacity
     }
 
     /// `None`: nothing to read yet. Empty: nothing more comes.
     fn read(&self, most: usize) -> Option<Vec<u8>> {
         let mut state = self.state.lock();
-        if state.bytes.is_empty() && !state.is_closed {
+        if !state.is_readable() {
             return None;
         }
         let len = state.bytes.len().min(most).min(BURST_BYTES_MAX);
@@ -94,7 +105,7 @@ impl Way {
     /// How much was taken; `None`: there is no room yet.
     fn write(&self, bytes: &[u8]) -> Option<io::Result<usize>> {
         let mut state = self.state.lock();
-        if state.is_closed {
+        if state.is_seen_closed() {
             return Some(Err(io::ErrorKind::BrokenPipe.into()));
         }
         let room = state.capacity.saturating_sub(state.bytes.len());
@@ -106,6 +117,23 @@ impl Way {
         drop(state);
         self.tell();
         Some(Ok(len))
+    }
+
+    fn poll_read(&self, cx: &Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let Some(bytes) = self.read(buf.remaining()) else {
+            self.wait(cx);
+            return Poll::Pending;
+        };
+        buf.put_slice(&bytes);
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_write(&self, cx: &Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let Some(written) = self.write(bytes) else {
+            self.wait(cx);
+            return Poll::Pending;
+        };
+        Poll::Ready(written)
     }
 
     fn wait(&self, cx: &Context<'_>) {
@@ -180,6 +208,50 @@ impl Drop for DeviceEnd {
     }
 }
 
+/// The side of a node that forwards a device.
+#[derive(Debug)]
+pub(crate) struct ForwardingEnd {
+    pub(crate) end: DeviceEnd,
+    pub(crate) recorder: Recorder,
+}
+
+impl Drop for ForwardingEnd {
+    fn drop(&mut self) {
+        if !self.end.0.to_device.state.lock().is_seen_closed() {
+            self.recorder.stream_breaks();
+        }
+    }
+}
+
+impl AsyncRead for ForwardingEnd {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buf: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        self.end.0.to_device.poll_read(cx, buf)
+    }
+}
+
+impl AsyncWrite for ForwardingEnd {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.end.0.to_server.poll_write(cx, bytes)
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.end.0.to_server.close();
+        Poll::Ready(Ok(()))
+    }
+}
+
 /// The server's side.
 pub(crate) struct ServerEnd(Arc<Pipe>);
 
@@ -216,6 +288,25 @@ impl CutHandle {
         }
     }
 
+    /// Nothing arrives any more, and neither side is told.
+    pub(crate) fn silence(&self) {
+        if let Some(pipe) = self.0.upgrade() {
+            for way in [&pipe.to_server, &pipe.to_device] {
+                way.state.lock().is_silent = true;
+            }
+        }
+    }
+
+    /// Both sides learn that the connection is over. What was on its way is lost.
+    pub(crate) fn reset(&self) {
+        if let Some(pipe) = self.0.upgrade() {
+            for way in [&pipe.to_server, &pipe.to_device] {
+                way.state.lock().is_silent = false;
+                way.reset();
+            }
+        }
+    }
+
     pub(crate) fn is_gone(&self) -> bool {
         self.0.strong_count() == 0
     }
@@ -227,17 +318,7 @@ impl AsyncRead for ServerEnd {
         cx: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let way = &self.0.to_server;
-        match way.read(buf.remaining()) {
-            Some(bytes) => {
-                buf.put_slice(&bytes);
-                Poll::Ready(Ok(()))
-            }
-            None => {
-                way.wait(cx);
-                Poll::Pending
-            }
-        }
+        self.0.to_server.poll_read(cx, buf)
     }
 }
 
@@ -247,14 +328,7 @@ impl AsyncWrite for ServerEnd {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let way = &self.0.to_device;
-        match way.write(bytes) {
-            Some(written) => Poll::Ready(written),
-            None => {
-                way.wait(cx);
-                Poll::Pending
-            }
-        }
+        self.0.to_device.poll_write(cx, bytes)
     }
 
     fn poll_flush(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -18,10 +18,10 @@ const GOSSIP_EVERY: Duration = Duration::from_millis(100);
 /// The layout of the cluster as one process sees it. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct View {
-    node: NodeId,
+    pub(crate) node: NodeId,
     layouts: watch::Receiver<Arc<Layout>>,
     /// Cancelled when the node leaves and takes no more devices.
-    draining: CancellationToken,
+    pub(crate) draining: CancellationToken,
 }
 
 impl View {

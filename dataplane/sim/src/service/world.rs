@@ -157,9 +157,8 @@ impl World {
         unsteady.map(|shard| format!("the replicas of shard {shard} still change"))
     }
 
-    /// The node that serves a device which connects to any node with open ports. If that node would forward the
-    /// connection, this is the one that would take it.
-    fn server(&self, rng: &mut Rng, tenant: TenantId) -> Option<(&Node, Process)> {
+    /// Any node with open ports. `None`: it is down, or knows no node that serves the tenant.
+    fn entrance(&self, rng: &mut Rng, tenant: TenantId) -> Option<(&Node, Process)> {
         let plans = self.env.plan.topology.0.iter().zip(&self.nodes);
         let open = plans.filter(|(plan, node)| {
             plan.roles.contains(&Role::Devices)
@@ -173,12 +172,8 @@ impl World {
             return Some((first, process));
         }
         let layout = process.view.as_ref()?.layout();
-        let mut servers = layout.servers(layout.group_of(tenant));
-        servers.retain(|server| self.env.is_linked(first.id, *server));
-        let server = *servers.get(rng.index(servers.len()))?;
-        let node = self.nodes.iter().find(|node| node.id == server)?;
-        let process = node.process().filter(|process| process.serves(tenant))?;
-        Some((node, process))
+        let can_forward = !layout.servers(layout.group_of(tenant)).is_empty();
+        can_forward.then_some((first, process))
     }
 }
 
@@ -202,14 +197,11 @@ impl devices::World for World {
     }
 
     async fn dial(&self, rng: &mut Rng, tenant: Tenant) -> Option<Dialed<DeviceEnd>> {
-        let (node, process) = self.server(rng, tenants::id(tenant))?;
+        let (node, process) = self.entrance(rng, tenants::id(tenant))?;
         let capacity = rng.pick(&self.env.plan.pipe_bytes);
         let (wire, server) = pipe::connect(capacity);
-        // Events name a connection only by its address.
-        let address = match self.env.plan.has_event_log {
-            true => Ipv4Addr::from_bits(self.env.recorder.next_connection().0),
-            false => Ipv4Addr::LOCALHOST,
-        };
+        // Events and forwarding name a connection only by its address.
+        let address = Ipv4Addr::from_bits(self.env.recorder.next_connection().0);
         let port = self.ports.fetch_add(1, Ordering::Relaxed);
         process.serve(server, SocketAddr::from((address, port)));
         let (username, password) = tenants::access(tenant);
