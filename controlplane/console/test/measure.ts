@@ -1,4 +1,4 @@
-// Measures the figures of docs/console.md and docs/topic-explorer.md: npm run measure
+// Measures the figures of the console in docs/benchmarks-tenants.md: npm run measure
 import { once } from "node:events";
 import { connect as connectTcp, type Socket } from "node:net";
 import type { Locator, Page } from "@playwright/test";
