@@ -30,8 +30,8 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use crate::access::ApiArgs;
-use crate::commands::units::amount_cell;
 use crate::output::{Format, Table, note, print};
+use crate::units::amount_cell;
 
 use all::AllArgs;
 use calls::Calls;

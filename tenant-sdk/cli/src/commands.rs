@@ -43,7 +43,6 @@ pub(crate) mod subscribe;
 pub(crate) mod tenant;
 pub(crate) mod token;
 pub(crate) mod trace;
-pub(crate) mod units;
 pub(crate) mod unknown_tenant;
 pub(crate) mod usage;
 pub(crate) mod user;

@@ -35,6 +35,7 @@ mod output;
 mod session_file;
 mod terminal;
 mod trust;
+mod units;
 
 use std::process::ExitCode;
 

@@ -7,9 +7,9 @@ use tessera_tenancy::{GeneratedSecret, SecretKind};
 use time::OffsetDateTime;
 
 use super::owner::Owner;
-use super::units::{future_time, time_text};
 use crate::access::ApiArgs;
 use crate::output::{Table, note, print, print_text, word};
+use crate::units::{future_time, time_text};
 
 /// The most API keys that are listed.
 const API_KEYS_MAX: usize = 100_000;

@@ -11,9 +11,9 @@ use time::OffsetDateTime;
 
 use super::api::print_download;
 use super::owner::{Owner, OwnerArgs, with_options};
-use super::units::{past_time, time_text};
 use crate::access::ApiArgs;
 use crate::output::{Table, note, print};
+use crate::units::{past_time, time_text};
 
 /// Members that change with every write, and so tell nothing.
 const BOOKKEEPING: [&str; 4] = ["revision", "config_revision", "updated_at", "applied"];

@@ -4,9 +4,9 @@ use tessera_api_types::{Ban, BanPut, ObjectInfo};
 use time::OffsetDateTime;
 
 use super::objects::{ObjectAction, Printed, SetArgs};
-use super::units::{future_time, time_text};
 use crate::access::ApiArgs;
 use crate::output::Table;
+use crate::units::{future_time, time_text};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BanArgs {

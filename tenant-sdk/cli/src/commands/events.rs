@@ -10,9 +10,9 @@ use tessera_tenancy::EventCursor;
 use tessera_tenancy::object::LOG_EVENT_TYPES;
 
 use super::owner::with_options;
-use super::units::time_text;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, escape, json_line, note, print};
+use crate::units::time_text;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct EventsArgs {

@@ -3,9 +3,9 @@
 use anyhow::Context as _;
 use tessera_api_types::{DeliveryExplanation, DeliveryQuestion};
 
-use super::units::time_text;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, escape, json_text, print_prose, print_text, word};
+use crate::units::time_text;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ExplainArgs {

@@ -12,11 +12,11 @@ use tessera_api_types::{Integration, IntegrationState, IntegrationStatus};
 use tessera_sdk::rest::{Client, Versioned};
 use tokio::time::{Instant, sleep};
 
-use super::units::seconds;
 use super::webhook::note_former_secret;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, escape, json_text, print_prose, print_text};
+use crate::units::seconds;
 
 /// The pause between two reads of a status that is waited for.
 const POLL_PAUSE: Duration = Duration::from_millis(500);

@@ -7,10 +7,10 @@ use tessera_api_types::{Invoice, InvoiceLine};
 use tessera_sdk::rest::Client;
 
 use super::owner::{Owner, OwnerArgs, with_options};
-use super::units::{bytes_text, count_text, duration_text, money_text};
 use crate::access::ApiArgs;
 use crate::exit::WrongArgument;
 use crate::output::{Table, note, print, word};
+use crate::units::{bytes_text, count_text, duration_text, money_text};
 
 /// The most invoices that are listed, and the most lines of one.
 const ITEMS_MAX: usize = 1_000_000;

@@ -4,9 +4,9 @@ use anyhow::Context as _;
 use tessera_api_types::{Invitation, InvitationCreate, Member, MemberPatch, MemberRole};
 
 use super::owner::Identity;
-use super::units::time_text;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print, word};
+use crate::units::time_text;
 
 /// The most members or invitations that are listed.
 const ITEMS_MAX: usize = 100_000;

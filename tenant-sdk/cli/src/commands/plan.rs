@@ -7,10 +7,10 @@ use tessera_tenancy::LIMITS;
 
 use super::plan_prices::{note_prices_of, note_version_prices};
 use super::quota::{UNLIMITED, quota_value, quotas_help, show};
-use super::units::{amount_cell, unit_cell};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, print};
+use crate::units::{amount_cell, unit_cell};
 
 /// The most plans that are listed.
 const PLANS_MAX: usize = 10_000;

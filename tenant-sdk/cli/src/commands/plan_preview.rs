@@ -8,8 +8,8 @@ use tessera_sdk::rest::Client;
 
 use super::plan_prices::note_prices;
 use super::quota::{UNLIMITED, unit_of};
-use super::units::{amount_cell, count_text};
 use crate::output::{Format, Table, for_terminal, note, print};
+use crate::units::{amount_cell, count_text};
 
 /// Prints all that the change would mean.
 pub(super) async fn show(

@@ -4,8 +4,8 @@ use tessera_api_types::{PlanVersion, Prices};
 use tessera_sdk::rest::Client;
 
 use super::owner::with_options;
-use super::units::{count_text, money_text};
 use crate::output::{Format, note};
+use crate::units::{count_text, money_text};
 
 /// Tells people the prices of these plans beside a table. JSON has them already.
 pub(super) fn note_prices_of(format: Format, plans: &[PlanVersion]) {

@@ -6,9 +6,9 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::owner::{Identity, note_unmet_requirements};
-use super::units::{bytes_text, time_text};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, for_terminal, note, print, print_text, word, yes_or_no};
+use crate::units::{bytes_text, time_text};
 
 /// The most nodes that are listed.
 const NODES_MAX: usize = 10_000;

@@ -4,9 +4,9 @@ use anyhow::Context as _;
 use tessera_api_types::ClientPresence;
 
 use super::owner::with_options;
-use super::units::time_text;
 use crate::access::ApiArgs;
 use crate::output::{Table, note, print, yes_or_no};
+use crate::units::time_text;
 
 /// The most clients that are listed, unless the options say otherwise.
 const CLIENTS_MAX: usize = 10_000;

@@ -10,10 +10,10 @@ use tessera_sdk::rest::Client;
 use tessera_tenancy::{LIMITS, LimitRow};
 use time::format_description::well_known::Rfc3339;
 
-use super::units::{amount_cell, bytes, seconds, unit_cell};
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print};
+use crate::units::{amount_cell, bytes, seconds, unit_cell};
 
 /// The value of a quota without a limit.
 pub(crate) const UNLIMITED: &str = "unlimited";

@@ -12,11 +12,11 @@ use tessera_sdk::rest::Client;
 use tessera_tenancy::stored::ShownBytes;
 
 use super::publish::payload;
-use super::units::{count_text, seconds, time_text};
 use crate::access::ApiArgs;
 use crate::exit::WrongArgument;
 use crate::output::{Format, Table, escape_bytes, note, print, print_text};
 use crate::terminal::output_columns;
+use crate::units::{count_text, seconds, time_text};
 
 /// The bytes of a payload that a table shows.
 const PREVIEW_BYTES_MAX: usize = 40;

@@ -4,10 +4,10 @@ use anyhow::Context as _;
 use tessera_api_types::NewToken;
 
 use super::policy_args::RuleArgs;
-use super::units::{seconds, time_text};
 use crate::access::ApiArgs;
 use crate::exit::WrongArgument;
 use crate::output::{Format, json_text, note, print_text};
+use crate::units::{seconds, time_text};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct TokenArgs {

@@ -7,9 +7,9 @@ use time::OffsetDateTime;
 
 use super::api::print_download;
 use super::owner::{Owner, OwnerArgs, with_options};
-use super::units::{bytes_text, count_text, duration_text, past_time, time_text};
 use crate::access::ApiArgs;
 use crate::output::{Table, note, print};
+use crate::units::{bytes_text, count_text, duration_text, past_time, time_text};
 
 /// The most steps or tenants that are listed.
 const ITEMS_MAX: usize = 100_000;

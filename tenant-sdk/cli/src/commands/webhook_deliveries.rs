@@ -4,8 +4,8 @@ use anyhow::{Context as _, ensure};
 use tessera_api_types::WebhookAttempt;
 use tessera_sdk::rest::Client;
 
-use super::units::time_text;
 use crate::output::{Format, Table, note, print};
+use crate::units::time_text;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct DeliveryArgs {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_api_types::{Cluster, ClusterMember, ClusterRange, MemberState, TenantPlacement};
 
-use crate::commands::units::amount_cell;
 use crate::output::Table;
+use crate::units::amount_cell;
 
 pub(super) fn members(cluster: &Cluster) -> Table {
     let mut table = Table::new(&[

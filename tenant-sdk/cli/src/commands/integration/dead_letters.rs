@@ -5,8 +5,8 @@ use tessera_api_types::{DeadLetter, DroppedMessages};
 use tessera_sdk::rest::{Client, Error};
 
 use super::{Named, report};
-use crate::commands::units::{bytes_text, time_text};
 use crate::output::{Format, Table, note, print};
+use crate::units::{bytes_text, time_text};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Action {

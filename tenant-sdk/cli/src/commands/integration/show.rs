@@ -6,9 +6,9 @@ use tessera_api_types::{Integration, IntegrationState, IntegrationStatus};
 use tessera_sdk::rest::Client;
 use time::OffsetDateTime;
 
-use crate::commands::units::{bytes_text, count_text, duration_text, time_text};
 use crate::output::{Format, Table, escape, json_text, note, print, print_text, word, yes_or_no};
 use crate::terminal::{COLUMNS_DEFAULT, wrap};
+use crate::units::{bytes_text, count_text, duration_text, time_text};
 
 /// The most integrations that are listed.
 const INTEGRATIONS_MAX: usize = 10_000;

@@ -14,7 +14,7 @@ const BYTE_UNITS: [(&str, u64); 4] = [
 ];
 
 /// A size such as `100MiB`. `MB` is refused, because people mean two different sizes by it.
-pub(super) fn bytes(text: &str) -> Option<u64> {
+pub(crate) fn bytes(text: &str) -> Option<u64> {
     BYTE_UNITS.iter().find_map(|(unit, size)| {
         let count: u64 = text.strip_suffix(*unit)?.trim_end().parse().ok()?;
         count.checked_mul(*size)
@@ -22,7 +22,7 @@ pub(super) fn bytes(text: &str) -> Option<u64> {
 }
 
 /// A duration such as `90s` or `7d`.
-pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
+pub(crate) fn seconds(text: &str) -> Result<u64, &'static str> {
     let mut units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter();
     let seconds = units.find_map(|(unit, seconds)| {
         text.strip_suffix(unit)?
@@ -34,12 +34,12 @@ pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
 }
 
 /// A time, a date, or a duration before now.
-pub(super) fn past_time(text: &str) -> Result<OffsetDateTime, &'static str> {
+pub(crate) fn past_time(text: &str) -> Result<OffsetDateTime, &'static str> {
     time_near(text, |span| OffsetDateTime::now_utc().checked_sub(span))
 }
 
 /// A time, a date, or a duration after now.
-pub(super) fn future_time(text: &str) -> Result<OffsetDateTime, &'static str> {
+pub(crate) fn future_time(text: &str) -> Result<OffsetDateTime, &'static str> {
     time_near(text, |span| OffsetDateTime::now_utc().checked_add(span))
 }
 
@@ -56,21 +56,21 @@ fn time_near(
 }
 
 /// In UTC, to the second.
-pub(super) fn time_text(time: OffsetDateTime) -> String {
+pub(crate) fn time_text(time: OffsetDateTime) -> String {
     let time = time.checked_to_offset(UtcOffset::UTC).unwrap_or(time);
     let (hour, minute, second) = time.to_hms();
     format!("{} {hour:02}:{minute:02}:{second:02}", time.date())
 }
 
 /// With a comma between thousands.
-pub(super) fn count_text(count: u64) -> String {
+pub(crate) fn count_text(count: u64) -> String {
     match count / 1_000 {
         0 => count.to_string(),
         thousands => format!("{},{:03}", count_text(thousands), count % 1_000),
     }
 }
 
-pub(super) fn bytes_text(bytes: u64) -> String {
+pub(crate) fn bytes_text(bytes: u64) -> String {
     scaled(bytes, "B", &BYTE_UNITS)
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn amount_cell(amount: u64, unit: &str) -> String {
 }
 
 /// The cell beside an [`amount_cell`]. In a terminal, that one has the unit already.
-pub(super) fn unit_cell(unit: &str) -> String {
+pub(crate) fn unit_cell(unit: &str) -> String {
     if for_terminal() { "" } else { unit }.to_owned()
 }
 
@@ -102,12 +102,12 @@ fn amount_text(amount: u64, unit: &str) -> String {
     text.replace(".0 ", " ") + period
 }
 
-pub(super) fn duration_text(seconds: u64) -> String {
+pub(crate) fn duration_text(seconds: u64) -> String {
     scaled(seconds, "s", &[("d", 86_400), ("h", 3_600), ("min", 60)])
 }
 
 /// An amount of millionths, exactly and with at least two decimals.
-pub(super) fn money_text(millionths: u64) -> String {
+pub(crate) fn money_text(millionths: u64) -> String {
     let decimals = format!("{:06}", millionths % 1_000_000);
     format!(
         "{}.{:0<2}",
