@@ -1,14 +1,16 @@
-//! Refuses what would disturb a restore that has begun and is not finished.
+//! Refuses what would disturb a restore or a conversion that has begun and is not finished.
 
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::RestoreScope;
-use tessera_store::{RestoreRow, TenantRow, Tx};
-use tessera_tenancy::{TenantId, TenantStatus};
+use tessera_store::{RestoreRow, TenantRow, Tx, View};
+use tessera_tenancy::{OperationId, TenantId, TenantStatus};
 
 use crate::error::ApiError;
+use crate::random::random_bytes;
 
 /// Refuses what needs a whole tenant.
 pub(crate) async fn refuse_while_restoring(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
+    refuse_while_moving_credentials(tx, tenant).await?;
     refuse_during(tenant, tx.unfinished_restore(tenant).await?)
 }
 
@@ -22,11 +24,46 @@ pub(crate) async fn refuse_while_restoring_logins(
     if tenant.status != TenantStatus::Suspended {
         return Ok(());
     }
+    refuse_while_moving_credentials(tx, tenant.id).await?;
     let restore = tx.unfinished_restore(tenant.id).await?;
     refuse_during(
         tenant.id,
         restore.filter(|row| row.scope == RestoreScope::Tenant),
     )
+}
+
+/// Refuses while the tenant is being converted into a spread one.
+pub(crate) async fn refuse_while_converting(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
+    if tx.conversion(tenant).await?.is_none() {
+        return Ok(());
+    }
+    let detail = format!(
+        "tenant {tenant} is becoming spread; if `tessera tenant spread` was interrupted, run it again"
+    );
+    Err(ApiError::new(ErrorCode::RestoreInProgress, detail))
+}
+
+/// Gives up the conversion of a locked tenant, unless that has switched already. The transaction has the tenant's view.
+pub(crate) async fn cancel_conversion(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
+    if let Some(row) = tx
+        .conversion(tenant)
+        .await?
+        .filter(|row| row.conversion.from == tenant)
+    {
+        let operation = OperationId::from_bytes(random_bytes()?);
+        tx.set_view(View::Platform).await?;
+        tx.cancel_conversion(row.conversion, operation).await?;
+        tx.set_view(View::Tenant(tenant)).await?;
+    }
+    Ok(())
+}
+
+/// Until its switch, a tenant is whole under its ordinary id.
+async fn refuse_while_moving_credentials(tx: &mut Tx, tenant: TenantId) -> Result<(), ApiError> {
+    match tenant.is_spread() {
+        true => refuse_while_converting(tx, tenant).await,
+        false => Ok(()),
+    }
 }
 
 fn refuse_during(tenant: TenantId, restore: Option<RestoreRow>) -> Result<(), ApiError> {

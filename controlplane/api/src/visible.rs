@@ -37,7 +37,7 @@ pub(crate) async fn open_tenant_uncounted(
     caller.require_for_path(scopes)?;
     let mut tx = app.store.begin(caller.view_for_lookup()).await?;
     let found = match tenant_ref(name) {
-        Some(reference) => tx.tenant(&reference).await?,
+        Some(reference) => find_tenant(&mut tx, &reference).await?,
         None => None,
     };
     let tenant = found.ok_or_else(|| caller.does_not_see("tenant", name))?;
@@ -92,6 +92,14 @@ pub(crate) async fn find_organization(
     match id.or_else(|_| slug().map(OrganizationRef::Slug)) {
         Ok(reference) => tx.organization(&reference).await,
         Err(_) => Ok(None),
+    }
+}
+
+/// A tenant that has become spread is also found by its former id, which backends may have stored.
+async fn find_tenant(tx: &mut Tx, reference: &TenantRef) -> Result<Option<TenantRow>, StoreError> {
+    match (tx.tenant(reference).await?, reference) {
+        (None, TenantRef::Id(former)) => tx.converted_tenant(*former).await,
+        (found, _) => Ok(found),
     }
 }
 

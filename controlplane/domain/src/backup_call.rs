@@ -6,6 +6,11 @@
 //!                                                                                          └─> Finish ─> End
 //! ```
 //! `SaveSmall` and `RestoreSmall` do all steps but the last for several small tenants at once.
+//!
+//! `tessera tenant spread` uses the same nodes' work for its **conversion**:
+//! ```text
+//! BeginConversion ─> (the nodes copy the data to a new id) ─> Switch ─> MoveCredentials…
+//! ```
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::backup::{BackupNode, BackupRequest, Checksum, ExportedFile};
@@ -53,6 +58,24 @@ pub enum BackupCall {
     Finish(Attempt),
     /// All tenants of the command are finished. Returns when the nodes know it.
     End(BackupId, RestoreScope),
+    /// Suspends an ordinary tenant, and deletes the copy of an earlier attempt. The answer is the [`Conversion`].
+    BeginConversion(TenantId),
+    /// The copy is complete: gives the tenant its id, and has the original data erased.
+    Switch(Conversion),
+    /// Moves some credentials to the tenant that has switched to this id, or ends its suspension if none is left. The answer
+    /// says whether there is more to do.
+    MoveCredentials(TenantId),
+}
+
+/// An attempt to convert an ordinary tenant into a spread one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Conversion {
+    /// The id of the ordinary tenant.
+    pub from: TenantId,
+    /// The id of the spread one. Each attempt has its own, so none can disturb another.
+    pub to: TenantId,
+    /// Names the export of the data. All attempts share it, because the tenant stays suspended between them.
+    pub backup: BackupId,
 }
 
 /// The nodes that have answered.

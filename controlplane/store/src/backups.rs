@@ -65,7 +65,10 @@ impl Store {
 }
 
 impl Tx {
-    async fn saved_tenant(&mut self, id: TenantId) -> Result<Option<SavedTenant>, StoreError> {
+    pub(crate) async fn saved_tenant(
+        &mut self,
+        id: TenantId,
+    ) -> Result<Option<SavedTenant>, StoreError> {
         let Some(tenant) = self.tenant(&TenantRef::Id(id)).await? else {
             return Ok(None);
         };
@@ -252,7 +255,7 @@ impl Tx {
 
     /// A connection keeps the plan that checks a foreign key. If it has made that plan while `credentials` was small, each
     /// new secret would scan the table, until the statistics catch up.
-    async fn plan_for_many_credentials(&mut self) -> Result<(), StoreError> {
+    pub(crate) async fn plan_for_many_credentials(&mut self) -> Result<(), StoreError> {
         self.prefer_index_scans().await?;
         sqlx::Executor::execute(&mut *self.sql, "set local enable_sort = off; discard plans")
             .await?;
@@ -354,7 +357,7 @@ impl Tx {
     }
 
     /// A credential that was deleted while the backup was made may be in two pages. Then it exists.
-    async fn add_deleted_credentials(
+    pub(crate) async fn add_deleted_credentials(
         &mut self,
         tenant: TenantId,
         page: &[DeletedCredential],
@@ -384,7 +387,7 @@ impl Tx {
         Ok(())
     }
 
-    async fn deleted_credentials(
+    pub(crate) async fn deleted_credentials(
         &mut self,
         tenant: TenantId,
         after: Option<CredentialId>,
@@ -409,7 +412,7 @@ impl Tx {
             .collect()
     }
 
-    async fn add_api_keys(
+    pub(crate) async fn add_api_keys(
         &mut self,
         tenant: TenantId,
         keys: &[SavedApiKey],

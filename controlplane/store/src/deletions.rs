@@ -95,10 +95,25 @@ impl Tx {
         let had_integrations = !self.delete_integrations(tenant).await?.is_empty();
         // For most tenants, the first step is also the last.
         let is_purged = self.purge_step(tenant).await?;
-        let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;
+        let number = self
+            .retire_id(tenant, organization, operation, nodes, is_purged)
+            .await?;
         if had_integrations {
             self.renew_assignments().await?;
         }
+        Ok(number)
+    }
+
+    /// Has the nodes erase what they have under an id, which is never used again.
+    pub(crate) async fn retire_id(
+        &mut self,
+        tenant: TenantId,
+        organization: Option<Vec<u8>>,
+        operation: OperationId,
+        nodes: &[NodeId],
+        is_purged: bool,
+    ) -> Result<Revision, StoreError> {
+        let number = self.record(tenant, &ChangeBody::TenantRemoved).await?;
         self.run(sqlx::query!(
             r#"insert into deleted_tenants (tenant_id, operation_id, config_revision, purged_at, organization_id)
             values ($1, $2, $3, case when $4 then now() end, $5)"#,

@@ -63,6 +63,7 @@ pub mod browser_sign_ins;
 pub mod changes;
 pub mod check_ins;
 mod connect_error;
+pub mod conversions;
 pub mod credential_imports;
 mod credential_proofs;
 pub mod credential_search;
@@ -126,6 +127,7 @@ pub use branding::BrandingRow;
 pub use browser_sign_ins::BrowserSignInRow;
 pub use changes::ConfigHeadRow;
 pub use check_ins::{CheckInRow, CheckedIn};
+pub use conversions::ConversionRow;
 pub use credential_imports::CredentialToImport;
 pub use credential_search::{CredentialFilter, FoundCredentials};
 pub use credential_writes::{

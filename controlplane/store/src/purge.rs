@@ -26,10 +26,11 @@ impl Store {
 
 impl Tx {
     /// Takes one step for the tenant that has waited longest. Returns whether there was one. It needs [`View::Platform`],
-    /// and leaves the view of that tenant.
+    /// and leaves the view of that tenant. It skips the former id of a conversion, whose credentials are still needed.
     pub async fn purge_deleted_tenant(&mut self) -> Result<bool, StoreError> {
         let found = sqlx::query_scalar!(
             r#"select tenant_id from deleted_tenants where purged_at is null
+                and tenant_id <> all(array(select from_id from tenant_conversions))
             order by deleted_at limit 1 for no key update skip locked"#
         );
         let Some(id) = found.fetch_optional(&mut *self.sql).await? else {
@@ -137,7 +138,7 @@ impl Tx {
     }
 }
 
-fn credential_ids(ids: &[Vec<u8>]) -> Result<Vec<CredentialId>, StoreError> {
+pub(crate) fn credential_ids(ids: &[Vec<u8>]) -> Result<Vec<CredentialId>, StoreError> {
     let read = |id: &Vec<u8>| id_bytes(id).map(CredentialId::from_bytes);
     ids.iter().map(read).collect()
 }

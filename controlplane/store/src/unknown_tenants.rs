@@ -111,6 +111,7 @@ impl Tx {
                 select $1, $2, $3, $4, $5
                 where not exists (select from tenants where tenant_id = $1)
                     and not exists (select from deleted_tenants where tenant_id = $1)
+                    and not exists (select from tenant_conversions where to_id = $1)
                 on conflict (tenant_id, node_id) do update set
                     sessions = excluded.sessions,
                     queued_messages = excluded.queued_messages,

@@ -11,6 +11,7 @@ mod export;
 mod files;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
+mod input;
 mod load;
 mod records;
 
@@ -41,7 +42,8 @@ use check::{Check, Contents};
 use error::BackupError;
 use export::{Export, export_small};
 use files::Files;
-use load::Load;
+use input::Input;
+use load::{Load, Purpose, expect_suspended};
 use records::Source;
 
 /// How long one request works on its job.
@@ -180,10 +182,29 @@ impl Backups {
                 self.files.remove(tenant, file)?;
                 Ok(BackupResponse::Done)
             }
+            BackupRequest::Quiesce => self.confirm_quiescence(tenant).await,
             BackupRequest::Export { .. }
+            | BackupRequest::LoadNew { .. }
             | BackupRequest::Check { .. }
             | BackupRequest::Load { .. }
             | BackupRequest::LoadSmall { .. } => self.work(tenant, request).await,
+        }
+    }
+
+    /// Wills and ended sessions can still put messages into queues when the last connection has ended.
+    async fn confirm_quiescence(&self, tenant: TenantId) -> Result<BackupResponse, BackupError> {
+        let (parts, inbox) = (&self.parts, &self.parts.stores.inbox);
+        expect_suspended(&parts.config, tenant)?;
+        let mut is_busy = parts.frontend.has_connections(tenant);
+        if inbox.has(tenant) {
+            inbox.refresh_figures(tenant).await;
+            is_busy |= inbox.figures(tenant)?.connections > 0
+                || inbox.has_due_wills(tenant, parts.time.now_ms())
+                || !inbox.ended_sessions(tenant).await?.is_empty();
+        }
+        match is_busy {
+            true => Err(BackupError::NotQuiescent),
+            false => Ok(BackupResponse::Done),
         }
     }
 
@@ -237,20 +258,31 @@ impl Backups {
                 Check::begin(&self.files, tenant, *file, self.level())?.into(),
             ));
         }
+        let open =
+            |file| -> Result<Source, BackupError> { Ok(Box::new(self.files.open(tenant, file)?)) };
         if let BackupRequest::Load { file, .. } = request {
-            return self.begin_load(tenant, Box::new(self.files.open(tenant, *file)?));
+            return self.begin_load(tenant, Purpose::Restore, || open(*file));
+        }
+        if let BackupRequest::LoadNew { file } = request {
+            return self.begin_load(tenant, Purpose::Conversion, || open(*file));
         }
         if let BackupRequest::LoadSmall { base64, .. } = request {
-            return self.begin_load(tenant, decode(base64)?);
+            return self.begin_load(tenant, Purpose::Restore, || decode(base64));
         }
         let BackupParts { stores, time, .. } = &self.parts;
         let export = Export::begin(stores, &self.files, tenant, time).await?;
         Ok(Job::Export(export.into()))
     }
 
-    fn begin_load(&self, tenant: TenantId, source: Source) -> Result<Job, BackupError> {
+    fn begin_load(
+        &self,
+        tenant: TenantId,
+        purpose: Purpose,
+        open: impl Fn() -> Result<Source, BackupError>,
+    ) -> Result<Job, BackupError> {
         self.expect_level()?;
-        let load = Load::begin(tenant, source, self.parts.time.date_ahead_ms())?;
+        let input = Input::new(tenant.is_spread(), open)?;
+        let load = Load::new(tenant, purpose, input, self.parts.time.date_ahead_ms());
         Ok(Job::Load(load.into()))
     }
 

@@ -7,6 +7,8 @@
 //! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each request takes a few
 //! seconds at most and may be repeated. So nothing goes on when the one who sends the requests has stopped.
 //!
+//! The conversion into a spread tenant is `Quiesce`, a backup, and a restore under a new id with `LoadNew`.
+//!
 //! The data of a small tenant needs no file: `ExportSmall`, `CheckSmall` and `LoadSmall` carry all of it.
 
 use std::fmt;
@@ -84,6 +86,13 @@ pub enum BackupRequest {
         /// As for [`Load`](Self::Load).
         attempt: AttemptId,
     },
+    /// Confirm that the tenant is suspended, and that this node stores no more messages of it: [`BackupResponse::Done`].
+    Quiesce,
+    /// Load a checked file of a quiesced tenant under an id that is not in use yet: [`BackupResponse::Done`].
+    LoadNew {
+        /// Which file.
+        file: Checksum,
+    },
 }
 
 impl BackupRequest {
@@ -100,6 +109,8 @@ impl BackupRequest {
             | Self::Write { .. }
             | Self::Check { .. }
             | Self::Load { .. }
+            | Self::Quiesce
+            | Self::LoadNew { .. }
             | Self::Remove { .. } => true,
         }
     }

@@ -99,6 +99,8 @@ impl ClusterLevel {
     pub const CUSTOM_DOMAINS: Self = Self(5);
     /// Integrations have managed credentials, whose messages are stamped and whose drops are counted.
     pub const INTEGRATIONS: Self = Self(5);
+    /// An ordinary tenant can be converted into a spread one.
+    pub const CONVERSION: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

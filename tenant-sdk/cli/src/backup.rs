@@ -6,10 +6,12 @@
 //! ```
 //! `contents` is the form of a backup, and its check. `folder` has the files of one tenant, which may be in a pack.
 //! `all` adds a dump by `database`, and keeps its backups as a `series`. `encryption` is below `storage`.
+//! `conversion` is `tessera tenant spread`, which passes a backup from node to node.
 
 mod all;
 mod calls;
 mod contents;
+mod conversion;
 mod database;
 mod dedicated;
 mod encryption;
@@ -32,6 +34,8 @@ use time::format_description::well_known::Rfc3339;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, note, print};
 use crate::units::amount_cell;
+
+pub(crate) use conversion::make_spread;
 
 use all::AllArgs;
 use calls::Calls;

@@ -15,13 +15,14 @@ use crate::output::note;
 const TENANT: &str = "tenant";
 
 /// Commands that act on a tenant as a whole. A forgotten argument must not choose it.
-const ALWAYS_NAMED: [&str; 9] = [
+const ALWAYS_NAMED: [&str; 10] = [
     "backup",
     "cluster",
     "plan",
     "restore",
     "tenant delete",
     "tenant plan",
+    "tenant spread",
     "tenant suspend",
     "tenant unprotect",
     "unknown-tenant",

@@ -1,6 +1,7 @@
-//! `/internal/v1/backups`: the steps of `tessera backup` and `tessera restore`, for administrators of the platform. They
-//! are not part of the API document: only these two commands can put them together.
+//! `/internal/v1/backups`: the steps of `tessera backup`, `tessera restore` and `tessera tenant spread`, for administrators of
+//! the platform. They are not part of the API document: only these commands can put them together.
 
+mod conversion;
 mod forwarding;
 mod restore;
 mod small;
@@ -95,6 +96,11 @@ async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Respon
             .map(json)?,
         BackupCall::Finish(attempt) => restore::finish(app, auditor, attempt).await.map(json)?,
         BackupCall::End(backup, scope) => restore::end(app, backup, scope).await.map(json)?,
+        BackupCall::BeginConversion(tenant) => json(conversion::begin(app, auditor, tenant).await?),
+        BackupCall::Switch(wanted) => conversion::switch(app, wanted).await.map(json)?,
+        BackupCall::MoveCredentials(tenant) => {
+            json(conversion::move_credentials(app, auditor, tenant).await?)
+        }
     })
 }
 
@@ -124,6 +130,7 @@ async fn check_request(
         BackupRequest::Load { attempt, .. } => {
             restore::check_load(app, tenant, node, *attempt).await
         }
+        BackupRequest::LoadNew { .. } => conversion::check_load(app, tenant).await,
         BackupRequest::Export { .. } => expect_whole(app, tenant).await,
         BackupRequest::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
             let detail = format!("a node takes at most {CHUNK_BYTES_MAX} bytes at once");
@@ -136,6 +143,7 @@ async fn check_request(
             Err(ApiError::new(ErrorCode::ValidationFailed, detail))
         }
         BackupRequest::Describe
+        | BackupRequest::Quiesce
         | BackupRequest::Read { .. }
         | BackupRequest::Write { .. }
         | BackupRequest::Check { .. }

@@ -30,7 +30,7 @@ use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::references::{known_organization, known_plan};
 use crate::resource::{Resource, text_schema};
-use crate::restoring::refuse_while_restoring;
+use crate::restoring::{cancel_conversion, refuse_while_restoring};
 use crate::routes::{collect, operations};
 use crate::shape;
 use crate::suspension::refuse_suspended_tenant;
@@ -194,6 +194,7 @@ async fn delete_tenant(
                     );
                     return Err(ApiError::new(ErrorCode::DeletionProtected, detail));
                 }
+                cancel_conversion(tx, old.id).await?;
                 let config = tx.delete_tenant(old.id, operation, &nodes).await?;
                 if let Some(organization) = old.organization {
                     tx.pass_budgets_on(old.id, organization).await?;
@@ -249,6 +250,7 @@ async fn set_status(
                 Box::pin(async move {
                     precondition.check(old.revision)?;
                     refuse_while_restoring(tx, old.id).await?;
+                    cancel_conversion(tx, old.id).await?;
                     let update = TenantUpdate {
                         status,
                         ..old.as_update()

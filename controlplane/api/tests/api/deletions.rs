@@ -434,6 +434,7 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
             "tenants > quota_usage",
             "tenants > refused_connections",
             "tenants > spend_limits",
+            "tenants > tenant_conversions",
             "tenants > tenant_restores",
             "users > links",
             "users > links",

@@ -126,6 +126,7 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
         "spend_limits",
         "spend_caps",
         "tenant_restores",
+        "tenant_conversions",
         "api_keys",
         "audit_entries",
         "config_changes",
@@ -454,6 +455,7 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into tenant_erasures select tenant_id, '1' from deleted_tenants",
         "insert into former_credentials select tenant_id, credential_id, username, '[]'
             from credentials where not integration",
+        "insert into tenant_conversions select tenant_id, tenant_id, tenant_id, tenant_id, 'active' from tenants",
         "insert into tenant_restores select tenant_id, tenant_id, 'node', '1', tenant_id, 'finished', 'active'
             from tenants",
         "insert into refused_connections

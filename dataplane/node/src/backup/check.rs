@@ -24,6 +24,8 @@ pub(super) struct Contents {
     records: Records<Source>,
     sessions: SessionsCheck,
     is_spread: bool,
+    /// It has sessions that belong to no partition: those of an ordinary tenant.
+    is_undivided: bool,
     /// The partition of the sessions that are being checked.
     partition: Option<Partition>,
     /// The level of the cluster, which must allow what the file has.
@@ -82,6 +84,7 @@ impl Contents {
             records: Records::open(source)?,
             sessions: SessionsCheck::default(),
             is_spread: tenant.is_spread(),
+            is_undivided: false,
             partition: None,
             level,
         })
@@ -92,15 +95,13 @@ impl Contents {
             Some(Record::Partition(_)) if !self.is_spread => return Err(BackupError::OtherSpread),
             Some(Record::Partition(next)) => {
                 std::mem::take(&mut self.sessions).finish()?;
-                if self.partition.replace(next) >= Some(next) {
+                if self.is_undivided || self.partition.replace(next) >= Some(next) {
                     return Err(BackupError::UnknownForm);
                 }
                 false
             }
-            Some(Record::Sessions(_)) if self.is_spread && self.partition.is_none() => {
-                return Err(BackupError::OtherSpread);
-            }
             Some(Record::Sessions(page)) => {
+                self.is_undivided = self.partition.is_none();
                 self.sessions.add(&page)?;
                 self.sessions.has_large_payloads()
             }

@@ -23,9 +23,7 @@ pub(super) enum BackupError {
     File(#[from] io::Error),
     #[error("this restore needs level {level} of the cluster: run `tessera cluster raise-level {level}`", level = .0.0)]
     Level(ClusterLevel),
-    #[error(
-        "a backup of a spread tenant can be restored only into a spread tenant, and any other only into one that is not"
-    )]
+    #[error("a backup of a spread tenant can be restored only into a spread tenant")]
     OtherSpread,
     #[error("the data has not arrived as the backup has it")]
     Damaged,
@@ -35,6 +33,8 @@ pub(super) enum BackupError {
     Sessions(#[from] BadSessions),
     #[error("the node does not know yet that the tenant is suspended")]
     NotSuspended,
+    #[error("the tenant still has connections, wills or ended sessions")]
+    NotQuiescent,
     #[error(
         "a device of the tenant has stored something meanwhile: check that all nodes reach the control plane"
     )]
@@ -52,7 +52,10 @@ impl BackupError {
 
     /// Whether the same step may work in a moment.
     pub(super) const fn may_pass(&self) -> bool {
-        matches!(self, Self::NotSuspended | Self::Store(_))
+        matches!(
+            self,
+            Self::NotSuspended | Self::NotQuiescent | Self::Store(_)
+        )
     }
 
     pub(super) fn into_response(self, tenant: TenantId) -> BackupResponse {

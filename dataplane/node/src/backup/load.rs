@@ -16,7 +16,8 @@ use tokio::time::{Instant, sleep};
 use tracing::info;
 
 use super::error::BackupError;
-use super::records::{Record, Records, Source};
+use super::input::Input;
+use super::records::Record;
 use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
 
 /// Pause before it looks again whether the tenant's connections have ended.
@@ -25,7 +26,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(20);
 /// A job that replaces a suspended tenant's data with that of a file, step by step.
 pub(super) struct Load {
     tenant: TenantId,
-    records: Records<Source>,
+    purpose: Purpose,
+    input: Input,
     /// Where the next pages of sessions belong: the tenant, or one of its partitions.
     partition: TenantId,
     stage: Stage,
@@ -33,11 +35,21 @@ pub(super) struct Load {
     date_ahead_ms: i64,
 }
 
+/// Why a file is loaded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// It replaces newer data.
+    Restore,
+    /// It has the newest data, for a new id. Nothing is erased, so a late request cannot harm the tenant that has got the id.
+    Conversion,
+}
+
 /// ```text
-/// Disconnecting ─> Erasing ─> Reading <─> Storing
-///                                └─> Routes ─> Finishing
+/// Preparing ─> Disconnecting ─> Erasing ─> Reading <─> Storing
+///     └───────── a conversion ─────────────┘  └─> Routes ─> Finishing
 /// ```
 enum Stage {
+    Preparing,
     /// The tenant's connections are ending. They and their wills could still store something.
     Disconnecting {
         since: Instant,
@@ -51,19 +63,20 @@ enum Stage {
 }
 
 impl Load {
-    pub(super) fn begin(
+    pub(super) const fn new(
         tenant: TenantId,
-        source: Source,
+        purpose: Purpose,
+        input: Input,
         date_ahead_ms: i64,
-    ) -> Result<Self, BackupError> {
-        let since = Instant::now();
-        Ok(Self {
+    ) -> Self {
+        Self {
             tenant,
+            purpose,
+            input,
             partition: tenant,
-            records: Records::open(source)?,
-            stage: Stage::Disconnecting { since },
+            stage: Stage::Preparing,
             date_ahead_ms,
-        })
+        }
     }
 
     pub(super) async fn step(
@@ -74,16 +87,24 @@ impl Load {
         now_ms: u64,
     ) -> Result<ControlFlow<BackupResponse>, BackupError> {
         let (tenant, started) = (self.tenant, Instant::now());
-        if config.tenant(tenant).map(|known| known.status) != Some(TenantStatus::Suspended) {
-            return Err(BackupError::NotSuspended);
+        if self.purpose == Purpose::Restore {
+            expect_suspended(config, tenant)?;
         }
         self.stage = match &self.stage {
+            Stage::Preparing => {
+                self.stage = match (self.input.prepare()?, self.purpose) {
+                    (true, _) => Stage::Preparing,
+                    (false, Purpose::Restore) => Stage::Disconnecting { since: started },
+                    (false, Purpose::Conversion) => Stage::Reading,
+                };
+                return Ok(ControlFlow::Continue(()));
+            }
             Stage::Disconnecting { since } => {
                 disconnect(frontend, stores, tenant, *since, now_ms).await?
             }
             Stage::Erasing => erase(stores, tenant).await?,
             Stage::Reading => {
-                self.stage = match self.records.read()? {
+                self.stage = match self.input.read()? {
                     Some(record) => Stage::Storing(
                         record.with_times_shifted(self.date_ahead_ms.saturating_neg())?,
                     ),
@@ -91,7 +112,9 @@ impl Load {
                 };
                 return Ok(ControlFlow::Continue(()));
             }
-            Stage::Storing(record) => store(stores, &mut self.partition, record, now_ms).await?,
+            Stage::Storing(record) => {
+                store(stores, self.purpose, &mut self.partition, record, now_ms).await?
+            }
             Stage::Routes(from) => add_routes(stores, tenant, from.clone()).await?,
             Stage::Finishing => {
                 let finished = stores.inbox.finish_load(tenant).await;
@@ -103,6 +126,13 @@ impl Load {
         rest_after(started).await;
         Ok(ControlFlow::Continue(()))
     }
+}
+
+pub(super) fn expect_suspended(config: &Config, tenant: TenantId) -> Result<(), BackupError> {
+    if config.tenant(tenant).map(|known| known.status) != Some(TenantStatus::Suspended) {
+        return Err(BackupError::NotSuspended);
+    }
+    Ok(())
 }
 
 async fn disconnect(
@@ -155,16 +185,23 @@ async fn erase(stores: &Stores, tenant: TenantId) -> Result<Stage, BackupError> 
 
 async fn store(
     stores: &Stores,
+    purpose: Purpose,
     partition: &mut TenantId,
     record: &Record,
     now_ms: u64,
 ) -> Result<Stage, BackupError> {
     match record {
         Record::Partition(next) => *partition = partition.in_partition(*next),
-        Record::Sessions(page) => match stores.inbox.load(*partition, page).await {
-            Err(SessionError::Stale) => return Err(BackupError::InUse),
-            loaded => loaded.map_err(BackupError::of_store)?,
-        },
+        Record::Sessions(page) => {
+            let loaded = match purpose {
+                Purpose::Restore => stores.inbox.load(*partition, page).await,
+                Purpose::Conversion => stores.inbox.load_current(*partition, page).await,
+            };
+            if matches!(loaded, Err(SessionError::Stale)) {
+                return Err(BackupError::InUse);
+            }
+            loaded.map_err(BackupError::of_store)?;
+        }
         Record::Retained(page) => {
             let page = RetainedPage::read(page, now_ms).ok_or(BackupError::UnknownForm)?;
             let loaded = stores.retain.load(partition.whole(), &page).await;

@@ -36,6 +36,12 @@ pub enum BadSessions {
     /// Queues refer to messages that are missing, or messages belong to no queue.
     #[error("its queues and their messages do not fit together")]
     Blocks,
+    /// Its [`Division`](crate::Division) would take too much memory.
+    #[error("its partitions would have more than {max} sessions and blocks of queued messages")]
+    TooLargeToDivide {
+        /// The bound.
+        max: usize,
+    },
 }
 
 /// Checks the pages of a backup, in their order, with constant memory.

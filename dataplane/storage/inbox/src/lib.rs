@@ -35,6 +35,7 @@
 //! - `integration`, `settlement`, `apply/managed.rs`: the queues of integrations, and the count of what they drop.
 //! - `eviction`, `service/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
+//!   [`Division`]: how a spread tenant gets those of an ordinary one.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
 //!
@@ -115,6 +116,7 @@ mod clients;
 mod command;
 mod directories;
 mod directory;
+mod division;
 mod error;
 mod event_log;
 mod eviction;
@@ -154,6 +156,7 @@ pub use attached::{Attached, SessionRef};
 pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
+pub use division::Division;
 pub use error::{AttachError, InsertError, SessionError};
 pub use event_log::{
     AttachLog, ClientEvent, ConnectionEnd, EVENT_PUBLISHER, EventContent, EventSearch, FoundEvents,

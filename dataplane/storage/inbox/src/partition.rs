@@ -11,9 +11,16 @@ const COUNTER_BITS: u32 = 44;
 
 /// The numbers of a partition's sessions, wills and registrations follow this one. So they are unique in the tenant.
 pub(crate) fn numbers_start(tenant: TenantId) -> u64 {
-    tenant.partition().map_or(0, |partition| {
-        (u64::from(partition.index()) + 1) << COUNTER_BITS
-    })
+    tenant.partition().map_or(0, start_of)
+}
+
+/// What a number of an ordinary tenant becomes in a partition. `None`: it is too large.
+pub(crate) fn number_in(partition: Partition, number: u64) -> Option<u64> {
+    (number >> COUNTER_BITS == 0).then(|| start_of(partition) + number)
+}
+
+fn start_of(partition: Partition) -> u64 {
+    (u64::from(partition.index()) + 1) << COUNTER_BITS
 }
 
 /// The partition of a tenant that has given out a number. For other numbers and tenants it is `tenant` itself.

@@ -40,7 +40,7 @@ pub use erase::{
 #[cfg(feature = "memory")]
 pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
-pub use pages::{OwnedRow, Pages, ToBackup, read_page, row_in_page};
+pub use pages::{OwnedRow, PageWriter, Pages, ToBackup, read_page, row_in_page};
 pub use partitions::{Figures, PartitionFigures, by_partition, excess_max, frozen_figures};
 pub use recent::RecentRows;
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};

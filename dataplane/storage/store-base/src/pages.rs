@@ -89,7 +89,31 @@ pub fn row_in_page((key, value): &OwnedRow) -> Vec<u8> {
     row.finish()
 }
 
-/// A page that is being filled.
+/// Puts rows into pages.
+#[derive(Debug, Default)]
+pub struct PageWriter {
+    bytes: Vec<u8>,
+    rows: usize,
+}
+
+impl PageWriter {
+    /// Adds a row. If it begins a page, returns the page before.
+    pub fn push(&mut self, row: &OwnedRow) -> Option<Vec<u8>> {
+        let row = row_in_page(row);
+        let is_full = self.rows == PAGE_ROWS_MAX || self.bytes.len() + row.len() > PAGE_BYTES_MAX;
+        let full = (self.rows > 0 && is_full).then(|| std::mem::take(self).finish());
+        self.bytes.extend(row);
+        self.rows += 1;
+        full
+    }
+
+    /// The last page.
+    pub fn finish(self) -> Vec<u8> {
+        self.bytes
+    }
+}
+
+/// A page that is being filled from a scan.
 #[derive(Default)]
 struct NewPage {
     bytes: Vec<u8>,

@@ -13,13 +13,15 @@
 //!
 //! - [`Payloads`]: submits the parts, and reads them for a receiver. [`PayloadRows`]: what `apply` does with them.
 //! - [`Excerpt`]: a range of a payload, read without the rest.
-//! - [`PayloadsCheck`]: whether the rows in a backup fit together. `form`: keys, values and commands.
+//! - [`PayloadsCheck`]: whether the rows in a backup fit together. [`PayloadSubset`]: those that some messages need.
+//! - `form`: keys, values and commands.
 
 mod apply;
 mod check;
 mod excerpt;
 mod form;
 mod service;
+mod subset;
 #[cfg(test)]
 #[cfg(feature = "memory")]
 mod tests;
@@ -29,3 +31,4 @@ pub use check::PayloadsCheck;
 pub use excerpt::Excerpt;
 pub use form::{Part, PayloadRef, is_payload_key};
 pub use service::{PayloadReader, Payloads, Upload};
+pub use subset::PayloadSubset;

@@ -5,7 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::de::DeserializeOwned;
+use tessera_api_types::ClusterMember;
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum};
@@ -52,6 +55,14 @@ impl Calls {
 
     pub(super) async fn call<T: DeserializeOwned>(&self, call: BackupCall) -> Result<T, Error> {
         self.client.backup_call(&call).await
+    }
+
+    /// The members of the cluster, with the removed ones. A node that is alone is none.
+    pub(super) async fn members(&self) -> Result<Vec<ClusterMember>, Error> {
+        match self.client.api().get_cluster().await {
+            Err(error) if error.status() == Some(404) => Ok(Vec::new()),
+            cluster => Ok(cluster?.members),
+        }
     }
 
     /// What the nodes can do for a tenant, as soon as `choose` finds what it needs in that.
@@ -123,7 +134,27 @@ impl Calls {
         }
     }
 
-    /// The same for a request whose response is `Done`.
+    /// Sends a chunk of a file, and returns how many of its bytes the node has.
+    pub(super) async fn send(
+        &self,
+        through: (TenantId, NodeId),
+        file: Checksum,
+        offset: u64,
+        chunk: &[u8],
+    ) -> anyhow::Result<u64> {
+        let base64 = BASE64.encode(chunk);
+        let write = BackupRequest::Write {
+            file,
+            offset,
+            base64,
+        };
+        let BackupResponse::Received { bytes } = self.forward(through, write).await? else {
+            bail!(lost_file(through.1));
+        };
+        Ok(bytes)
+    }
+
+    /// Forwards a request whose response is `Done`.
     pub(super) async fn carry_out(
         &self,
         through: (TenantId, NodeId),

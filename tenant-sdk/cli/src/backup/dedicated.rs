@@ -16,11 +16,7 @@ const IDS_MAX: usize = 64;
 
 /// The tenants that have dedicated nodes now.
 pub(super) async fn dedicated_tenants(calls: &Calls) -> Result<BTreeSet<TenantId>, Error> {
-    let members = match calls.client.api().get_cluster().await {
-        // The node is alone.
-        Err(error) if error.status() == Some(404) => Vec::new(),
-        cluster => cluster?.members,
-    };
+    let members = calls.members().await?;
     let active = members
         .into_iter()
         .filter(|member| member.state == MemberState::Active);

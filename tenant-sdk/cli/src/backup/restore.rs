@@ -1,6 +1,6 @@
 //! Restores tenants from a backup. All their files are checked before the first one is changed.
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_domain::backup::{CredentialPage, SavedTenant};
@@ -8,7 +8,7 @@ use tessera_domain::backup_call::{
     Attempt, BackupCall, BackupNodes, Restore, RestoreScope, RestoreTarget, SMALL_TENANTS_MAX,
     SmallData, SmallRestore,
 };
-use tessera_tenancy::backup::{BackupRequest, BackupResponse, CHUNK_BYTES_MAX, Checksum};
+use tessera_tenancy::backup::{BackupRequest, CHUNK_BYTES_MAX, Checksum};
 use tessera_tenancy::{NodeId, TenantId, TenantSlug};
 
 use super::calls::{Calls, holder, lost_file};
@@ -193,40 +193,20 @@ impl Restoring<'_> {
         folder: &Folder<'_>,
     ) -> anyhow::Result<()> {
         let file = files.data.checksum;
-        let (mut received, mut offset) = (self.send(through, file, 0, &[]).await?, 0);
+        let (mut received, mut offset) = (self.calls.send(through, file, 0, &[]).await?, 0);
         for part in &files.data_parts {
             if offset + part.bytes <= received {
                 offset += part.bytes;
                 continue;
             }
             for chunk in part.read(folder).await?.chunks(CHUNK_BYTES_MAX) {
-                received = self.send(through, file, offset, chunk).await?;
+                received = self.calls.send(through, file, offset, chunk).await?;
                 offset += chunk.len() as u64;
                 self.progress.add_bytes(chunk.len() as u64);
                 ensure!(received >= offset, lost_file(through.1));
             }
         }
         Ok(())
-    }
-
-    /// Returns how many bytes of the file the node has.
-    async fn send(
-        &self,
-        through: (TenantId, NodeId),
-        file: Checksum,
-        offset: u64,
-        chunk: &[u8],
-    ) -> anyhow::Result<u64> {
-        let base64 = BASE64.encode(chunk);
-        let write = BackupRequest::Write {
-            file,
-            offset,
-            base64,
-        };
-        let BackupResponse::Received { bytes } = self.calls.forward(through, write).await? else {
-            bail!(lost_file(through.1));
-        };
-        Ok(bytes)
     }
 
     /// All steps for which the tenant is suspended.

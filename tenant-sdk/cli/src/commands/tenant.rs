@@ -14,6 +14,7 @@ use super::owner::{Identity, Owner, with_options};
 use super::plan_prices::note_version_prices;
 use super::{WaitArgs, note_applied, plan_preview};
 use crate::access::ApiArgs;
+use crate::backup::make_spread;
 use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
 /// The most tenants that are listed.
@@ -90,6 +91,13 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
+    /// Spread an existing tenant over all nodes. Its devices cannot connect while its data is copied.
+    ///
+    /// This cannot be undone. If the command is interrupted, run it again.
+    Spread {
+        /// Tenant ID or slug.
+        tenant: String,
+    },
     /// Enable deletion protection.
     Protect {
         /// Tenant ID or slug.
@@ -151,7 +159,7 @@ struct CreateArgs {
     /// Enable deletion protection.
     #[arg(long)]
     deletion_protection: bool,
-    /// Spread its connections, sessions and retained messages over all nodes. This cannot be changed later.
+    /// Spread its connections, sessions and retained messages over all nodes. This cannot be undone.
     #[arg(long)]
     spread: bool,
     /// If the tenant already exists, show it instead of failing.
@@ -221,6 +229,10 @@ impl TenantArgs {
                     note("a spend limit keeps the tenant suspended: raise or remove that limit");
                 }
                 changed(format, "resumed", &done.value)
+            }
+            Action::Spread { tenant } => {
+                Box::pin(make_spread(client.clone(), &tenant)).await?;
+                get(&client, format, &tenant).await
             }
             Action::Protect { tenant, wait } => {
                 update(&client, format, &tenant, &protection_patch(true), wait).await

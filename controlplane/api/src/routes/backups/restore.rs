@@ -18,7 +18,7 @@ use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::integrations::recovery;
 use crate::random::random_bytes;
-use crate::restoring::refuse_while_restoring;
+use crate::restoring::{refuse_while_converting, refuse_while_restoring};
 use crate::routes::credentials::check_nodes_read;
 use crate::time_limits::WAIT_LIMIT;
 
@@ -102,6 +102,7 @@ pub(super) async fn suspend(
     node: NodeId,
 ) -> Result<Attempt, ApiError> {
     tx.set_view(View::Tenant(tenant.id)).await?;
+    refuse_while_converting(tx, tenant.id).await?;
     let former = tx.unfinished_restore(tenant.id).await?;
     let row = next_attempt(former, command, node, status)?;
     tx.set_restore(tenant.id, row).await?;
@@ -276,13 +277,16 @@ async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, Ap
     Ok(Some(id))
 }
 
-/// The id that a saved tenant has after its deletions and restores, and what it was at the last deletion.
+/// The id that a saved tenant has after its deletions, restores and conversion, and what it was at the last deletion.
 async fn follow_deletions(
     tx: &mut Tx,
     mut id: TenantId,
 ) -> Result<(TenantId, Option<FormerTenant>), ApiError> {
     let mut former = None;
     while tx.was_deleted(id).await? {
+        if let Some(spread) = tx.converted_tenant(id).await? {
+            return Ok((spread.id, None));
+        }
         former = tx.former_tenant(id).await?;
         id = successor_of(id);
     }
@@ -371,7 +375,11 @@ async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow)
     Ok((tx, tenant, row.ok_or_else(replaced)?))
 }
 
-async fn set_status(tx: &mut Tx, tenant: &TenantRow, status: TenantStatus) -> Result<(), ApiError> {
+pub(super) async fn set_status(
+    tx: &mut Tx,
+    tenant: &TenantRow,
+    status: TenantStatus,
+) -> Result<(), ApiError> {
     let update = TenantUpdate {
         status,
         ..tenant.as_update()

@@ -67,7 +67,12 @@ impl Inbox {
     pub async fn load(&self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
         let kept = without_received(page);
         // The shard refuses a page that cannot be read.
-        let page = kept.as_deref().unwrap_or(page);
+        self.load_current(tenant, kept.as_deref().unwrap_or(page))
+            .await
+    }
+
+    /// The same for a page of sessions that no client has used since. Their unfinished QoS 2 publishes go on.
+    pub async fn load_current(&self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
         done(&self.propose(tenant, Command::Load { page }).await?)
     }
 

@@ -4,6 +4,8 @@ use tessera_store_base::row_in_page;
 
 use super::*;
 use crate::backup::{BadSessions, SessionsCheck, to_backup, with_times_shifted, without_received};
+use crate::division::Division;
+use crate::partition::partition_of_number;
 use crate::rows::Presence;
 
 impl World {
@@ -20,6 +22,43 @@ impl World {
             assert_eq!(self.apply(whose, &Command::FinishLoad), Reply::Done);
         }
         self.index = 1;
+    }
+
+    /// Loads the backup of a tenant into a spread one, and checks that each session has the same queue there.
+    pub(super) fn divided(&self, whose: TenantId) -> (Self, TenantId) {
+        let (pages, mut division) = (self.backup(whose), Division::default());
+        pages.iter().for_each(|page| division.count(page).unwrap());
+        let full = Vec::from_iter(pages.iter().flat_map(|page| division.divide(page).unwrap()));
+        let (mut world, spread) = (Self::new(), TenantId::new([7; 16], true));
+        for (partition, page) in full.iter().chain(&division.finish()) {
+            let id = spread.in_partition(*partition);
+            assert_eq!(world.apply(id, &Command::Load { page }), Reply::Done);
+        }
+        for id in spread.partitions() {
+            world.apply(id, &Command::FinishLoad);
+        }
+        invariants::check(&world.rows);
+        for (of, row) in self.rows.0.keys().filter_map(|key| Row::parse(key)) {
+            if let (true, Row::Session { client }) = (of == whose, row) {
+                let after = world.session_of(spread.partition_of(client), client);
+                assert_eq!(partition_of_number(spread, after.incarnation), after.tenant);
+                assert_eq!(
+                    world.queue(&after),
+                    self.queue(&self.session_of(whose, client))
+                );
+            }
+        }
+        (world, spread)
+    }
+
+    fn session_of(&self, tenant: TenantId, client: &[u8]) -> Owned {
+        let row = query::session(&self.rows, tenant, client).unwrap().unwrap();
+        Owned {
+            tenant,
+            client: String::from_utf8(client.to_vec()).unwrap(),
+            incarnation: row.incarnation,
+            epoch: row.epoch,
+        }
     }
 
     /// A page for each row.
@@ -182,4 +221,59 @@ fn a_packet_identifier_that_was_in_use_at_the_backup_is_free_after_a_restore() {
             floor: 1
         }
     );
+}
+
+#[test]
+fn a_division_counts_the_members_of_each_partition_and_fills_several_pages() {
+    let mut world = World::with_message();
+    for member in ["a", "b", "c", "ended"] {
+        let (owned, _) = world.attach(tenant(1), member, false);
+        subscribe(&mut world, &owned, "$share/group/t");
+        for _ in 0..100 {
+            world.insert(&owned, member);
+        }
+    }
+    world.attach(tenant(1), "ended", true);
+    let (mut world, spread) = world.divided(tenant(1));
+    let removed = Vec::from_iter(spread.partitions().flat_map(|id| world.remove_ended(id)));
+    assert_eq!(removed, ["$share/group/t"]);
+    invariants::check(&world.rows);
+}
+
+#[test]
+fn an_unfinished_qos_2_publish_is_not_stored_again_after_a_division() {
+    let publish = |world: &mut World, whose: TenantId| {
+        let [p, c] = ["p", "c"].map(|name| {
+            world
+                .attach(whose.partition_of(name.as_bytes()), name, false)
+                .0
+        });
+        let (fence, id) = (p.fence(), 1);
+        let Reply::Number { number, floor } =
+            world.apply(p.tenant, &Command::Publishing { fence, id })
+        else {
+            panic!("no number")
+        };
+        let origin = Origin {
+            client: b"p",
+            incarnation: p.incarnation,
+            number,
+            floor,
+            after: None,
+            last: true,
+        };
+        let insert = Insert {
+            body: &body("once", None),
+            bounds: ROOMY,
+            origin: Some(origin),
+            targets: vec![target("c", c.incarnation, Qos::ExactlyOnce)],
+        };
+        world.apply(c.tenant, &Command::Insert(insert));
+        world.queue(&c).len()
+    };
+    let mut world = World::new();
+    assert_eq!(publish(&mut world, tenant(1)), 1);
+    let (mut world, spread) = world.divided(tenant(1));
+    assert_ne!(spread.partition_of(b"p"), spread.partition_of(b"c"));
+    assert_eq!(publish(&mut world, spread), 1);
 }

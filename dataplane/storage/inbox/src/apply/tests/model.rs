@@ -490,6 +490,15 @@ proptest! {
     }
 
     #[test]
+    fn a_division_changes_no_queue(ops in prop::collection::vec(op(), 0..60), is_former: bool) {
+        let mut world = World::new();
+        world.is_former = is_former;
+        let mut model = Model::new();
+        ops.into_iter().for_each(|op| step(&mut world, &mut model, op));
+        world.divided(tenant(1));
+    }
+
+    #[test]
     fn the_same_commands_make_the_same_rows(ops in prop::collection::vec(op(), 0..40)) {
         let run = |ops: &[Op]| {
             let mut world = World::new();

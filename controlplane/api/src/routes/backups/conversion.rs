@@ -1,0 +1,137 @@
+//! The steps in the database by which an ordinary tenant becomes spread. Until the switch, its data is only read.
+
+use serde_json::json;
+use tessera_api_types::ErrorCode;
+use tessera_domain::backup_call::Conversion;
+use tessera_store::{ConversionRow, IntegrationRow, TenantRow, Tx, View};
+use tessera_tenancy::{BackupId, ClusterLevel, OperationId, TenantId, TenantStatus};
+
+use super::restore::{commit, set_status};
+use crate::app::App;
+use crate::audit::{Audit, Auditor};
+use crate::error::ApiError;
+use crate::integrations::secrets::Secrets;
+use crate::random::random_bytes;
+use crate::restoring::{cancel_conversion, refuse_while_restoring};
+use crate::time_limits::WAIT_LIMIT;
+
+pub(super) async fn begin(
+    app: &App,
+    auditor: &Auditor,
+    from: TenantId,
+) -> Result<Conversion, ApiError> {
+    app.require_raised_level(ClusterLevel::CONVERSION, "making an existing tenant spread")?;
+    let mut tx = app.store.begin(View::Tenant(from)).await?;
+    let tenant = lock(&mut tx, from).await?;
+    if from.is_spread() {
+        let detail = format!("tenant {} is spread already", tenant.slug);
+        return Err(ApiError::new(ErrorCode::ValidationFailed, detail));
+    }
+    refuse_while_restoring(&mut tx, from).await?;
+    let (backup, status_after) = match tx.conversion(from).await? {
+        Some(earlier) => (earlier.conversion.backup, earlier.status_after),
+        None => (BackupId::from_bytes(random_bytes()?), tenant.status),
+    };
+    let to = TenantId::new(random_bytes()?, true);
+    let conversion = Conversion { from, to, backup };
+    let auditor = auditor.for_operation("begin_spread");
+    auditor
+        .record(&mut tx, audit_of(&tenant, conversion))
+        .await?;
+    cancel_conversion(&mut tx, from).await?;
+    let row = ConversionRow {
+        conversion,
+        status_after,
+    };
+    tx.add_conversion(from, row).await?;
+    set_status(&mut tx, &tenant, TenantStatus::Suspended).await?;
+    commit(app, tx).await?;
+    Ok(conversion)
+}
+
+/// A node cannot tell whether an id that it does not know is free.
+pub(super) async fn check_load(app: &App, to: TenantId) -> Result<(), ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let may_load = tx.is_copy_target(to).await?;
+    tx.commit().await?;
+    may_load.then_some(()).ok_or_else(cancelled)
+}
+
+pub(super) async fn switch(app: &App, wanted: Conversion) -> Result<(), ApiError> {
+    let Conversion { from, to, .. } = wanted;
+    let mut tx = app.store.begin(View::Platform).await?;
+    app.batch_changes_if_upgraded(&mut tx);
+    if tx.lock_tenant(from).await?.is_none() {
+        let is_repeated = tx
+            .converted_tenant(from)
+            .await?
+            .is_some_and(|tenant| tenant.id == to);
+        return is_repeated.then_some(()).ok_or_else(cancelled);
+    }
+    let row = tx
+        .conversion(from)
+        .await?
+        .filter(|row| row.conversion == wanted);
+    let reseal = |integration: &IntegrationRow| {
+        let secrets = Secrets::open(&app.server_key, integration)?;
+        secrets.at_rest(app, to, integration.id).ok()
+    };
+    let (row, operation) = (
+        row.ok_or_else(cancelled)?,
+        OperationId::from_bytes(random_bytes()?),
+    );
+    Box::pin(tx.switch_tenant(row, operation, reseal)).await?;
+    commit(app, tx).await?;
+    tracing::info!(tenant = %to, former_id = %from, "a tenant has become spread");
+    Ok(())
+}
+
+/// Returns whether there is more to do.
+pub(super) async fn move_credentials(
+    app: &App,
+    auditor: &Auditor,
+    to: TenantId,
+) -> Result<bool, ApiError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    app.batch_changes_if_upgraded(&mut tx);
+    let tenant = lock(&mut tx, to).await?;
+    let Some(row) = tx
+        .conversion(to)
+        .await?
+        .filter(|row| row.conversion.to == to)
+    else {
+        return Ok(false);
+    };
+    let has_more = tx.move_some_credentials(row.conversion).await?;
+    if !has_more {
+        tx.end_conversion(row.conversion).await?;
+        let auditor = auditor.for_operation("finish_spread");
+        auditor
+            .record(&mut tx, audit_of(&tenant, row.conversion))
+            .await?;
+        set_status(&mut tx, &tenant, row.status_after).await?;
+    }
+    let resumed = tx.recorded().filter(|_| !has_more);
+    commit(app, tx).await?;
+    if let Some(change) = resumed {
+        app.hub
+            .wait_applied(&app.push_source(), change, WAIT_LIMIT)
+            .await;
+    }
+    Ok(has_more)
+}
+
+async fn lock(tx: &mut Tx, id: TenantId) -> Result<TenantRow, ApiError> {
+    let tenant = tx.lock_tenant(id).await?;
+    tenant.ok_or_else(|| ApiError::no_such("tenant", &id.to_string()))
+}
+
+fn audit_of(tenant: &TenantRow, Conversion { from, to, .. }: Conversion) -> Audit {
+    let audit = Audit::of("tenants", &tenant.slug).in_tenant(tenant);
+    audit.before(&json!({"id": from})).after(&json!({"id": to}))
+}
+
+fn cancelled() -> ApiError {
+    let detail = "the conversion was cancelled, or another command has taken it over";
+    ApiError::new(ErrorCode::RestoreInProgress, detail)
+}
