@@ -1,5 +1,6 @@
 //! The last good configuration: lookups, and the one writer.
 
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use tessera_tenancy::{
     Change, ChangeBody, ChangeId, CredentialId, CredentialRecord, DeviceUsername, HistoryPoint,
-    KeyId, Revision, TenantId, TenantRecord, TenantSlug, TimelineId,
+    KeyId, Revision, TenantId, TenantRecord, TimelineId,
 };
 
 use crate::cache::{Cached, CredentialCache, Found};
@@ -15,11 +16,12 @@ use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, DraftError, Purpose};
 use crate::keys::{self, Bank};
 use crate::listener::{ConfigChange, Listener};
-use crate::memory::{Memory, View};
+use crate::memory::{Memory, TenantUpdate, View};
 use crate::options::{ConfigOptions, OpenError};
 use crate::refused::PushRefused;
 use crate::rows::{self, Position};
 use crate::tenant_objects::{self, ObjectsCache};
+use crate::tenant_rows;
 use crate::unknown::UnknownNames;
 
 /// The last good configuration. Clones share it.
@@ -65,17 +67,14 @@ pub enum MessageWriter {
 pub type KeyIdOwner = (TenantId, CredentialId, Arc<CredentialRecord>);
 
 impl Config {
-    /// Opens what a disk holds: the last good configuration, or an empty one. Costs a read of every
-    /// tenant.
+    /// Opens what a disk holds: the last good configuration, or an empty one. It loads no tenant.
     pub fn open(disk: Arc<dyn Disk>) -> Result<Self, OpenError> {
         Self::open_with(disk, ConfigOptions::default())
     }
 
     /// Like [`open`](Self::open), with other bounds.
     pub fn open_with(disk: Arc<dyn Disk>, options: ConfigOptions) -> Result<Self, OpenError> {
-        let memory = Memory::open(&*disk)?;
-        let mut writer = Writer::default();
-        writer.unknown_names.warn_of(&memory);
+        let memory = Memory::open(&*disk, options.idle_tenants_max)?;
         let cache =
             CredentialCache::new(options.credentials_cached_max, options.absences_cached_max);
         Ok(Self {
@@ -83,7 +82,7 @@ impl Config {
                 disk,
                 options,
                 memory: RwLock::new(memory),
-                writer: Mutex::new(writer),
+                writer: Mutex::default(),
                 cache,
                 objects: tenant_objects::cache(options.objects_cached_bytes_max),
                 failed_lookups: AtomicU64::new(0),
@@ -108,32 +107,6 @@ impl Config {
         self.shared.memory.read().point()
     }
 
-    /// The tenant that a slug names.
-    pub fn tenant_by_slug(&self, slug: &TenantSlug) -> Option<(TenantId, Arc<TenantRecord>)> {
-        let memory = self.shared.memory.read();
-        let (id, tenant) = memory.tenant_by_slug(slug)?;
-        Some((id, Arc::clone(&tenant.record)))
-    }
-
-    /// A tenant.
-    pub fn tenant(&self, tenant: TenantId) -> Option<Arc<TenantRecord>> {
-        let memory = self.shared.memory.read();
-        Some(Arc::clone(&memory.tenant(tenant)?.record))
-    }
-
-    /// A number that changes with the tenant, its credentials and its objects, but with nothing of other tenants. What was
-    /// read after this call is valid while the number stays. `None`: the tenant does not exist.
-    pub fn epoch(&self, tenant: TenantId) -> Option<u64> {
-        let memory = self.shared.memory.read();
-        let known = memory.tenant(tenant)?;
-        Some(known.epoch.max(known.objects_epoch))
-    }
-
-    /// How many tenants there are.
-    pub fn tenant_count(&self) -> usize {
-        self.shared.memory.read().tenant_count()
-    }
-
     /// The credential of a user name in a tenant. If the disk cannot be read, it is not found, and
     /// [`failed_lookups`](Self::failed_lookups) counts it. May block for one read of the disk.
     pub fn credential(
@@ -141,7 +114,7 @@ impl Config {
         tenant: TenantId,
         username: &DeviceUsername,
     ) -> Option<(CredentialId, Arc<CredentialRecord>)> {
-        let epoch = self.shared.memory.read().tenant(tenant)?.epoch;
+        let epoch = self.known(tenant).ok()??.epoch;
         let name = (tenant, username.clone());
         match self.shared.cache.get(&name, epoch) {
             Cached::Present(found) => return Some(found),
@@ -189,16 +162,9 @@ impl Config {
         self.shared.failed_lookups.load(Ordering::Relaxed)
     }
 
-    /// Gives a listener every tenant, in the order of their ids, and from then on each applied change.
-    /// It misses none and receives none twice.
+    /// Gives a listener each change that is applied from now on.
     pub fn subscribe(&self, listener: Arc<dyn Listener>) {
-        let mut writer = self.shared.writer.lock();
-        let tenants = self.shared.memory.read().tenants();
-        for (tenant, record) in &tenants {
-            let tenant = *tenant;
-            listener.applied(ConfigChange::TenantSet { tenant, record });
-        }
-        writer.listeners.push(listener);
+        self.shared.writer.lock().listeners.push(listener);
     }
 
     /// Applies changes in ascending, dense revisions: all that are new, or none. `id` is that of the last
@@ -210,14 +176,12 @@ impl Config {
         id: Option<ChangeId>,
     ) -> Result<Option<Revision>, PushRefused> {
         let mut writer = self.writer()?;
-        let (in_force, applied, bank, tenants) = {
+        let (in_force, applied, bank) = {
             let memory = self.shared.memory.read();
-            let bank = memory.view().bank;
             (
                 memory.timeline_in_force(),
                 memory.revision(),
-                bank,
-                memory.tenant_count(),
+                memory.view().bank,
             )
         };
         expect_timeline(in_force, timeline)?;
@@ -233,26 +197,27 @@ impl Config {
             },
             bank,
         };
-        let tenants_max = self.options().tenants_max;
-        let draft = Draft::new(self.disk(), bank, Purpose::Changes, tenants, tenants_max);
-        let (mut writes, _tenants) = self.draft(&mut writer, draft, changes)?;
+        let draft = Draft::new(self.disk(), bank, Purpose::Changes);
+        let mut writes = self.draft(&mut writer, draft, changes)?;
+        let updates =
+            tenant_updates(self.disk(), bank, changes).map_err(|error| writer.fail(error))?;
         writes.push((keys::position(), Some(rows::encode_position(&position))));
         writes.extend(removed(changes).map(|tenant| (keys::provided(tenant), None)));
         self.write(&mut writer, writes)?;
-        let records = self.memory().write().apply(changes, position);
-        writer.unknown_names.warn_of_records(&records);
-        writer.notify_changes(changes, records);
+        self.memory().write().apply(changes, &updates, position);
+        writer.unknown_names.warn_of(changes);
+        writer.notify_changes(changes, &updates);
         self.memory().write().note_notified();
         Ok(Some(position.at.revision))
     }
 
-    /// The writes of changes, and how many tenants there are then.
+    /// The writes of changes.
     pub(crate) fn draft(
         &self,
         writer: &mut Writer,
         mut draft: Draft<'_>,
         changes: &[Change],
-    ) -> Result<(RowWrites, usize), PushRefused> {
+    ) -> Result<RowWrites, PushRefused> {
         for change in changes {
             match draft.add(change) {
                 Ok(()) => {}
@@ -267,8 +232,7 @@ impl Config {
                 }
             }
         }
-        let tenants = draft.tenants();
-        Ok((draft.into_writes(), tenants))
+        Ok(draft.into_writes())
     }
 
     /// The only one who may write, unless the disk has failed.
@@ -314,7 +278,8 @@ impl Config {
         &self.shared.objects
     }
 
-    pub(crate) fn options(&self) -> &ConfigOptions {
+    /// The bounds that it was opened with.
+    pub fn options(&self) -> &ConfigOptions {
         &self.shared.options
     }
 
@@ -369,11 +334,14 @@ impl Config {
     }
 
     pub(crate) fn answered<T>(&self, read: Result<T, DiskError>) -> Option<T> {
+        self.counting_failure(read).ok()
+    }
+
+    pub(crate) fn counting_failure<T>(&self, read: Result<T, DiskError>) -> Result<T, DiskError> {
         read.inspect_err(|error| {
             self.shared.failed_lookups.fetch_add(1, Ordering::Relaxed);
-            tracing::error!(%error, "credential lookup failed");
+            tracing::error!(%error, "a lookup in the configuration failed");
         })
-        .ok()
     }
 }
 
@@ -384,15 +352,23 @@ impl Writer {
         }
     }
 
-    /// `records` are those of the tenants that the changes set, in their order.
-    fn notify_changes(&self, changes: &[Change], records: Vec<Arc<TenantRecord>>) {
-        let mut records = records.iter();
+    pub(crate) fn notify_update(&self, tenant: TenantId, update: &TenantUpdate) {
+        self.notify(ConfigChange::TenantSet {
+            tenant,
+            former: update.former.as_ref(),
+            record: &update.record,
+        });
+    }
+
+    /// `updates` are those of the tenants that the changes set, in their order.
+    fn notify_changes(&self, changes: &[Change], updates: &[TenantUpdate]) {
+        let mut updates = updates.iter();
         for change in changes {
             let tenant = change.tenant;
             match &change.body {
                 ChangeBody::Tenant(_) => {
-                    if let Some(record) = records.next() {
-                        self.notify(ConfigChange::TenantSet { tenant, record });
+                    if let Some(update) = updates.next() {
+                        self.notify_update(tenant, update);
                     }
                 }
                 ChangeBody::TenantRemoved => self.notify(ConfigChange::TenantRemoved { tenant }),
@@ -420,6 +396,34 @@ impl Writer {
         self.failed = Some(error.clone());
         PushRefused::Disk(error)
     }
+}
+
+/// One update for each change that sets a tenant. Call it before the changes are written.
+fn tenant_updates(
+    disk: &dyn Disk,
+    bank: Bank,
+    changes: &[Change],
+) -> Result<Vec<TenantUpdate>, DiskError> {
+    // A removal takes the provided values with it.
+    let without_provided: HashSet<TenantId> = removed(changes).collect();
+    let mut latest = HashMap::<TenantId, Option<Arc<TenantRecord>>>::new();
+    let mut updates = Vec::new();
+    for Change { tenant, body, .. } in changes {
+        if matches!(body, ChangeBody::TenantRemoved) {
+            latest.insert(*tenant, None);
+        } else if let ChangeBody::Tenant(pushed) = body {
+            let record = match without_provided.contains(tenant) {
+                true => Arc::new(pushed.clone()),
+                false => tenant_rows::effective(disk, *tenant, pushed.clone())?,
+            };
+            let former = match latest.insert(*tenant, Some(Arc::clone(&record))) {
+                Some(former) => former,
+                None => tenant_rows::read(disk, bank, *tenant)?,
+            };
+            updates.push(TenantUpdate { former, record });
+        }
+    }
+    Ok(updates)
 }
 
 /// The tenants that changes remove.
@@ -469,7 +473,6 @@ impl fmt::Debug for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Config")
             .field("position", &self.position())
-            .field("tenants", &self.tenant_count())
             .finish_non_exhaustive()
     }
 }

@@ -27,6 +27,14 @@ pub trait Disk: Send + Sync {
     /// not call the disk.
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), DiskError>;
 
+    /// The same from the key `from` on, which starts with `prefix`. A disk that can seek should not read the rows before it.
+    fn scan_from(&self, prefix: &[u8], from: &[u8], visit: Visit<'_>) -> Result<(), DiskError> {
+        self.scan(prefix, &mut |key, value| match key < from {
+            true => ControlFlow::Continue(()),
+            false => visit(key, value),
+        })
+    }
+
     /// Whether there is room to write so many bytes of rows. If not, nothing is written, and the control plane
     /// sends the push again later.
     fn has_room(&self, bytes: usize) -> Result<bool, DiskError> {
@@ -63,8 +71,12 @@ impl Disk for MemoryDisk {
     }
 
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), DiskError> {
+        self.scan_from(prefix, prefix, visit)
+    }
+
+    fn scan_from(&self, prefix: &[u8], from: &[u8], visit: Visit<'_>) -> Result<(), DiskError> {
         let rows = self.rows.read();
-        for (key, value) in rows.range(prefix.to_vec()..) {
+        for (key, value) in rows.range(from.to_vec()..) {
             if !key.starts_with(prefix) || visit(key, value).is_break() {
                 break;
             }

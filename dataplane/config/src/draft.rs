@@ -27,12 +27,6 @@ pub enum InvalidChange {
     /// A snapshot names the same twice.
     #[error("named twice in one snapshot")]
     Repeated,
-    /// More tenants than the node has room for.
-    #[error("more than {max} tenants")]
-    TooManyTenants {
-        /// [`ConfigOptions::tenants_max`](crate::ConfigOptions::tenants_max).
-        max: usize,
-    },
     /// The slug names another tenant.
     #[error("slug {slug} is tenant {owner}'s")]
     SlugTaken {
@@ -127,28 +121,17 @@ pub(crate) struct Draft<'a> {
     disk: &'a dyn Disk,
     bank: Bank,
     purpose: Purpose,
-    tenants: usize,
-    tenants_max: usize,
     writes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     /// The tenant of the last credential, which is known to exist. The credentials of an import follow each other.
     known_tenant: Option<TenantId>,
 }
 
 impl<'a> Draft<'a> {
-    /// A draft on a bank that holds `tenants` tenants.
-    pub(crate) const fn new(
-        disk: &'a dyn Disk,
-        bank: Bank,
-        purpose: Purpose,
-        tenants: usize,
-        tenants_max: usize,
-    ) -> Self {
+    pub(crate) const fn new(disk: &'a dyn Disk, bank: Bank, purpose: Purpose) -> Self {
         Self {
             disk,
             bank,
             purpose,
-            tenants,
-            tenants_max,
             writes: BTreeMap::new(),
             known_tenant: None,
         }
@@ -193,11 +176,6 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    /// How many tenants the bank has once the draft is written.
-    pub(crate) const fn tenants(&self) -> usize {
-        self.tenants
-    }
-
     pub(crate) fn into_writes(self) -> RowWrites {
         self.writes.into_iter().collect()
     }
@@ -222,11 +200,6 @@ impl<'a> Draft<'a> {
 
     /// Makes room for a tenant that there was not.
     fn admit(&mut self, tenant: TenantId) -> Result<(), DraftError> {
-        self.tenants += 1;
-        if self.tenants > self.tenants_max {
-            let max = self.tenants_max;
-            return Err(InvalidChange::TooManyTenants { max }.into());
-        }
         let orphan = keys::orphan(self.bank, tenant);
         if self.get(&orphan)?.is_none() {
             return Ok(());
@@ -257,7 +230,6 @@ impl<'a> Draft<'a> {
         // Also of a tenant that is not known: the node may have data of it all the same.
         self.put(keys::erasure(tenant), Vec::new());
         if let Some(former) = self.tenant(tenant)? {
-            self.tenants -= 1;
             self.delete(keys::slug(self.bank, &former.slug));
             self.delete(keys::tenant(self.bank, tenant));
             self.put(keys::orphan(self.bank, tenant), Vec::new());

@@ -81,33 +81,27 @@ impl Config {
 
     /// What is kept besides the keys of this issuer.
     fn kept_beside(&self, tenant: TenantId, issuer: ObjectId) -> Result<Kept, DiskError> {
-        let objects = self.objects(tenant);
-        let (mut kept, mut is_damaged) = (Kept::default(), false);
+        let mut sizes = Vec::new();
         self.disk()
             .scan(&keys::all_issuer_keys(), &mut |key, value| {
-                let Some((owner, other)) = keys::issuer_of_keys(key) else {
-                    is_damaged = true;
-                    return ControlFlow::Break(());
-                };
-                let is_own = owner == tenant;
-                if is_own && other == issuer {
-                    return ControlFlow::Continue(());
-                }
-                let is_there = if is_own {
-                    objects.get(other).is_some()
-                } else {
-                    self.tenant(owner).is_some()
-                };
-                if is_there {
-                    kept.bytes += value.len();
-                    kept.issuers += usize::from(is_own);
-                } else {
-                    kept.gone.push((key.to_vec(), None));
-                }
+                sizes.push((keys::issuer_of_keys(key), value.len()));
                 ControlFlow::Continue(())
             })?;
-        if is_damaged {
-            return Err(rows::damaged("issuer keys"));
+        let (objects, mut kept) = (self.try_objects(tenant), Kept::default());
+        for (of, bytes) in sizes {
+            let (owner, other) = of.ok_or_else(|| rows::damaged("issuer keys"))?;
+            let is_own = owner == tenant;
+            let is_there = match is_own {
+                true if other == issuer => continue,
+                true => objects.as_ref().is_none_or(|all| all.get(other).is_some()),
+                false => self.has_tenant(owner)?,
+            };
+            if is_there {
+                kept.bytes += bytes;
+                kept.issuers += usize::from(is_own);
+            } else {
+                kept.gone.push((keys::issuer_keys(owner, other), None));
+            }
         }
         Ok(kept)
     }

@@ -10,17 +10,18 @@ use crate::config::Config;
 pub struct LastChange {
     /// The database that the revision belongs to.
     pub timeline: TimelineId,
-    /// That of the tenant's last change, or of a later snapshot or start of the node.
+    /// That of the tenant's last change, or a later one.
     pub revision: Revision,
 }
 
 impl Config {
-    /// `None`: the tenant does not exist here.
+    /// It loads no tenant: the revision of one that is not in memory may be that of another such tenant. `None`: there
+    /// is no configuration yet.
     pub fn last_change(&self, tenant: TenantId) -> Option<LastChange> {
         let memory = self.memory().read();
         Some(LastChange {
             timeline: memory.position()?.timeline,
-            revision: memory.tenant(tenant)?.last_change,
+            revision: memory.tenants.last_change(tenant),
         })
     }
 

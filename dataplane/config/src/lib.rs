@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  signed lines ──> PushStream ──> Config ──> Disk            (lent by the node, durable)
-//!                   verifies,        │  └───> memory: tenants; a bounded cache of credentials
+//!                   verifies,        │  └───> memory: bounded caches of tenants and credentials
 //!                   orders           └──────> Listeners       (after it is durable, in order)
 //! ```
 //!
@@ -32,21 +32,22 @@
 //!   that would break this is refused.
 //!
 //! # Cost
-//! - Memory: some 400 bytes a tenant (at most [`ConfigOptions::tenants_max`]), and the cache: at
+//! - Memory: the [pinned](Config::pin) tenants, [`ConfigOptions::idle_tenants_max`] others, and of credentials at
 //!   most [`ConfigOptions::credentials_cached_max`] entries of at most 1,000 bytes, up to 5,000 more
 //!   where a policy has statements, and [`ConfigOptions::absences_cached_max`] of at most 400 bytes.
-//!   Credentials do not live in memory. Objects take at most [`ConfigOptions::objects_cached_bytes_max`].
-//! - Lookups: a tenant is one hash under a shared lock; a credential in the cache one more, otherwise
-//!   one read of the disk; by key id two reads.
+//!   Objects take at most [`ConfigOptions::objects_cached_bytes_max`].
+//! - Lookups: a cached tenant is one hash under a shared lock, and a cached credential one more. Otherwise a tenant
+//!   takes two reads of the disk, and its slug and a credential one each. A key id takes two.
+//! - Opening reads the same few rows, however many tenants there are.
 //! - Applying *c* changes: O(c) reads and one durable write, however large the configuration is.
 //!   Removing a tenant is four rows at once; its credentials are swept in bounded steps later.
-//! - A snapshot of *n* rows: O(n) reads and writes in frames of [`Frame::CHANGES_MAX`], memory for its
-//!   tenants only, twice the disk space until the former rows are removed.
+//! - A snapshot of *n* rows: O(n) reads and writes in frames of [`Frame::CHANGES_MAX`], bounded memory,
+//!   and twice the disk space until the former rows are removed.
 //!
 //! # Decisions
 //! - **Two banks on disk**, one in force and one staged, rather than a snapshot in memory: credentials
 //!   come by the million, and one write of all of them would be as large.
-//! - **A cached credential carries its tenant's epoch**, a number that every change of the tenant raises.
+//! - **A cached credential carries its tenant's epoch**, a number that every change and every load of the tenant raises.
 //!   Lookups ignore entries of another epoch. So a lookup that runs while a change is applied cannot leave a
 //!   stale entry, neither for a credential nor for a user name that has none. The price: after a change of one
 //!   credential, the next lookups of that tenant read the disk.
@@ -57,7 +58,8 @@
 //!   is already applied is skipped, so any overlap is harmless.
 //! - **A failing disk ends the process.** After [`PushRefused::Disk`] it is not known what is durable
 //!   and a listener may have missed a change; nothing more is applied until the disk is opened again.
-//!   A lookup that the disk cannot answer finds nothing, and is counted and logged.
+//!   A lookup that the disk cannot answer is counted and logged. [`Config::try_tenant`] tells it from a tenant that does
+//!   not exist; a login compares [`Config::failed_lookups`].
 //!
 //! [`Frame::CHANGES_MAX`]: tessera_tenancy::Frame::CHANGES_MAX
 
@@ -84,7 +86,10 @@ mod rows;
 mod snapshot;
 mod stream;
 mod sweep;
+mod tenant_cache;
 mod tenant_objects;
+mod tenant_rows;
+mod tenants;
 mod unknown;
 
 pub use config::{Config, KeyIdOwner, MessageWriter};

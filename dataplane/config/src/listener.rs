@@ -11,6 +11,8 @@ pub enum ConfigChange<'a> {
     TenantSet {
         /// Which one.
         tenant: TenantId,
+        /// What it was. `None`: it is new.
+        former: Option<&'a Arc<TenantRecord>>,
         /// What it is.
         record: &'a Arc<TenantRecord>,
     },
@@ -50,8 +52,8 @@ pub enum ConfigChange<'a> {
 
 /// Receives each applied change, one at a time, in order, after it is durable and in force.
 ///
-/// Of a snapshot it receives the differences from what was in force: unknown tenants, tenants that are
-/// new or changed, then credentials that are removed, new or changed.
+/// Of a snapshot it receives the differences from what was in force: unknown tenants first. A tenant that is
+/// new or changed comes before its credentials that are removed, new or changed.
 ///
 /// A connection relies on what it looked up for as long as it lives. So it first registers with its listener
 /// and looks up afterwards: then it cannot miss a change between the two.

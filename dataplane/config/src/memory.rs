@@ -1,49 +1,41 @@
-//! What a configuration holds in memory: its position and its tenants.
+//! What a configuration holds in memory: its position, and some of its tenants.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ops::ControlFlow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tessera_tenancy::{
-    Change, ChangeBody, HistoryPoint, Revision, TenantId, TenantRecord, TenantSlug, TimelineId,
+    Change, ChangeBody, HistoryPoint, Revision, TenantId, TenantRecord, TimelineId,
 };
 
-use crate::disk::{Disk, DiskError};
-use crate::keys::{self, Bank, Kind, NOBODY};
+use crate::disk::Disk;
+use crate::keys::{self, Bank};
 use crate::options::OpenError;
-use crate::provided::ProvidedValues;
 use crate::rows::{self, Position};
+use crate::tenant_cache::TenantCache;
+use crate::tenant_rows;
 
-/// Derived from the disk when it is opened, and changed after every durable write.
-#[derive(Debug, Default)]
+/// Derived from the disk, and changed after every durable write.
+#[derive(Debug)]
 pub(crate) struct Memory {
     position: Option<Position>,
     /// The position whose changes all listeners have received.
     pub(crate) notified: Option<Position>,
-    tenants: HashMap<TenantId, KnownTenant>,
-    slugs: HashMap<TenantSlug, TenantId>,
-    /// The newest epoch of any tenant. No epoch is used twice, so an outdated cache entry never becomes valid.
-    epoch: u64,
+    pub(crate) tenants: TenantCache,
+    /// Whether the bank in force had a tenant when it was opened or came into force.
+    had_tenants: bool,
+    /// Grows with every write that may change a tenant.
+    version: u64,
     /// How often the other bank came into force.
     switches: u64,
     /// Deleted tenants whose data is still to be removed.
     pub(crate) erasures: BTreeSet<TenantId>,
-    /// Tenants for which the node's provider of settings gives any.
-    provided: BTreeMap<TenantId, ProvidedValues>,
 }
 
-/// One tenant.
-#[derive(Debug, Clone)]
-pub(crate) struct KnownTenant {
-    /// What holds: the pushed record, with the values that the node's provider of settings gives instead.
+/// What holds for a tenant before and after a change that sets it.
+#[derive(Debug)]
+pub(crate) struct TenantUpdate {
+    pub(crate) former: Option<Arc<TenantRecord>>,
     pub(crate) record: Arc<TenantRecord>,
-    pushed: Arc<TenantRecord>,
-    /// Changes with the tenant's objects only.
-    pub(crate) objects_epoch: u64,
-    /// Another one after every change of the tenant's or of its credentials.
-    pub(crate) epoch: u64,
-    /// No change of the tenant, its credentials or its objects has a later revision. The disk does not have the exact one.
-    pub(crate) last_change: Revision,
 }
 
 /// Which rows a reader of the disk looks at.
@@ -54,83 +46,80 @@ pub(crate) struct View {
 }
 
 impl Memory {
-    /// All that a disk holds.
-    pub(crate) fn open(disk: &dyn Disk) -> Result<Self, OpenError> {
-        let position = match disk.get(&keys::position())? {
-            Some(row) => Some(rows::decode_position(&row)?),
-            None => None,
-        };
-        let mut memory = Self::load(disk, position)?;
-        memory.erasures = load_erasures(disk)?;
-        memory.notified = position;
-        Ok(memory)
-    }
-
-    /// What is in force at `position`, read from the disk.
-    pub(crate) fn load(disk: &dyn Disk, position: Option<Position>) -> Result<Self, DiskError> {
-        let mut memory = Self {
+    /// Loads no tenant.
+    pub(crate) fn open(disk: &dyn Disk, idle_tenants_max: usize) -> Result<Self, OpenError> {
+        let row = disk.get(&keys::position())?;
+        let position = row.map(|row| rows::decode_position(&row)).transpose()?;
+        let (bank, revision) = position.map_or((Bank::Left, Revision::ZERO), |position| {
+            (position.bank, position.at.revision)
+        });
+        let erasures = tenant_rows::ids_under(disk, &keys::erasures(), None, usize::MAX)?;
+        Ok(Self {
             position,
-            provided: load_provided(disk)?,
-            ..Self::default()
-        };
-        if let Some(position) = position {
-            memory.load_tenants(disk, position.bank)?;
-        }
-        Ok(memory)
+            notified: position,
+            tenants: TenantCache::new(idle_tenants_max, revision),
+            had_tenants: !tenant_rows::ids(disk, bank, None, 1)?.is_empty(),
+            version: 0,
+            switches: 0,
+            erasures: erasures.into_iter().collect(),
+        })
     }
 
-    /// Exchanges everything with `next`, which the caller then drops outside the lock.
-    pub(crate) fn switch_to(&mut self, next: &mut Self) {
-        for tenant in next.tenants.values_mut() {
-            self.epoch += 1;
-            tenant.epoch = self.epoch;
-            tenant.objects_epoch = self.epoch;
-        }
+    /// A snapshot has come into force.
+    pub(crate) fn switch_to(&mut self, position: Position, has_tenants: bool) {
+        self.version += 1;
         self.switches += 1;
-        std::mem::swap(&mut self.position, &mut next.position);
-        std::mem::swap(&mut self.tenants, &mut next.tenants);
-        std::mem::swap(&mut self.slugs, &mut next.slugs);
+        self.position = Some(position);
+        self.had_tenants = has_tenants;
+        self.tenants.forget_all(position.at.revision);
     }
 
-    /// Takes durable changes into account. Returns the records of the tenants that they set, in
-    /// their order.
+    /// Takes durable changes into account. `updates` are those of the tenants that they set, in their order.
     pub(crate) fn apply(
         &mut self,
         changes: &[Change],
+        updates: &[TenantUpdate],
         position: Position,
-    ) -> Vec<Arc<TenantRecord>> {
-        let mut records = Vec::new();
+    ) {
+        let mut updates = updates.iter();
         for change in changes {
+            let tenant = change.tenant;
             match &change.body {
-                ChangeBody::Tenant(record) => {
-                    records.push(self.set_tenant(change.tenant, Arc::new(record.clone())));
+                ChangeBody::Tenant(_) => {
+                    if let Some(update) = updates.next() {
+                        self.set(tenant, Arc::clone(&update.record));
+                    }
                 }
                 ChangeBody::TenantRemoved => {
-                    self.erasures.insert(change.tenant);
-                    self.provided.remove(&change.tenant);
-                    if let Some(former) = self.tenants.remove(&change.tenant) {
-                        self.slugs.remove(&former.record.slug);
-                    }
+                    self.erasures.insert(tenant);
+                    self.forget(tenant);
                 }
                 ChangeBody::Credential { .. } | ChangeBody::CredentialRemoved { .. } => {
-                    self.epoch += 1;
-                    if let Some(tenant) = self.tenants.get_mut(&change.tenant) {
-                        tenant.epoch = self.epoch;
-                    }
+                    self.tenants.renew_epoch(tenant);
                 }
                 ChangeBody::Object { .. } | ChangeBody::ObjectRemoved { .. } => {
-                    self.epoch += 1;
-                    if let Some(tenant) = self.tenants.get_mut(&change.tenant) {
-                        tenant.objects_epoch = self.epoch;
-                    }
+                    self.tenants.renew_objects_epoch(tenant);
                 }
             }
-            if let Some(tenant) = self.tenants.get_mut(&change.tenant) {
-                tenant.last_change = change.revision;
-            }
+            self.tenants.note_change(tenant, change.revision);
         }
         self.position = Some(position);
-        records
+    }
+
+    /// What holds for a tenant has changed on the disk.
+    pub(crate) fn set(&mut self, tenant: TenantId, record: Arc<TenantRecord>) {
+        self.version += 1;
+        self.tenants.set(tenant, record);
+    }
+
+    /// The rows of a tenant have changed on the disk. Its next lookup loads it with a new epoch.
+    pub(crate) fn forget(&mut self, tenant: TenantId) {
+        self.version += 1;
+        self.tenants.forget(tenant);
+    }
+
+    pub(crate) const fn version(&self) -> u64 {
+        self.version
     }
 
     /// All listeners have received the changes that are in force.
@@ -154,7 +143,7 @@ impl Memory {
 
     /// The database that the configuration in force comes from. `None` while there is none: then any may follow.
     pub(crate) fn timeline_in_force(&self) -> Option<TimelineId> {
-        let empty = self.revision() == Revision::ZERO && self.tenants.is_empty();
+        let empty = self.revision() == Revision::ZERO && !self.had_tenants;
         self.position
             .filter(|_| !empty)
             .map(|position| position.timeline)
@@ -166,141 +155,4 @@ impl Memory {
             switches: self.switches,
         }
     }
-
-    pub(crate) fn tenant(&self, tenant: TenantId) -> Option<&KnownTenant> {
-        self.tenants.get(&tenant)
-    }
-
-    pub(crate) fn tenant_by_slug(&self, slug: &TenantSlug) -> Option<(TenantId, &KnownTenant)> {
-        let tenant = *self.slugs.get(slug)?;
-        Some((tenant, self.tenants.get(&tenant)?))
-    }
-
-    pub(crate) fn tenant_count(&self) -> usize {
-        self.tenants.len()
-    }
-
-    /// Every tenant, in the order of their ids.
-    pub(crate) fn tenants(&self) -> Vec<(TenantId, Arc<TenantRecord>)> {
-        let mut tenants: Vec<_> = self
-            .tenants
-            .iter()
-            .map(|(id, tenant)| (*id, Arc::clone(&tenant.record)))
-            .collect();
-        tenants.sort_unstable_by_key(|(id, _)| *id);
-        tenants
-    }
-
-    fn load_tenants(&mut self, disk: &dyn Disk, bank: Bank) -> Result<(), DiskError> {
-        let mut outcome = Ok(());
-        disk.scan(
-            &keys::kind(NOBODY, bank, Kind::Tenant),
-            &mut |key, value| match decode(key, value) {
-                Ok((tenant, record)) => {
-                    self.set_tenant(tenant, Arc::new(record));
-                    ControlFlow::Continue(())
-                }
-                Err(error) => {
-                    outcome = Err(error);
-                    ControlFlow::Break(())
-                }
-            },
-        )?;
-        outcome
-    }
-
-    /// What the node's provider of settings gives a tenant.
-    pub(crate) fn provided(&self, tenant: TenantId) -> Option<&ProvidedValues> {
-        self.provided.get(&tenant)
-    }
-
-    /// Every tenant for which it gives any.
-    pub(crate) fn with_provided(&self) -> Vec<TenantId> {
-        self.provided.keys().copied().collect()
-    }
-
-    /// Takes over what it gives now, which is durable. Returns what then holds for the tenant, if there is one.
-    pub(crate) fn provide(
-        &mut self,
-        tenant: TenantId,
-        values: ProvidedValues,
-    ) -> Option<Arc<TenantRecord>> {
-        if values.is_empty() {
-            self.provided.remove(&tenant);
-        } else {
-            self.provided.insert(tenant, values);
-        }
-        let pushed = Arc::clone(&self.tenants.get(&tenant)?.pushed);
-        let record = self.effective(tenant, &pushed);
-        self.tenants.get_mut(&tenant)?.record = Arc::clone(&record);
-        Some(record)
-    }
-
-    fn effective(&self, tenant: TenantId, pushed: &Arc<TenantRecord>) -> Arc<TenantRecord> {
-        match self.provided.get(&tenant) {
-            Some(values) => Arc::new(values.instead_of(pushed)),
-            None => Arc::clone(pushed),
-        }
-    }
-
-    /// Returns what holds for the tenant.
-    fn set_tenant(&mut self, tenant: TenantId, pushed: Arc<TenantRecord>) -> Arc<TenantRecord> {
-        self.epoch += 1;
-        let epoch = self.epoch;
-        let slug = pushed.slug.clone();
-        let record = self.effective(tenant, &pushed);
-        let former = self.tenants.get(&tenant);
-        let known = KnownTenant {
-            record: Arc::clone(&record),
-            pushed,
-            objects_epoch: former.map_or(epoch, |former| former.objects_epoch),
-            epoch,
-            last_change: self.revision(),
-        };
-        if let Some(former) = self.tenants.insert(tenant, known)
-            && former.record.slug != slug
-        {
-            self.slugs.remove(&former.record.slug);
-        }
-        self.slugs.insert(slug, tenant);
-        record
-    }
-}
-
-fn load_provided(disk: &dyn Disk) -> Result<BTreeMap<TenantId, ProvidedValues>, DiskError> {
-    let (mut provided, mut is_damaged) = (BTreeMap::new(), false);
-    disk.scan(&keys::all_provided(), &mut |key, value| {
-        match (keys::id_at_end(key), ProvidedValues::read(value)) {
-            (Some(id), Ok(values)) => {
-                provided.insert(TenantId::from_bytes(id), values);
-            }
-            (None, _) | (_, Err(_)) => is_damaged = true,
-        }
-        ControlFlow::Continue(())
-    })?;
-    if is_damaged {
-        return Err(rows::damaged("provided settings"));
-    }
-    Ok(provided)
-}
-
-/// Every deleted tenant whose data is still to be removed.
-fn load_erasures(disk: &dyn Disk) -> Result<BTreeSet<TenantId>, DiskError> {
-    let (mut tenants, mut is_damaged) = (BTreeSet::new(), false);
-    disk.scan(&keys::erasures(), &mut |key, _| {
-        match keys::id_at_end(key) {
-            Some(id) => tenants.insert(TenantId::from_bytes(id)),
-            None => std::mem::replace(&mut is_damaged, true),
-        };
-        ControlFlow::Continue(())
-    })?;
-    if is_damaged {
-        return Err(rows::damaged("erasure"));
-    }
-    Ok(tenants)
-}
-
-fn decode(key: &[u8], value: &[u8]) -> Result<(TenantId, TenantRecord), DiskError> {
-    let id = keys::id_at_end(key).ok_or_else(|| rows::damaged("tenant"))?;
-    Ok((TenantId::from_bytes(id), rows::decode_tenant(value)?))
 }

@@ -24,7 +24,8 @@ impl Config {
 
     /// The same, but `None` if the disk cannot be read.
     pub fn try_objects(&self, tenant: TenantId) -> Option<Arc<TenantObjects>> {
-        let Some(epoch) = self.objects_epoch(tenant) else {
+        let known = self.known(tenant).ok()?;
+        let Some(epoch) = known.map(|known| known.objects_epoch) else {
             return Some(Arc::default());
         };
         if let Some((of, objects)) = self.objects_cache().get(&tenant)
@@ -39,7 +40,7 @@ impl Config {
         Some(objects)
     }
 
-    /// Which tenant knows what a device shows. Two reads of the disk at most.
+    /// Which tenant knows what a device shows. It reads the disk.
     pub fn tenant_by_hint(&self, hint: LoginHint) -> HintedTenant {
         match self.tenants_by_hint(hint, 2)[..] {
             [] => HintedTenant::None,
@@ -50,25 +51,42 @@ impl Config {
 
     /// The tenants that know what a device shows, in the order of their ids, but not more than `max`.
     pub fn tenants_by_hint(&self, hint: LoginHint, max: usize) -> Vec<TenantId> {
-        let read = self.read_stable(|bank| {
-            let mut found = Vec::new();
-            let is_damaged = self.scan_hints(&keys::hints(bank, hint), |tenant, _| {
-                // The rows of a removed tenant stay until they are swept.
-                if self.tenant(tenant).is_some() && found.last() != Some(&tenant) {
-                    found.push(tenant);
-                }
-                if found.len() < max {
-                    ControlFlow::Continue(())
-                } else {
-                    ControlFlow::Break(())
-                }
-            })?;
-            if is_damaged {
-                return Err(rows::damaged("hint"));
+        let mut read_max = max.max(1);
+        loop {
+            let read = self.read_stable(|bank| self.read_hinted(bank, hint, read_max));
+            let hinted = self.answered(read).unwrap_or_default();
+            // The rows of a removed tenant stay until they are swept. One that cannot be read counts, or another tenant
+            // would seem to be the only one.
+            let may_exist = |tenant: &TenantId| !matches!(self.known(*tenant), Ok(None));
+            let found = Vec::from_iter(hinted.iter().copied().filter(may_exist).take(max));
+            if found.len() == max || hinted.len() < read_max {
+                return found;
             }
-            Ok(found)
-        });
-        self.answered(read).unwrap_or_default()
+            read_max = read_max.saturating_mul(2);
+        }
+    }
+
+    /// The first `max` tenants that have rows of a hint.
+    fn read_hinted(
+        &self,
+        bank: Bank,
+        hint: LoginHint,
+        max: usize,
+    ) -> Result<Vec<TenantId>, DiskError> {
+        let mut found = Vec::new();
+        let is_damaged = self.scan_hints(&keys::hints(bank, hint), |tenant, _| {
+            if found.last() != Some(&tenant) {
+                found.push(tenant);
+            }
+            match found.len() < max {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(()),
+            }
+        })?;
+        if is_damaged {
+            return Err(rows::damaged("hint"));
+        }
+        Ok(found)
     }
 
     /// The credential of a tenant that accepts a client certificate. Two reads of the disk.
@@ -133,10 +151,5 @@ impl Config {
             }
         })?;
         outcome.map(|()| objects)
-    }
-
-    fn objects_epoch(&self, tenant: TenantId) -> Option<u64> {
-        let memory = self.memory().read();
-        Some(memory.tenant(tenant)?.objects_epoch)
     }
 }

@@ -6,8 +6,8 @@ use crate::rows::{self, FORMAT, PositionError};
 /// Bounds of a configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ConfigOptions {
-    /// Tenants that may be pushed; some 400 bytes of memory each. A push of more is refused.
-    pub tenants_max: usize,
+    /// Tenants that stay in memory although they are not in use. Fewer cost disk reads.
+    pub idle_tenants_max: usize,
     /// Credentials cached in memory, at most 1,000 bytes each, and up to 5,000 more with a policy of
     /// statements. Fewer cost disk reads, nothing else.
     pub credentials_cached_max: u64,
@@ -18,8 +18,8 @@ pub struct ConfigOptions {
 }
 
 impl ConfigOptions {
-    /// Tenants by default: at most 400 MB.
-    pub const TENANTS_MAX_DEFAULT: usize = 1_000_000;
+    /// Idle tenants by default.
+    pub const IDLE_TENANTS_MAX_DEFAULT: usize = 1_024;
     /// Cached credentials by default: at most 66 MB while they may do everything; 400 MB if each had the
     /// largest policy.
     pub const CREDENTIALS_CACHED_MAX_DEFAULT: u64 = 65_536;
@@ -32,7 +32,7 @@ impl ConfigOptions {
 impl Default for ConfigOptions {
     fn default() -> Self {
         Self {
-            tenants_max: Self::TENANTS_MAX_DEFAULT,
+            idle_tenants_max: Self::IDLE_TENANTS_MAX_DEFAULT,
             credentials_cached_max: Self::CREDENTIALS_CACHED_MAX_DEFAULT,
             absences_cached_max: Self::ABSENCES_CACHED_MAX_DEFAULT,
             objects_cached_bytes_max: Self::OBJECTS_CACHED_BYTES_MAX_DEFAULT,

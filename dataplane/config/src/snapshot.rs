@@ -9,10 +9,9 @@
 
 use std::collections::HashMap;
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use tessera_tenancy::{
-    Change, ChangeId, CredentialId, HistoryPoint, Revision, TenantId, TenantRecord, TimelineId,
+    Change, ChangeBody, ChangeId, CredentialId, HistoryPoint, Revision, TenantId, TimelineId,
 };
 
 use crate::config::{Config, Writer};
@@ -20,11 +19,12 @@ use crate::disk::{Disk, DiskError};
 use crate::draft::{Draft, Purpose};
 use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::listener::ConfigChange;
-use crate::memory::Memory;
+use crate::memory::{Memory, TenantUpdate};
 use crate::refused::PushRefused;
 use crate::rows::{self, Position};
+use crate::tenant_rows;
 
-/// Credentials of one tenant that are compared at once. Bounds the memory that a snapshot takes.
+/// Tenants, or credentials of one tenant, that are compared at once. Bounds the memory that a snapshot takes.
 const COMPARED_MAX: usize = 4_096;
 
 /// A snapshot that is being received. Dropping it frees the bank.
@@ -85,16 +85,12 @@ impl Staging {
         let config = self.config.clone();
         let mut writer = config.writer()?;
         self.expect_current(&writer)?;
-        let draft = Draft::new(
-            config.disk(),
-            self.position.bank,
-            Purpose::Snapshot,
-            self.tenants,
-            config.options().tenants_max,
-        );
-        let (writes, tenants) = config.draft(&mut writer, draft, changes)?;
+        let draft = Draft::new(config.disk(), self.position.bank, Purpose::Snapshot);
+        let writes = config.draft(&mut writer, draft, changes)?;
         config.write(&mut writer, writes)?;
-        self.tenants = tenants;
+        writer.unknown_names.warn_of(changes);
+        let is_tenant = |change: &&Change| matches!(change.body, ChangeBody::Tenant(_));
+        self.tenants += changes.iter().filter(is_tenant).count();
         Ok(())
     }
 
@@ -106,22 +102,26 @@ impl Staging {
         self.expect_current(&writer)?;
         self.expect_no_orphan(&mut writer)?;
         let replaces = self.replaces_other_history(&config.memory().read());
-        let known = config.memory().read().tenant_count();
-        if replaces && self.tenants == 0 && known > 0 && !self.announced.empty_allowed {
-            return Err(PushRefused::EmptyDatabase { tenants: known });
+        if replaces && self.tenants == 0 && !self.announced.empty_allowed {
+            let tenants = config.tenant_count().map_err(|error| writer.fail(error))?;
+            if tenants > 0 {
+                return Err(PushRefused::EmptyDatabase { tenants });
+            }
         }
-        let mut memory =
-            Memory::load(config.disk(), Some(self.position)).map_err(|error| writer.fail(error))?;
+        let former_revision = config.position().1;
         let position = rows::encode_position(&self.position);
         config.write(&mut writer, vec![(keys::position(), Some(position))])?;
-        writer.unknown_names.warn_of(&memory);
-        config.memory().write().switch_to(&mut memory);
+        config
+            .memory()
+            .write()
+            .switch_to(self.position, self.tenants > 0);
         writer.staging = None;
         if replaces {
-            self.report(&memory);
+            self.report(former_revision);
         }
         if writer.has_listeners() {
-            self.notify_differences(&mut writer, &memory)?;
+            self.notify_differences(&writer)
+                .map_err(|error| writer.fail(error))?;
         }
         config.memory().write().note_notified();
         // Dropping `self` looks at the writer.
@@ -137,11 +137,10 @@ impl Staging {
             || self.announced.other_history
     }
 
-    fn report(&self, former: &Memory) {
+    fn report(&self, former_revision: Revision) {
         tracing::warn!(
-            former_revision = %former.revision(),
+            %former_revision,
             revision = %self.position.at.revision,
-            former_tenants = former.tenant_count(),
             tenants = self.tenants,
             "the control plane's database has another history than this node: it was restored, a standby \
              took its place, or it is another database. The node took over its whole configuration. \
@@ -172,48 +171,76 @@ impl Staging {
         }
     }
 
-    /// Notifies listeners of the differences between the former configuration and the one in force.
-    fn notify_differences(&self, writer: &mut Writer, former: &Memory) -> Result<(), PushRefused> {
-        let former_bank = former.view().bank;
-        let before: HashMap<TenantId, Arc<TenantRecord>> = former.tenants().into_iter().collect();
-        let after = self.config.memory().read().tenants();
-        for (tenant, _record) in former.tenants() {
-            if self.config.tenant(tenant).is_none() {
-                writer.notify(ConfigChange::TenantUnknown { tenant });
+    /// Notifies listeners of the differences between the former configuration and the one in force. Idle tenants are
+    /// compared too, because a suspension or a purge changes what happens to their stored data.
+    fn notify_differences(&self, writer: &Writer) -> Result<(), DiskError> {
+        let bank = self.position.bank;
+        self.for_each_page(bank.other(), |tenants| {
+            for &tenant in tenants {
+                if !self.config.has_tenant(tenant)? {
+                    writer.notify(ConfigChange::TenantUnknown { tenant });
+                }
+            }
+            Ok(())
+        })?;
+        self.for_each_page(bank, |tenants| {
+            let mut former_banks = Vec::new();
+            for &tenant in tenants {
+                former_banks.push(self.notify_tenant(writer, tenant)?);
+            }
+            for (&tenant, former) in tenants.iter().zip(former_banks) {
+                self.notify_objects(writer, tenant, former)?;
+                let credentials = Credentials {
+                    tenant,
+                    former,
+                    next: bank,
+                };
+                credentials.notify_differences(self.config.disk(), writer, &[])?;
+            }
+            Ok(())
+        })
+    }
+
+    fn for_each_page(
+        &self,
+        bank: Bank,
+        visit: impl Fn(&[TenantId]) -> Result<(), DiskError>,
+    ) -> Result<(), DiskError> {
+        let mut after = None;
+        loop {
+            let tenants = tenant_rows::ids(self.config.disk(), bank, after, COMPARED_MAX)?;
+            visit(&tenants)?;
+            if tenants.len() < COMPARED_MAX {
+                return Ok(());
+            }
+            after = tenants.last().copied();
+        }
+    }
+
+    /// Notifies listeners if a tenant is new or differs. Returns the former bank, if that has the tenant.
+    fn notify_tenant(&self, writer: &Writer, tenant: TenantId) -> Result<Option<Bank>, DiskError> {
+        let (disk, bank) = (self.config.disk(), self.position.bank);
+        let former_row = disk.get(&keys::tenant(bank.other(), tenant))?;
+        if former_row != disk.get(&keys::tenant(bank, tenant))? {
+            let former = tenant_rows::read(disk, bank.other(), tenant)?;
+            let record = tenant_rows::read(disk, bank, tenant)?;
+            if let Some(record) = record.filter(|record| former.as_ref() != Some(record)) {
+                writer.notify_update(tenant, &TenantUpdate { former, record });
             }
         }
-        for (tenant, record) in &after {
-            if before.get(tenant) != Some(record) {
-                let tenant = *tenant;
-                writer.notify(ConfigChange::TenantSet { tenant, record });
-            }
-        }
-        for (tenant, _record) in &after {
-            let former = before.contains_key(tenant).then_some(former_bank);
-            self.notify_objects(writer, *tenant, former)?;
-            let credentials = Credentials {
-                tenant: *tenant,
-                former,
-                next: self.position.bank,
-            };
-            credentials
-                .notify_differences(self.config.disk(), writer, &[])
-                .map_err(|error| writer.fail(error))?;
-        }
-        Ok(())
+        Ok(former_row.map(|_| bank.other()))
     }
 
     /// Notifies listeners if a tenant's objects differ. A new tenant has no connections that would care.
     fn notify_objects(
         &self,
-        writer: &mut Writer,
+        writer: &Writer,
         tenant: TenantId,
         former: Option<Bank>,
-    ) -> Result<(), PushRefused> {
+    ) -> Result<(), DiskError> {
         let Some(former) = former else { return Ok(()) };
         let read = |bank| self.config.read_objects(tenant, bank);
-        let differ = read(former).and_then(|former| Ok(former != read(self.position.bank)?));
-        if differ.map_err(|error| writer.fail(error))? {
+        if read(former)? != read(self.position.bank)? {
             writer.notify(ConfigChange::ObjectsChanged { tenant });
         }
         Ok(())

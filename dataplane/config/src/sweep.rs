@@ -57,7 +57,7 @@ fn removed_tenants(disk: &dyn Disk, bank: Bank) -> Result<RowWrites, DiskError> 
         let former = keys::kind(tenant, bank, Kind::Former);
         let former = first_rows(disk, &former, STEP_ROWS)?;
         if former.is_empty() {
-            let mut draft = Draft::new(disk, bank, Purpose::Changes, 0, 0);
+            let mut draft = Draft::new(disk, bank, Purpose::Changes);
             draft.forget_objects(tenant)?;
             let mut writes = draft.into_writes();
             writes.push((orphan, None));
@@ -65,7 +65,7 @@ fn removed_tenants(disk: &dyn Disk, bank: Bank) -> Result<RowWrites, DiskError> 
         }
         return Ok(removals(former));
     }
-    let mut draft = Draft::new(disk, bank, Purpose::Changes, 0, 0);
+    let mut draft = Draft::new(disk, bank, Purpose::Changes);
     for (key, value) in credentials {
         let id = id_of("credential", &key).map(CredentialId::from_bytes)?;
         draft.forget(tenant, id, &rows::decode_credential(&value)?)?;

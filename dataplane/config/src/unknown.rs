@@ -1,11 +1,8 @@
 //! Warns of limits and settings that a newer control plane sends and this version does not know.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use tessera_tenancy::TenantRecord;
-
-use crate::memory::Memory;
+use tessera_tenancy::{Change, ChangeBody, TenantRecord};
 
 /// Names that are warned of. Of further ones nothing is said.
 const NAMES_MAX: usize = 64;
@@ -17,15 +14,11 @@ const NAME_CHARS_MAX: usize = 64;
 pub(crate) struct UnknownNames(BTreeSet<String>);
 
 impl UnknownNames {
-    pub(crate) fn warn_of(&mut self, memory: &Memory) {
-        for (_id, record) in memory.tenants() {
-            self.warn_of_record(&record);
-        }
-    }
-
-    pub(crate) fn warn_of_records(&mut self, records: &[Arc<TenantRecord>]) {
-        for record in records {
-            self.warn_of_record(record);
+    pub(crate) fn warn_of(&mut self, changes: &[Change]) {
+        for change in changes {
+            if let ChangeBody::Tenant(record) = &change.body {
+                self.warn_of_record(record);
+            }
         }
     }
 

@@ -3,11 +3,13 @@
 //!
 //! `remove_ended` removes the routes and rows of ended sessions. `ended` builds the event that reports such an end.
 //! `remove_purged` removes the retained messages of purged credentials, and `remove_integrations` the sessions of deleted integrations.
+//! `resume` takes up what a restart has interrupted.
 
 pub(crate) mod ended;
 mod remove_ended;
 pub(crate) mod remove_integrations;
 pub(crate) mod remove_purged;
+pub(crate) mod resume;
 
 use std::time::Duration;
 
@@ -58,7 +60,10 @@ impl Background {
     }
 
     async fn round(&self, shutdown: &CancellationToken) {
-        while !shutdown.is_cancelled() && self.expire_sessions().await {}
+        while !shutdown.is_cancelled() && self.expire_sessions().await {
+            // A step of a full scan may wait for nothing.
+            tokio::task::yield_now().await;
+        }
         while !shutdown.is_cancelled() && self.expire_retained().await {}
         self.dist.evict_idle().await;
     }

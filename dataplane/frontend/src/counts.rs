@@ -4,6 +4,7 @@ mod tally;
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -19,7 +20,10 @@ use crate::fairness::line::Line;
 use crate::fairness::throttle::TenantWork;
 use crate::metrics::{Counter, DropReason, Drops, Metrics};
 
-/// What one tenant's connections did since this process started. Everything is counted for all tenants together
+/// Released tenants whose rest of a second of connection time is kept. Beyond that, all rests go unbilled, as at a restart.
+const RESTS_MAX: usize = 100_000;
+
+/// What one tenant's connections did since it came into use here. Everything is counted for all tenants together
 /// too.
 #[derive(Debug)]
 pub(crate) struct TenantCounts {
@@ -71,16 +75,27 @@ impl TenantCounts {
 
     /// What the tenant's connections have used on this node since the last call.
     pub(crate) fn read_meters(&self) -> Meters {
-        let counters = Meters {
+        let (now, permits) = (self.clock.now(), self.limits.connections());
+        let counters = self.counters();
+        self.tally.lock().read(now, permits, counters)
+    }
+
+    /// Changes whenever a message or a byte is counted.
+    pub(crate) fn activity(&self) -> u64 {
+        [self.bytes_received(), self.bytes_sent(), self.retained()]
+            .into_iter()
+            .fold(0, u64::wrapping_add)
+    }
+
+    fn counters(&self) -> Meters {
+        Meters {
             messages_in: self.received().saturating_sub(self.denied.get()),
             messages_out: self.delivered(),
             messages_dropped: DropReason::ALL.map(|of| self.dropped(of)).iter().sum(),
             bytes_in: self.bytes_received(),
             bytes_out: self.bytes_sent(),
             ..Meters::default()
-        };
-        let (now, permits) = (self.clock.now(), self.limits.connections());
-        self.tally.lock().read(now, permits, counters)
+        }
     }
 
     /// Messages were written to clients.
@@ -167,12 +182,14 @@ impl TenantCounts {
     }
 }
 
-/// The counts of all tenants that have had a connection here.
+/// The counts of the tenants in use.
 #[derive(Debug)]
 pub(crate) struct AllCounts {
     tenants: Mutex<HashMap<TenantId, Arc<TenantCounts>>>,
     /// Those of deleted tenants, until their last usage was read.
     deleted: Mutex<Vec<Arc<TenantCounts>>>,
+    /// The nanoseconds of connection time that released tenants have left. Without them, short connections would never add up.
+    rests: Mutex<HashMap<TenantId, u32>>,
     metrics: Arc<Metrics>,
     events: Events,
     clock: Clock,
@@ -183,6 +200,7 @@ impl AllCounts {
         Self {
             tenants: Mutex::default(),
             deleted: Mutex::default(),
+            rests: Mutex::default(),
             metrics,
             events,
             clock,
@@ -193,6 +211,7 @@ impl AllCounts {
     pub(crate) fn ensure(&self, limits: &Arc<TenantLimits>) -> Arc<TenantCounts> {
         let (tenant, mut tenants) = (limits.tenant(), self.tenants.lock());
         let counts = tenants.entry(tenant).or_insert_with(|| {
+            let rest = self.rests.lock().remove(&tenant).unwrap_or(0);
             Arc::new(TenantCounts {
                 received: Counter::default(),
                 denied: Counter::default(),
@@ -201,7 +220,7 @@ impl AllCounts {
                 bytes_sent: Counter::default(),
                 dropped: Drops::default(),
                 retained: Counter::default(),
-                tally: Mutex::default(),
+                tally: Mutex::new(Tally::with_rest(Duration::new(0, rest))),
                 work: Arc::new(TenantWork::new(tenant)),
                 connect_line: Line::default(),
                 events: self.events.of_tenant(tenant),
@@ -225,6 +244,39 @@ impl AllCounts {
         let all = tenants.iter();
         all.map(|(tenant, counts)| (*tenant, Arc::clone(counts)))
             .collect()
+    }
+
+    /// Forgets the counts of a tenant if nobody holds them or its limits, its meters are read, and `is_reported` agrees.
+    /// `limits` is the directory's own reference, under its lock. So nobody can count anything meanwhile.
+    pub(crate) fn release(
+        &self,
+        limits: &Arc<TenantLimits>,
+        is_reported: impl FnOnce(Option<&TenantCounts>) -> bool,
+    ) -> bool {
+        let (tenant, mut tenants) = (limits.tenant(), self.tenants.lock());
+        let counts = tenants.get(&tenant);
+        let is_held = counts.is_some_and(|counts| Arc::strong_count(counts) > 1)
+            || Arc::strong_count(limits) > 1 + usize::from(counts.is_some());
+        // What the last holder counted before it let go must be visible.
+        fence(Ordering::Acquire);
+        if is_held || !is_reported(counts.map(Arc::as_ref)) {
+            return false;
+        }
+        let Some(counts) = counts else { return true };
+        let Some(rest) = counts
+            .tally
+            .lock()
+            .rest(self.clock.now(), counts.counters())
+        else {
+            return false;
+        };
+        tenants.remove(&tenant);
+        let mut rests = self.rests.lock();
+        if rests.len() >= RESTS_MAX {
+            rests.clear();
+        }
+        rests.insert(tenant, rest.subsec_nanos());
+        true
     }
 
     /// The tenant was deleted.

@@ -68,10 +68,7 @@ impl FrontendState {
 
     /// The same with the reason if it does not.
     pub(crate) fn require_log(&self, tenant: TenantId) -> Result<LogBounds, LogError> {
-        let limits = self
-            .limits
-            .tenant(tenant)
-            .filter(|_| self.inbox.has(tenant));
+        let limits = self.limits.peek(tenant).filter(|_| self.inbox.has(tenant));
         let limits = limits.ok_or(LogError::NotHere)?;
         configured_bounds(&limits).ok_or(LogError::Off)?;
         self.log_bounds(&limits).ok_or(LogError::NeedsUpgrade)
@@ -79,7 +76,7 @@ impl FrontendState {
 
     /// Adds an event that is about no client to the tenant's log. Without a log it goes to the collectors.
     pub(crate) async fn note_event(&self, tenant: TenantId, event: Event) -> Result<(), LogError> {
-        let limits = self.limits.tenant(tenant).ok_or(LogError::NotHere)?;
+        let limits = self.limits.peek(tenant).ok_or(LogError::NotHere)?;
         let Some(bounds) = self.log_bounds(&limits) else {
             self.events
                 .report(tenant, self.environment.date_ms(), event);
@@ -92,14 +89,9 @@ impl FrontendState {
         Ok(self.inbox.log_note(tenant, bounds, note).await?)
     }
 
-    /// The tenant's settings or objects have changed. `was_on`: its setting `event_log` before that.
-    pub(crate) fn reconsider_log(&self, tenant: TenantId, was_on: bool) {
-        if self.is_log_configured(tenant) {
-            self.inbox.note_log_due(tenant, 0);
-        } else if was_on
-            && self.level.allows(ClusterLevel::EVENT_LOG)
-            && self.inbox.leads_tenant(tenant)
-        {
+    /// The tenant's setting `event_log` was switched off.
+    pub(crate) fn close_log(&self, tenant: TenantId) {
+        if self.level.allows(ClusterLevel::EVENT_LOG) && self.inbox.leads_tenant(tenant) {
             // Submitted here, so that it comes before the connections of a log that is switched on again. If it is lost,
             // the log is closed when nobody has used it for a while.
             drop(self.inbox.close_log(tenant));
@@ -108,7 +100,7 @@ impl FrontendState {
 
     /// Whether the tenant's setting `event_log` is on.
     pub(crate) fn is_log_configured(&self, tenant: TenantId) -> bool {
-        let limits = self.limits.tenant(tenant);
+        let limits = self.limits.peek(tenant);
         limits.is_some_and(|limits| configured_bounds(&limits).is_some())
     }
 }

@@ -12,15 +12,15 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_config::{Config, ConfigChange, Listener};
 use tessera_events::Events;
-use tessera_limits::{Directory, TenantStanding};
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
 use tessera_store_base::MemoryBudgets;
-use tessera_tenancy::{ServerKey, TenantId, TenantStatus};
+use tessera_tenancy::{EventLog, ServerKey, TenantId, TenantRecord, TenantStatus};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::background::{Background, remove_integrations, remove_purged};
+use crate::active_limits::ActiveLimits;
+use crate::background::{Background, remove_integrations, remove_purged, resume};
 use crate::clock::{Clock, Environment};
 use crate::cluster;
 use crate::connected::credential_uses::CredentialUses;
@@ -80,7 +80,7 @@ pub struct TenantLive {
     pub subscriptions: usize,
     /// Bytes that wait for them, as the limit `memory_bytes` counts them.
     pub memory_bytes: u64,
-    /// PUBLISH packets received since the process started.
+    /// PUBLISH packets received since the tenant came into use here.
     pub received: u64,
     /// Messages written or queued for clients since then.
     pub delivered: u64,
@@ -101,6 +101,10 @@ impl Frontend {
         let state = Arc::new(assemble(services, environment));
         let listener = Arc::new(ConfigListener(Arc::downgrade(&state)));
         state.config.subscribe(listener);
+        if state.may_have_spread_tenants() {
+            state.inbox.expect_spread_tenants();
+        }
+        state.tasks.spawn(resume::run(Arc::clone(&state)));
         state.tasks.spawn(turn_wheel(Arc::clone(&state)));
         state.tasks.spawn(watch_delays(Arc::clone(&state)));
         state.tasks.spawn(will::publish_due(Arc::clone(&state)));
@@ -178,12 +182,12 @@ impl Frontend {
 
     /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
-        self.state.limits.share(nodes);
+        self.state.limits.directory().share(nodes);
     }
 
     /// The same for spread tenants.
     pub(crate) fn share_limits_of_spread(&self, nodes: NonZeroU32) {
-        self.state.limits.share_spread(nodes);
+        self.state.limits.directory().share_spread(nodes);
     }
 
     /// The work that no client waits for. Run it beside the front end.
@@ -215,7 +219,7 @@ impl Frontend {
 
     /// What this front end counts for a tenant. `None`: there is no such tenant.
     pub fn tenant_live(&self, tenant: TenantId) -> Option<TenantLive> {
-        let limits = self.state.limits.tenant(tenant)?;
+        let limits = self.state.limits.peek(tenant)?;
         let counts = self.state.counts.get(tenant);
         let counts = counts.as_deref();
         let dropped = |reason| counts.map_or(0, |counts| counts.dropped(reason));
@@ -265,19 +269,19 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         transport,
         level,
     } = services.stores;
-    let limits = Arc::new(Directory::new());
-    let directory = Arc::clone(&limits);
+    let limits = Arc::new(ActiveLimits::new(services.config.clone()));
+    let active = Arc::clone(&limits);
     let known_level = level.clone();
     inbox.limit_by(move |tenant| {
-        directory
-            .tenant(tenant)
+        active
+            .peek(tenant)
             .map(|limits| bounds_with_overdraft(&limits, &known_level))
             .unwrap_or_default()
     });
-    let directory = Arc::clone(&limits);
-    // The devices of a tenant that the configuration lacks are refused too, and its data stays.
+    let config = services.config.clone();
+    // The devices of a tenant that the configuration lacks or cannot read are refused too, and its data stays.
     inbox.pause_expiry_while(move |tenant| {
-        standing_of(&directory, tenant) != Some(TenantStanding::Active)
+        config.tenant(tenant).map(|record| record.status) != Some(TenantStatus::Active)
     });
     let clock = Clock::start();
     FrontendState {
@@ -325,10 +329,6 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
     }
 }
 
-fn standing_of(directory: &Directory, tenant: TenantId) -> Option<TenantStanding> {
-    directory.tenant(tenant).map(|limits| limits.status())
-}
-
 async fn watch_delays(state: Arc<FrontendState>) {
     let watching = state.throttle.watch(&state.metrics.tenants_throttled);
     state.shutdown.run_until_cancelled(watching).await;
@@ -369,33 +369,11 @@ impl Listener for ConfigListener {
         } = &*state;
         events.forget_answers();
         match change {
-            ConfigChange::TenantSet { tenant, record } => {
-                let wide = || Some(limits.tenant(tenant)?.settings().wide_subscriptions);
-                let (before, was_log_on) = (wide(), state.is_log_configured(tenant));
-                let was_suspended = standing_of(limits, tenant) == Some(TenantStanding::Suspended);
-                if limits.tenant(tenant).is_none() {
-                    // A restart may have interrupted a purge.
-                    state.due_purges.add(tenant);
-                }
-                limits.set(tenant, record);
-                if tenant.is_spread() {
-                    state.inbox.expect_spread_tenants();
-                }
-                state.reconsider_log(tenant, was_log_on);
-                if wide() != before {
-                    // Each connection checks its subscriptions again.
-                    connections.objects_changed(tenant);
-                }
-                if was_suspended != (record.status == TenantStatus::Suspended) {
-                    state.inbox.note_lock_out_changed(tenant);
-                }
-                match record.status {
-                    TenantStatus::Active => {}
-                    TenantStatus::Suspended => {
-                        connections.end_tenant(tenant, EndReason::TenantClosed);
-                    }
-                }
-            }
+            ConfigChange::TenantSet {
+                tenant,
+                former,
+                record,
+            } => set_tenant(&state, tenant, former.map(Arc::as_ref), record),
             ConfigChange::TenantRemoved { tenant } | ConfigChange::TenantUnknown { tenant } => {
                 limits.remove(tenant);
                 if matches!(change, ConfigChange::TenantUnknown { .. }) {
@@ -426,9 +404,49 @@ impl Listener for ConfigListener {
             }
             ConfigChange::ObjectsChanged { tenant } => {
                 state.end_banned(tenant);
-                state.reconsider_log(tenant, false);
+                if state.is_log_configured(tenant) {
+                    state.inbox.note_log_due(tenant, 0);
+                }
                 connections.objects_changed(tenant);
             }
         }
+    }
+}
+
+/// It loads nothing of an idle tenant, because a change of a plan sets all of its tenants.
+fn set_tenant(
+    state: &FrontendState,
+    tenant: TenantId,
+    former: Option<&TenantRecord>,
+    record: &TenantRecord,
+) {
+    let (before, settings) = (
+        former.map(|former| former.settings.effective()),
+        record.settings.effective(),
+    );
+    if former.is_none() {
+        // The tenant may have been here before, with a purge that did not end.
+        state.due_purges.add(tenant);
+    }
+    state.limits.change(tenant, record);
+    if tenant.is_spread() {
+        state.inbox.expect_spread_tenants();
+    }
+    if settings.event_log == EventLog::On {
+        state.inbox.note_log_due(tenant, 0);
+    } else if before.is_some_and(|before| before.event_log == EventLog::On) {
+        state.close_log(tenant);
+    }
+    if before.map(|before| before.wide_subscriptions) != Some(settings.wide_subscriptions) {
+        // Each connection checks its subscriptions again.
+        state.connections.objects_changed(tenant);
+    }
+    if former.map_or(TenantStatus::Active, |former| former.status) != record.status {
+        state.inbox.note_lock_out_changed(tenant);
+    }
+    if record.status == TenantStatus::Suspended {
+        state
+            .connections
+            .end_tenant(tenant, EndReason::TenantClosed);
     }
 }

@@ -7,6 +7,7 @@
 //! - `frontend` opens the [`Stores`], and starts and stops the [`Frontend`]. It applies changes of the configuration, and gives up
 //!   the tenants that have moved to other nodes ([`ServedSlots`]).
 //! - `state` holds what all connections and tasks use. It checks bans, and whether another node has a newer configuration.
+//! - `active_limits` makes the limits of a tenant at its first use.
 //! - `clock` provides time and random numbers, which a simulation replaces ([`Environment`]).
 //!
 //! The path of a message:
@@ -56,6 +57,7 @@
 //! - **A publisher above the tenant's rate first waits, then is refused**: reading pauses for up to a second. After that,
 //!   publishes are refused with the reason until the tenant has kept the rate for a second.
 
+mod active_limits;
 mod background;
 mod clock;
 mod cluster;

@@ -54,6 +54,8 @@ pub struct Metrics {
     pub connections_forwarded: Gauge,
     /// Busy tenants that are throttled, so that quiet ones need not wait.
     pub tenants_throttled: Gauge,
+    /// Tenants with limits and counts in memory, after the last round of the [`UsageMeter`](crate::UsageMeter).
+    pub tenants_loaded: Gauge,
     /// CONNECT packets that were accepted.
     pub connects_accepted: Counter,
     /// CONNECT packets that were refused, and connections that never sent a valid one.

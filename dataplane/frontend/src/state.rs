@@ -4,6 +4,7 @@ mod bans;
 pub(crate) mod config_lag;
 pub(crate) mod due_purges;
 pub(crate) mod stamps;
+pub(crate) mod sweep;
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -15,7 +16,7 @@ use tessera_config::Config;
 use tessera_dist::{Dist, LoadError, NodeSession, Receiver, Route};
 use tessera_events::Events;
 use tessera_inbox::Inbox;
-use tessera_limits::{Directory, TenantLimits};
+use tessera_limits::TenantLimits;
 use tessera_login::Login;
 use tessera_mqtt::{DecodeLimits, TopicName};
 use tessera_retain::Retain;
@@ -26,6 +27,7 @@ use tessera_tenancy::TenantId;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::active_limits::ActiveLimits;
 use crate::clock::{Clock, Environment};
 use crate::connected::credential_uses::CredentialUses;
 use crate::connected::expiring::Expiring;
@@ -46,7 +48,7 @@ use crate::tenant::{Tenant, Tenants};
 #[derive(Debug)]
 pub(crate) struct FrontendState {
     pub(crate) config: Config,
-    pub(crate) limits: Arc<Directory>,
+    pub(crate) limits: Arc<ActiveLimits>,
     pub(crate) dist: Dist,
     pub(crate) inbox: Inbox,
     pub(crate) retain: Retain,
@@ -138,7 +140,7 @@ impl FrontendState {
     pub(crate) fn open_peer_stream(&self, tenant: TenantId, to: NodeSession) -> Option<PeerStream> {
         let sender = BatchSender {
             peers: self.peers.clone()?,
-            limits: Arc::clone(&self.limits),
+            limits: Arc::clone(self.limits.directory()),
             dist: self.dist.clone(),
             clock: self.clock,
             shutdown: self.shutdown.clone(),

@@ -5,9 +5,10 @@
 //!
 //! `totals` reads what a tenant has in the stores. `event_counts` sends tenants periodic events with their message counts.
 //! `meter_reader` reads what they have used, for their history and their bills. `queue_incidents` reports stored queues that
-//! fill up or lose messages.
+//! fill up or lose messages. `idle` releases the tenants that are not used any more, and measures those that are not loaded.
 
 pub(crate) mod event_counts;
+mod idle;
 pub(crate) mod meter_reader;
 mod queue_incidents;
 pub(crate) mod totals;
@@ -22,7 +23,9 @@ use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
 use tessera_shard::ReadError;
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
+use self::idle::IdleTenants;
 use self::queue_incidents::IncidentReporter;
+use crate::counts::TenantCounts;
 use crate::metrics::DropReason;
 use crate::state::FrontendState;
 
@@ -30,17 +33,28 @@ use crate::state::FrontendState;
 const LEVELS: [u16; 3] = [80, 95, 100];
 /// Usage has to fall so many points below a level before its event comes again.
 const LEVEL_MARGIN: u16 = 5;
-/// Tenants without traffic whose stores are read in one round. What they have changes too: it expires.
-const IDLE_PER_ROUND: usize = 256;
+/// Loaded tenants without traffic whose stores are read in one round. What they have changes too: it expires.
+const QUIET_PER_ROUND: usize = 256;
+/// How often a tenant's usage is reported while it stays between the same levels.
+const REPORT_EVERY: Duration = Duration::from_secs(60);
+/// Tenants that are reported sooner in one round. So a node with few busy tenants reports every change.
+const EARLY_REPORTS_PER_ROUND: usize = 16;
 /// Tenants that are measured before other tasks run.
 const TENANTS_PER_TURN: usize = 16;
 
-/// Measures all tenants, round by round.
+/// The limits of which a tenant uses something.
+type Used = Vec<(LimitCode, LimitUsage)>;
+
+/// Measures the loaded tenants in each round, and a few of the others.
 #[derive(Debug)]
 pub struct UsageMeter {
     state: Arc<FrontendState>,
     seen: HashMap<TenantId, LastMeasurement>,
+    /// The levels that tenants were told of. They outlast a release, so that no event comes twice.
+    levels: HashMap<TenantId, BTreeMap<LimitCode, u16>>,
+    idle: IdleTenants,
     round: usize,
+    early_reports: usize,
     measured_at: Duration,
     reports: UsageReports,
     incidents: IncidentReporter,
@@ -58,18 +72,24 @@ struct PendingReports {
 }
 
 /// What the last round saw of one tenant.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct LastMeasurement {
     spent: PerRate<u64>,
     /// The number of its connections here, and the generation of its limits. If either changes, it is measured again.
     fingerprint: (u64, u64),
     was_active: bool,
+    /// See [`TenantCounts::activity`].
+    activity: u64,
+    /// The last round in which it was in use.
+    used_at: Duration,
     exceeded: BTreeMap<LimitCode, u64>,
     /// By the name of the reason.
     dropped: BTreeMap<&'static str, u64>,
-    /// `None`: this node has not reported it.
-    used: Option<Vec<(LimitCode, LimitUsage)>>,
-    levels: BTreeMap<LimitCode, u16>,
+    /// `None`: another node reports it.
+    used: Option<Used>,
+    is_unreported: bool,
+    /// From when on a change of `used` is due.
+    report_at: Duration,
 }
 
 impl UsageMeter {
@@ -77,7 +97,10 @@ impl UsageMeter {
         Self {
             state,
             seen: HashMap::new(),
+            levels: HashMap::new(),
+            idle: IdleTenants::default(),
             round: 0,
+            early_reports: 0,
             measured_at: Duration::ZERO,
             reports: UsageReports::default(),
             incidents: IncidentReporter::default(),
@@ -96,53 +119,64 @@ impl UsageMeter {
         for (limits, warning) in self.incidents.report(&self.state).await {
             self.tell(&limits, warning);
         }
-        let tenants = self.state.limits.tenants();
-        let rounds = tenants.len().div_ceil(IDLE_PER_ROUND);
+        let tenants = self.state.limits.directory().tenants();
+        let rounds = tenants.len().div_ceil(QUIET_PER_ROUND);
         // Deleted tenants stay behind in the former map.
         let mut former = std::mem::replace(&mut self.seen, HashMap::with_capacity(tenants.len()));
         self.round = self.round.wrapping_add(1);
-        for (at, limits) in tenants.iter().enumerate() {
+        self.early_reports = 0;
+        for (at, limits) in tenants.into_iter().enumerate() {
             let mut seen = former.remove(&limits.tenant()).unwrap_or_default();
             limits.forget_old_connects(self.state.clock.instant_at(now));
-            self.measure_tenant(limits, &mut seen, time, at % rounds == self.round % rounds);
+            self.measure_tenant(&limits, &mut seen, time, at % rounds == self.round % rounds);
             self.seen.insert(limits.tenant(), seen);
             if at % TENANTS_PER_TURN == 0 {
                 tokio::task::yield_now().await;
             }
         }
+        self.measure_idle().await;
+        self.release_idle().await;
+        self.state.metrics.tenants_loaded.set(self.seen.len());
     }
 
     fn measure_tenant(
-        &self,
+        &mut self,
         limits: &TenantLimits,
         seen: &mut LastMeasurement,
         time: Duration,
         is_its_turn: bool,
     ) {
-        let exceeded = seen.newly_exceeded(limits);
+        let counts = self.state.counts.get(limits.tenant());
+        let (exceeded, dropped) = (
+            seen.newly_exceeded(limits),
+            seen.newly_dropped(counts.as_deref()),
+        );
         self.state.metrics.limits_exceeded.add(&exceeded);
         let (spent, fingerprint) = (limits.spent(), (limits.connections(), limits.generation()));
         let before = std::mem::replace(&mut seen.spent, spent);
         let is_active =
             std::mem::replace(&mut seen.fingerprint, fingerprint) != fingerprint || spent != before;
+        let activity = counts.map_or(0, |counts| counts.activity());
+        let has_counted = std::mem::replace(&mut seen.activity, activity) != activity;
+        if is_active || has_counted || limits.connections() > 0 || !dropped.is_empty() {
+            seen.used_at = self.measured_at;
+        }
         // Once more after the traffic has ended, so that the rates show 0.
         let was_active = std::mem::replace(&mut seen.was_active, is_active);
-        let mut used = None;
         if is_active || was_active || is_its_turn {
             let rates =
                 std::array::from_fn(|at| per_second(spent[at].saturating_sub(before[at]), time));
             match self.used(limits, rates, &exceeded) {
                 Ok(now) if now != seen.used => {
-                    self.tell_levels(limits, &mut seen.levels, now.as_deref().unwrap_or_default());
-                    seen.used.clone_from(&now);
-                    used = now.map(by_name);
+                    self.tell_levels(limits, now.as_deref().unwrap_or_default());
+                    seen.set_used(now);
                 }
                 Ok(_same) => {}
                 // Figures of a remote store were asked for just now. They are there in the next round.
                 Err(_unknown) => seen.was_active = true,
             }
         }
-        let dropped = seen.newly_dropped(&self.state, limits.tenant());
+        let used = self.take_due(seen).map(by_name);
         if used.is_some() || !exceeded.is_empty() || !dropped.is_empty() {
             self.reports.add(TenantUsage {
                 tenant: limits.tenant(),
@@ -153,17 +187,29 @@ impl UsageMeter {
         }
     }
 
+    /// The usage to report in this round, if any.
+    fn take_due(&mut self, seen: &mut LastMeasurement) -> Option<Used> {
+        let is_early = self.measured_at < seen.report_at;
+        if !seen.is_unreported || (is_early && self.early_reports >= EARLY_REPORTS_PER_ROUND) {
+            return None;
+        }
+        self.early_reports += usize::from(is_early);
+        seen.is_unreported = false;
+        seen.report_at = self.measured_at + REPORT_EVERY;
+        seen.used.clone()
+    }
+
     /// The limits of which something is used. `None`: another node tells.
     fn used(
         &self,
         limits: &TenantLimits,
         rates: PerRate<u64>,
         exceeded: &BTreeMap<LimitCode, u64>,
-    ) -> Result<Option<Vec<(LimitCode, LimitUsage)>>, ReadError> {
+    ) -> Result<Option<Used>, ReadError> {
         if !self.state.inbox.leads_tenant(limits.tenant()) {
             return Ok(None);
         }
-        let totals = self.state.totals(limits)?;
+        let totals = self.state.totals(limits.tenant())?;
         let rates = TenantRate::ALL.map(TenantRate::code).into_iter().zip(rates);
         let used = totals
             .into_iter()
@@ -183,13 +229,9 @@ impl UsageMeter {
     }
 
     /// Tells an event for each limit whose usage has risen to a higher level.
-    fn tell_levels(
-        &self,
-        limits: &TenantLimits,
-        levels: &mut BTreeMap<LimitCode, u16>,
-        used: &[(LimitCode, LimitUsage)],
-    ) {
-        let former = std::mem::take(levels);
+    fn tell_levels(&mut self, limits: &TenantLimits, used: &[(LimitCode, LimitUsage)]) {
+        let former = self.levels.remove(&limits.tenant()).unwrap_or_default();
+        let mut levels = BTreeMap::new();
         for &(code, LimitUsage { usage, percent }) in used {
             let told = former.get(&code).copied();
             let level = level_of(percent);
@@ -207,6 +249,9 @@ impl UsageMeter {
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));
+        }
+        if !levels.is_empty() {
+            self.levels.insert(limits.tenant(), levels);
         }
     }
 
@@ -255,8 +300,17 @@ impl UsageReports {
 }
 
 impl LastMeasurement {
-    fn newly_dropped(&mut self, state: &FrontendState, tenant: TenantId) -> BTreeMap<String, u64> {
-        let Some(counts) = state.counts.get(tenant) else {
+    /// Usage that has crossed a level, in either direction, is due at once.
+    fn set_used(&mut self, used: Option<Used>) {
+        if !levels_in(used.as_ref()).eq(levels_in(self.used.as_ref())) {
+            self.report_at = Duration::ZERO;
+        }
+        self.is_unreported = used.is_some();
+        self.used = used;
+    }
+
+    fn newly_dropped(&mut self, counts: Option<&TenantCounts>) -> BTreeMap<String, u64> {
+        let Some(counts) = counts else {
             return BTreeMap::new();
         };
         let totals = DropReason::ALL.map(|reason| (reason.name(), counts.dropped(reason)));
@@ -278,6 +332,11 @@ impl LastMeasurement {
         });
         new.filter(|(_, more)| *more > 0).collect()
     }
+}
+
+fn levels_in(used: Option<&Used>) -> impl Iterator<Item = (LimitCode, u16)> {
+    let used = used.into_iter().flatten();
+    used.filter_map(|(code, used)| Some((*code, level_of(used.percent)?)))
 }
 
 fn level_of(percent: u16) -> Option<u16> {

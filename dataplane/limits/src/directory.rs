@@ -1,8 +1,9 @@
-//! The tenants of this process.
+//! The tenants that this process has in use.
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
 use std::sync::{Arc, Weak};
+use std::time::Instant;
 
 use parking_lot::RwLock;
 use tessera_tenancy::{TenantId, TenantRecord};
@@ -12,7 +13,7 @@ use crate::tenant::TenantLimits;
 /// Removed tenants that are kept before those without connections are dropped.
 const REMOVED_SWEEP_MIN: usize = 64;
 
-/// Every tenant that is known, with its limits. An unknown tenant may do nothing.
+/// The tenants in use, with their limits.
 #[derive(Debug, Default)]
 pub struct Directory {
     tenants: RwLock<Tenants>,
@@ -39,7 +40,7 @@ impl Directory {
         Self::default()
     }
 
-    /// A tenant's limits. `None` means that nothing is allowed.
+    /// A tenant's limits. `None`: they were not set, or were removed or released.
     pub fn tenant(&self, tenant: TenantId) -> Option<Arc<TenantLimits>> {
         self.tenants.read().known.get(&tenant).map(Arc::clone)
     }
@@ -74,6 +75,20 @@ impl Directory {
             tenants.removed.insert(tenant, Arc::downgrade(&limits));
         }
         tenants.sweep();
+    }
+
+    /// Forgets the limits of a tenant if it owes nothing at `now`, so that new ones would allow no more. `is_unused` must
+    /// confirm that nobody holds them: no lookup finds them meanwhile. Returns whether they were forgotten.
+    pub fn release(
+        &self,
+        tenant: TenantId,
+        now: Instant,
+        is_unused: impl FnOnce(&Arc<TenantLimits>) -> bool,
+    ) -> bool {
+        let mut tenants = self.tenants.write();
+        let limits = tenants.known.get(&tenant);
+        limits.is_some_and(|limits| limits.owes_nothing(now) && is_unused(limits))
+            && tenants.known.remove(&tenant).is_some()
     }
 
     /// Says how many nodes share the rates of each tenant. Each may always spend an equal part. Only a new number

@@ -1,7 +1,7 @@
 //! What each tenant may do now: connections counted exactly, rates metered, both changed live.
 //!
 //! # Contents
-//! - [`Directory`]: the tenants of this process, set and removed as the configuration changes.
+//! - [`Directory`]: the tenants in use. Their limits are set at the first use, and released when they are idle.
 //! - [`TenantLimits`]: one tenant's limits. Connections hold it and ask it.
 //! - [`ConnectionPermit`]: one counted connection, given back when it is dropped. [`PermitRef`] finds it.
 //! - [`TenantRate`]: the rates of a tenant; [`Demand`]: how nodes share them; [`ClientRates`], [`SendRates`]: those
@@ -15,7 +15,7 @@
 //!   [`BURST_SECONDS`], each publish taking one second divided by the rate that admitted it. No
 //!   change of the limit gives back what was used. A larger share of it does, down to what the whole tenant has used.
 //! - What is not known to be allowed is refused: a limit of 0, a suspended tenant, a removed one
-//!   (also through an `Arc` from before), a tenant that [`Directory::tenant`] does not find.
+//!   (also through an `Arc` from before).
 //! - No clock: the time is an argument. If it stands still or jumps, at most one burst passes.
 //!
 //! # Cost

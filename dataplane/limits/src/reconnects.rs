@@ -38,6 +38,10 @@ impl Reconnects {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.counts.is_empty()
+    }
+
     fn age(&self, now: Instant) -> Duration {
         now.saturating_duration_since(self.since.unwrap_or(now))
     }

@@ -165,6 +165,11 @@ impl Shares {
         self.of_tenant[rate as usize].is_low(now)
     }
 
+    /// Whether all bursts of the tenant are whole.
+    pub(crate) fn owes_nothing(&self, now: Instant) -> bool {
+        self.of_tenant.iter().all(|meter| meter.debt(now).is_zero())
+    }
+
     /// What this node may spend of `limit`. Never less than an equal part, so that a device is served at once
     /// on any node: the others spend less from their next round on.
     pub(crate) fn share(

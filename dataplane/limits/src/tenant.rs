@@ -26,7 +26,7 @@ pub struct TenantLimits {
     tenant: TenantId,
     terms: ArcSwap<Terms>,
     connections: Connections,
-    /// Without memory until the tenant is used: a node knows many that are not.
+    /// Without memory until the tenant spends something.
     rates: OnceLock<Box<Rates>>,
     /// How often each limit was exceeded, in the order of the registry. Without memory until one is.
     exceeded: OnceLock<Box<[AtomicU64; LIMIT_COUNT]>>,
@@ -50,6 +50,11 @@ impl TenantLimits {
             exceeded: OnceLock::new(),
             refused_by_standing: AtomicU64::new(0),
         }
+    }
+
+    /// Limits outside any directory, to read the values of a tenant that is not in use. No change reaches them.
+    pub fn detached(tenant: TenantId, record: &TenantRecord) -> Self {
+        Self::new(tenant, record, NonZeroU32::MIN)
     }
 
     /// Counts one more connection, if the limit has room for it.

@@ -29,6 +29,7 @@ impl RefusedCause {
             Self::Suspended => "tenant_suspended",
             Self::ConnectDenied => "connect_denied",
             Self::Busy => "busy",
+            Self::Unavailable => "config_unavailable",
             Self::TooManyFailures => "too_many_failures",
         }
     }
@@ -104,6 +105,9 @@ impl RefusedCause {
                  credential with the same username. Remove that statement to let the device connect."
                 .into(),
             Self::Busy => "Too many devices logged in at the same time, so this password was not checked. The device \
+             can try again."
+                .into(),
+            Self::Unavailable => "The server could not read its configuration, so this login was not checked. The device \
              can try again."
                 .into(),
             Self::TooManyFailures => "Logins from this IP address are temporarily blocked after too many wrong \

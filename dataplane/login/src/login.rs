@@ -96,12 +96,16 @@ impl Login {
     /// Who a device is. It may give up at any time.
     pub async fn log_in(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
         let arrived = Instant::now();
+        let failures = self.config.failed_lookups();
         let outcome = self.decide(attempt).await.map_err(|refused| Refused {
             tenant: refused.tenant.or_else(|| self.addressed_tenant(attempt)),
-            ..refused
+            cause: self.unless_unreadable(refused.cause, failures),
         });
         if let Err(refused) = &outcome
-            && refused.cause.answer() == DisclosedCause::NotAuthorized
+            && matches!(
+                refused.cause.answer(),
+                DisclosedCause::NotAuthorized | DisclosedCause::Unavailable
+            )
         {
             tokio::time::sleep_until(arrived + until_answer(arrived.elapsed())).await;
         }
@@ -123,6 +127,7 @@ impl Login {
         random: [u8; 18],
     ) -> Result<(String, ScramLogin), Refused> {
         let (tenant_finder, key) = (&self.tenant_finder, self.credentials.key_of_nobody());
+        let failures = self.config.failed_lookups();
         let begun = ScramLogin::begin(
             (&self.config, tenant_finder),
             &key,
@@ -130,6 +135,11 @@ impl Login {
             message,
             random,
         );
+        // An unknown device gets an answer too, and would be refused only at the end.
+        let begun = match self.config.failed_lookups() == failures {
+            true => begun,
+            false => Err(RefusedCause::Unavailable),
+        };
         begun.map_err(|cause| Refused {
             tenant: self.addressed_tenant(attempt),
             cause,
@@ -142,20 +152,41 @@ impl Login {
         login: &ScramLogin,
         message: &[u8],
     ) -> Result<(String, LoggedIn), Refused> {
-        let proved = login.finish(&self.config, message)?;
+        let failures = self.config.failed_lookups();
+        let proved = login
+            .finish(&self.config, message)
+            .map_err(|refused| Refused {
+                tenant: refused.tenant,
+                cause: self.unless_unreadable(refused.cause, failures),
+            })?;
         let device = self.credentials.by_scram(&proved);
         let device = device.and_then(|device| self.admit(device));
         match device {
             Ok(device) => Ok((proved.answer, device)),
             Err(cause) => Err(Refused {
                 tenant: Some(proved.tenant),
-                cause,
+                cause: self.unless_unreadable(cause, failures),
             }),
         }
     }
 
     /// What a connected device may do now. An error: its connection must end.
     pub fn current_policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
+        let failures = self.config.failed_lookups();
+        self.read_policy(identity)
+            .map_err(|cause| self.unless_unreadable(cause, failures))
+    }
+
+    /// A lookup that fails finds nothing. So if more have failed than `failures_before`, a device must not be told that its
+    /// login is wrong: it might give up for good.
+    fn unless_unreadable(&self, cause: RefusedCause, failures_before: u64) -> RefusedCause {
+        match self.config.failed_lookups() == failures_before {
+            true => cause,
+            false => RefusedCause::Unavailable,
+        }
+    }
+
+    fn read_policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
         self.check_tenant(identity)?;
         let policy = self.credentials.policy(identity)?;
         let is_allowed = policy.allows_connect() && !self.credentials.is_name_denied(identity);

@@ -77,6 +77,9 @@ pub enum RefusedCause {
     /// Too many wrong passwords came from the address, for this user name or for too many of the tenant.
     #[error("too many wrong passwords came from this address")]
     TooManyFailures,
+    /// The node could not read a part of its configuration, so the login may well be right.
+    #[error("the node could not read its configuration")]
+    Unavailable,
 }
 
 /// Another name of [`DisclosedCause`], which login providers may use.
@@ -101,6 +104,9 @@ pub enum DisclosedCause {
     /// It should try again later.
     #[error("too many wrong passwords came from this address; try again in a minute")]
     TooManyFailures,
+    /// It should try again later, or another node.
+    #[error("the server cannot check logins now; try again later")]
+    Unavailable,
 }
 
 impl RefusedCause {
@@ -124,6 +130,7 @@ impl RefusedCause {
             Self::Suspended => DisclosedCause::Suspended,
             Self::ConnectDenied => DisclosedCause::ConnectDenied,
             Self::Busy => DisclosedCause::Busy,
+            Self::Unavailable => DisclosedCause::Unavailable,
             Self::TooManyFailures => DisclosedCause::TooManyFailures,
         }
     }

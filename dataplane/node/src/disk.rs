@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use tessera_config::{Disk, DiskError, RowWrites};
+use tessera_config::{Disk, DiskError, RowWrites, Visit};
 use tessera_shard::{DamageMonitor, LocalStore, LocalStoreError};
 
 /// How redb says that a file is wrong or too short, as opposed to a full disk or a missing permission. The local store passes on
@@ -43,6 +43,10 @@ impl Disk for ConfigDisk {
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>,
     ) -> Result<(), DiskError> {
         noting_damage(&self.damage, || self.store.scan(prefix, visit))
+    }
+
+    fn scan_from(&self, prefix: &[u8], from: &[u8], visit: Visit<'_>) -> Result<(), DiskError> {
+        noting_damage(&self.damage, || self.store.scan_from(prefix, from, visit))
     }
 
     fn has_room(&self, bytes: usize) -> Result<bool, DiskError> {

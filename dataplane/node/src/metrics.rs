@@ -106,7 +106,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn gauges(&self) -> [(&'static str, &'static str, i64); 5] {
+    fn gauges(&self) -> [(&'static str, &'static str, i64); 6] {
         let revision = self.config.position().1.0;
         let disk = match *self.engine.disk_state().borrow() {
             DiskState::Normal => 0,
@@ -123,6 +123,11 @@ impl NodeMetrics {
                 "tessera_tenants_slowed",
                 "busy tenants that are slowed, because the processors are too busy for quiet ones",
                 self.frontend.tenants_throttled.get(),
+            ),
+            (
+                "tessera_tenants_loaded",
+                "tenants in memory: those in use, and a bounded number of idle ones",
+                self.frontend.tenants_loaded.get(),
             ),
             (
                 "tessera_config_revision",

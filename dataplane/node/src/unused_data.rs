@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join, try_join_all};
 use tessera_config::Config;
 use tessera_dist::{PersistentRoute, Receiver, RouteCursor};
 use tessera_frontend::Stores;
@@ -29,6 +29,8 @@ const ROUTES_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 const TENANTS_PER_STEP: usize = Report::UNKNOWN_TENANTS_MAX;
 /// Pause after a step, so that a round does not slow down other work.
 const STEP_PAUSE: Duration = Duration::from_millis(20);
+/// Pause before the next tenants. Most are idle, so more of them make a round longer, but not the node busier.
+const TENANTS_PAUSE: Duration = Duration::from_millis(500);
 
 /// The task that reports data of unknown tenants, and removes routes without a session.
 #[derive(Debug, Clone)]
@@ -41,12 +43,12 @@ pub(crate) struct UnusedData {
 impl UnusedData {
     /// Works until `shutdown`.
     pub(crate) async fn run(self, shutdown: CancellationToken) {
-        shutdown.run_until_cancelled(self.rounds()).await;
+        let rounds = join(self.tenant_rounds(), self.route_rounds());
+        shutdown.run_until_cancelled(rounds).await;
     }
 
-    async fn rounds(&self) {
+    async fn tenant_rounds(&self) {
         let (mut tenants_at, mut snapshots) = (None::<Instant>, 0);
-        let mut routes_at = None::<Instant>;
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
             if self.config.position().0.is_none() {
@@ -57,7 +59,14 @@ impl UnusedData {
                 (tenants_at, snapshots) = (Some(Instant::now()), now);
                 finish(self.compare_tenants().await, "tenants");
             }
-            if is_due(routes_at, ROUTES_EVERY) {
+        }
+    }
+
+    async fn route_rounds(&self) {
+        let mut routes_at = None::<Instant>;
+        loop {
+            tokio::time::sleep(LOOK_EVERY).await;
+            if self.config.position().0.is_some() && is_due(routes_at, ROUTES_EVERY) {
                 routes_at = Some(Instant::now());
                 finish(self.compare_routes().await, "routes");
             }
@@ -84,7 +93,7 @@ impl UnusedData {
                 return Ok(());
             }
             after = last;
-            tokio::time::sleep(STEP_PAUSE).await;
+            tokio::time::sleep(TENANTS_PAUSE).await;
         }
     }
 
@@ -103,10 +112,10 @@ impl UnusedData {
         // Each store listed its first tenants up to the same number: so this list has no gap.
         let next: Vec<TenantId> = all.into_iter().take(TENANTS_PER_STEP).collect();
         let is_unknown = |tenant: &TenantId| {
-            self.config.tenant(*tenant).is_none() && !self.config.is_being_erased(*tenant)
+            self.config.has_tenant(*tenant) == Ok(false) && !self.config.is_being_erased(*tenant)
         };
         let unknown = next.iter().map(|id| id.whole()).filter(is_unknown);
-        Ok((unknown.collect(), next.last().copied()))
+        Ok((unknown.collect(), next.get(TENANTS_PER_STEP - 1).copied()))
     }
 
     async fn describe(&self, tenant: TenantId) -> Result<UnknownTenant, ReadError> {
@@ -125,7 +134,9 @@ impl UnusedData {
     async fn compare_routes(&self) -> Result<(), ReadError> {
         let mut after = None;
         while let Some(tenant) = self.stores.dist.tenants(after, 1)?.first().copied() {
-            after = Some(tenant);
+            if after.replace(tenant).is_some() {
+                tokio::time::sleep(TENANTS_PAUSE).await;
+            }
             let mut removed = 0;
             let mut from = None;
             loop {
@@ -133,11 +144,11 @@ impl UnusedData {
                 for route in unused {
                     removed += u64::from(self.remove(tenant, route).await);
                 }
-                tokio::time::sleep(STEP_PAUSE).await;
                 from = next;
                 if from.is_none() {
                     break;
                 }
+                tokio::time::sleep(STEP_PAUSE).await;
             }
             if removed > 0 {
                 info!(%tenant, removed, "removed routes without a session");

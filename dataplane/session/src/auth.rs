@@ -26,6 +26,8 @@ pub enum AuthStep {
     },
     /// Refused (0x87), without a reason for the client.
     Refused,
+    /// The method cannot decide now (0x88, or 0x89 after CONNACK).
+    Unavailable,
 }
 
 /// One exchange of a method with one client.

@@ -97,8 +97,10 @@ impl TenantSettings {
     }
 
     async fn answer(&self, tenant: TenantId) -> (TenantId, Result<ProvidedValues, String>) {
-        let Some(record) = self.config.tenant(tenant) else {
-            return (tenant, Ok(ProvidedValues::default()));
+        let record = match self.config.try_tenant(tenant) {
+            Ok(Some(record)) => record,
+            Ok(None) => return (tenant, Ok(ProvidedValues::default())),
+            Err(error) => return (tenant, Err(error.to_string())),
         };
         let question = SettingsQuestion { tenant, record };
         let answer = tokio::time::timeout(ANSWER_TIME_MAX, self.provider.values(&question)).await;

@@ -44,8 +44,14 @@ fn what_does_not_fit_is_refused_and_taken_when_it_comes_again_later() {
     let refused = stream.send(more()).unwrap_err();
     assert!(matches!(refused, PushRefused::DiskFull { bytes: 1.. }));
     assert!(!refused.is_fatal(), "the node goes on with what it has");
-    assert_eq!((config.position().1.0, config.tenant_count()), (1, 1));
+    assert_eq!(
+        (config.position().1.0, config.tenant_count().unwrap()),
+        (1, 1)
+    );
     disk.is_full.store(false, Ordering::Relaxed);
     Stream::open(&config, 2).send(more()).unwrap();
-    assert_eq!((config.position().1.0, config.tenant_count()), (2, 2));
+    assert_eq!(
+        (config.position().1.0, config.tenant_count().unwrap()),
+        (2, 2)
+    );
 }

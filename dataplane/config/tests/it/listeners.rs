@@ -4,14 +4,12 @@ use tessera_tenancy::{ChangeBody, CredentialId, TenantId};
 use crate::support::*;
 
 #[test]
-fn a_new_listener_is_told_every_tenant_and_then_each_change_in_order() {
+fn a_new_listener_is_told_each_later_change_in_order() {
     let config = open(&MemoryDisk::new());
     let mut stream = Stream::open(&config, 2);
     let tenants = vec![set_tenant(GLOBEX, "globex"), set_tenant(ACME, "acme")];
     stream.send(changes(0, tenants)).unwrap();
     let told = Told::by(&config);
-    assert_eq!(*told.events.lock(), ["acme", "globex"]);
-    told.events.lock().clear();
     let bodies = vec![
         set_credential(ACME, 1, "s-1", &[1]),
         set_tenant(ACME, "acme-2"),

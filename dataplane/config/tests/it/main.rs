@@ -7,6 +7,7 @@
 
 mod crash;
 mod full;
+mod idle;
 mod last_change;
 mod listeners;
 mod model;

@@ -208,7 +208,7 @@ struct Subject {
 impl Subject {
     fn new() -> Self {
         let disk = MemoryDisk::new();
-        let config = open(&disk);
+        let config = open_small(std::sync::Arc::new(disk.clone()));
         Self {
             told: Told::by(&config),
             config,
@@ -236,7 +236,7 @@ impl Subject {
             Step::Restart => {
                 self.config = open(&self.disk);
                 self.told = Told::by(&self.config);
-                // A restart tells tenants only: nobody is connected yet.
+                // A new listener is not told what was there before.
                 let credentials = self.expected.credentials.clone();
                 self.told.now.lock().credentials = credentials;
             }

@@ -481,7 +481,7 @@ fn any_signed_text_is_refused_or_taken_without_a_panic() {
             stream.handle_line(&line(0, hello(9))).unwrap();
             let taken = stream.handle_line(&signed(&text)).is_ok();
             assert!(taken || config.position().1.0 == 0);
-            assert!(taken || config.tenant_count() == 0);
+            assert!(taken || config.tenant_count().unwrap() == 0);
             if taken {
                 config = open(&MemoryDisk::new());
             }

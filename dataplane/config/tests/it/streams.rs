@@ -1,8 +1,6 @@
 use std::sync::Arc;
 
-use tessera_config::{
-    Config, ConfigOptions, Disk, InvalidChange, MemoryDisk, OpenError, PushRefused, PushStream,
-};
+use tessera_config::{Config, Disk, InvalidChange, MemoryDisk, OpenError, PushRefused, PushStream};
 use tessera_tenancy::{Frame, HistoryPoint, Revision};
 
 use crate::support::*;
@@ -66,7 +64,7 @@ fn frames_that_arrive_together_are_applied_in_their_order_up_to_the_last_id() {
     let config = open(&disk);
     assert_eq!(config.history_point().change, Some(change_id(7)));
     let (id, _) = config.credential(ACME, &"s-1".parse().unwrap()).unwrap();
-    assert_eq!((id, config.tenant_count()), (credential_id(2), 2));
+    assert_eq!((id, config.tenant_count().unwrap()), (credential_id(2), 2));
 }
 
 #[test]
@@ -398,36 +396,6 @@ fn a_tenant_that_returns_brings_no_former_credentials() {
         config.erased(ACME).unwrap();
         assert_eq!(disk.row_count(), 3, "split at {split}");
     }
-}
-
-#[test]
-fn tenants_are_bounded() {
-    let options = ConfigOptions {
-        tenants_max: 1,
-        ..ConfigOptions::default()
-    };
-    let config = Config::open_with(Arc::new(MemoryDisk::new()), options).unwrap();
-    let both = vec![set_tenant(ACME, "acme"), set_tenant(GLOBEX, "globex")];
-    let full = |refused| match refused {
-        Err(PushRefused::Change { cause, .. }) => cause == InvalidChange::TooManyTenants { max: 1 },
-        _ => false,
-    };
-    assert!(full(
-        Stream::open(&config, 2)
-            .send(changes(0, both.clone()))
-            .map(|_| ())
-    ));
-    let refused = Stream::open(&config, 2)
-        .send_all(snapshot(2, both))
-        .map(|_| ());
-    assert!(full(refused));
-    let replaced = vec![
-        set_tenant(ACME, "acme"),
-        remove_tenant(ACME),
-        set_tenant(GLOBEX, "globex"),
-    ];
-    Stream::open(&config, 3).send(changes(0, replaced)).unwrap();
-    assert_eq!(config.tenant_count(), 1);
 }
 
 #[test]

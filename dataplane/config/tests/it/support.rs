@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tessera_config::{
-    Config, ConfigChange, Listener, MemoryDisk, Progress, PushRefused, PushStream,
+    Config, ConfigChange, ConfigOptions, Disk, Listener, MemoryDisk, Progress, PushRefused,
+    PushStream,
 };
 use tessera_tenancy::{
     Change, ChangeBody, ChangeId, CredentialId, CredentialRecord, CredentialSecret, Frame,
@@ -262,6 +263,10 @@ pub(crate) struct Told {
 impl Told {
     pub(crate) fn by(config: &Config) -> Arc<Self> {
         let told = Arc::new(Self::default());
+        for tenant in config.tenant_ids(None, usize::MAX).unwrap() {
+            let record = TenantRecord::clone(&config.tenant(tenant).unwrap());
+            told.now.lock().tenants.insert(tenant, record);
+        }
         config.subscribe(Arc::clone(&told) as Arc<dyn Listener>);
         told
     }
@@ -274,7 +279,15 @@ impl Listener for Told {
                 self.events.lock().push("objects".to_owned());
                 return;
             }
-            ConfigChange::TenantSet { tenant, record } => {
+            ConfigChange::TenantSet {
+                tenant,
+                former,
+                record,
+            } => {
+                assert_eq!(
+                    former.map(Arc::as_ref),
+                    self.now.lock().tenants.get(&tenant)
+                );
                 let slug = record.slug.to_string();
                 (slug, tenant, ChangeBody::Tenant(record.as_ref().clone()))
             }
@@ -307,9 +320,18 @@ pub(crate) fn open(disk: &MemoryDisk) -> Config {
     Config::open(Arc::new(disk.clone())).unwrap()
 }
 
+/// With room for one tenant that is not pinned.
+pub(crate) fn open_small(disk: Arc<dyn Disk>) -> Config {
+    let options = ConfigOptions {
+        idle_tenants_max: 1,
+        ..ConfigOptions::default()
+    };
+    Config::open_with(disk, options).unwrap()
+}
+
 /// Everything that lookups say of `expected`, checked one by one.
 pub(crate) fn check_lookups(config: &Config, expected: &Expected) {
-    assert_eq!(config.tenant_count(), expected.tenants.len());
+    assert_eq!(config.tenant_count().unwrap(), expected.tenants.len());
     for (id, record) in &expected.tenants {
         assert_eq!(config.tenant(*id).as_deref(), Some(record));
         let (found, by_slug) = config.tenant_by_slug(&record.slug).unwrap();

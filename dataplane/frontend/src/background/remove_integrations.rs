@@ -83,6 +83,6 @@ fn is_gone(state: &FrontendState, tenant: TenantId, principal: PrincipalId) -> b
 
 /// A suspended tenant may be in the middle of a restore. It is checked again when it is resumed.
 fn is_active(state: &FrontendState, tenant: TenantId) -> bool {
-    let limits = state.limits.tenant(tenant);
+    let limits = state.limits.peek(tenant);
     limits.is_some_and(|limits| limits.status() == TenantStanding::Active)
 }

@@ -56,7 +56,7 @@ async fn renew(state: &FrontendState) -> BTreeMap<NodeId, Vec<TenantDemand>> {
         if at % TENANTS_AT_ONCE == 0 {
             tokio::task::yield_now().await;
         }
-        let limits = state.limits.tenant(tenant);
+        let limits = state.limits.directory().tenant(tenant);
         let Some(demands) = limits.and_then(|limits| limits.renew_shares(now)) else {
             continue;
         };

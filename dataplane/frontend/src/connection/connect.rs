@@ -195,7 +195,7 @@ impl Connection {
         span.record("tessera.tenant", display(device.identity.tenant));
         if self.peer.http().is_some() {
             let login = HttpLogin::new(&self.state, &device);
-            self.stream.note_login(login.ok_or_else(not_authorized)?);
+            self.stream.note_login(login.ok_or_else(without_limits)?);
         }
         if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
             return Ok(Served::Elsewhere(device.identity.tenant));
@@ -235,7 +235,7 @@ impl Connection {
             .state
             .limits
             .tenant(identity.tenant)
-            .ok_or_else(not_authorized)?;
+            .ok_or_else(without_limits)?;
         if !self.state.dist.holds_lease(identity.tenant)
             || !self.state.can_use_stores(identity.tenant)
         {
@@ -418,7 +418,10 @@ impl Connection {
             state.report_refused_login(&attempt, &refused);
             let is_temporary = matches!(
                 refused.cause,
-                RefusedCause::Busy | RefusedCause::NoKeys | RefusedCause::WebhookFailed(_)
+                RefusedCause::Busy
+                    | RefusedCause::Unavailable
+                    | RefusedCause::NoKeys
+                    | RefusedCause::WebhookFailed(_)
             );
             match refused.tenant.filter(|_| is_temporary) {
                 Some(tenant) => self.for_retry(tenant, refusal(&refused)),
@@ -502,6 +505,11 @@ fn not_authorized() -> Refusal {
     refusal_of(DisclosedCause::NotAuthorized)
 }
 
+/// The tenant was deleted just now, or cannot be read. The next attempt finds out which.
+fn without_limits() -> Refusal {
+    refusal_of(DisclosedCause::Unavailable)
+}
+
 fn refusal(refused: &Refused) -> Refusal {
     tracing::debug!(tenant = ?refused.tenant, cause = %refused.cause, "login refused");
     refusal_of(refused.cause.answer())
@@ -512,6 +520,7 @@ fn refusal_of(cause: DisclosedCause) -> Refusal {
         DisclosedCause::NotAuthorized | DisclosedCause::ConnectDenied => ReasonCode::NotAuthorized,
         DisclosedCause::Suspended => ReasonCode::Banned,
         DisclosedCause::Busy => ReasonCode::ServerBusy,
+        DisclosedCause::Unavailable => ReasonCode::ServerUnavailable,
         DisclosedCause::TooManyFailures => ReasonCode::ConnectionRateExceeded,
     };
     Refusal::new(reason, cause.to_string())

@@ -49,7 +49,7 @@ impl Connection {
 
     /// Leaves out the CONNACK of a refusal that passes, unless the tenant has chosen refusals.
     pub(super) fn for_retry(&self, tenant: TenantId, mut refusal: Refusal) -> Refusal {
-        let limits = self.state.limits.tenant(tenant);
+        let limits = self.state.limits.peek(tenant);
         if limits.is_some_and(|limits| self.prefers_waiting(&limits)) {
             refusal.answer = Some(LastPacket::Close);
         }

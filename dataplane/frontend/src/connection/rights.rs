@@ -81,6 +81,7 @@ pub(super) const fn end_reason(cause: &RefusedCause) -> EndReason {
     match cause {
         RefusedCause::UnknownTenant | RefusedCause::Suspended => EndReason::TenantClosed,
         RefusedCause::ConnectDenied => EndReason::ConnectDenied,
+        RefusedCause::Unavailable => EndReason::ConfigBehind,
         RefusedCause::NotNamed(_)
         | RefusedCause::UnknownUser
         | RefusedCause::WrongSecret

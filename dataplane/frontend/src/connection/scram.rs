@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_login::{Attempt, LoggedIn, Peer, Refused, ScramLogin};
+use tessera_login::{Attempt, LoggedIn, Peer, Refused, RefusedCause, ScramLogin};
 use tessera_mqtt::Connect;
 use tessera_session::{AuthExchange, AuthMethod, AuthMethods, AuthStep, Identity};
 use tessera_tenancy::TenantId;
@@ -66,16 +66,17 @@ impl Scram {
         self.proved.lock().take()
     }
 
-    fn begin(&self, message: &[u8]) -> Option<(String, ScramLogin)> {
+    fn begin(&self, message: &[u8]) -> Result<(String, ScramLogin), AuthStep> {
         let environment = &self.state.environment;
+        let fresh = || environment.random().or(Err(AuthStep::Unavailable));
         let mut random = [0; 18];
-        random[..16].copy_from_slice(&environment.random().ok()?);
-        random[16..].copy_from_slice(&environment.random().ok()?[..2]);
+        random[..16].copy_from_slice(&fresh()?);
+        random[16..].copy_from_slice(&fresh()?[..2]);
         let begun = self
             .state
             .login
             .begin_scram(&self.attempt(), message, random);
-        begun.inspect_err(|refused| self.report(refused)).ok()
+        begun.map_err(|refused| self.refuse(&refused))
     }
 
     fn finish(&self, begun: &ScramLogin, message: &[u8]) -> AuthStep {
@@ -88,16 +89,17 @@ impl Scram {
                     data: Some(answer.into()),
                 }
             }
-            Err(refused) => {
-                self.report(&refused);
-                AuthStep::Refused
-            }
+            Err(refused) => self.refuse(&refused),
         }
     }
 
-    fn report(&self, refused: &Refused) {
+    fn refuse(&self, refused: &Refused) -> AuthStep {
         tracing::debug!(tenant = ?refused.tenant, cause = %refused.cause, "login refused");
         self.state.report_refused_login(&self.attempt(), refused);
+        match refused.cause == RefusedCause::Unavailable {
+            true => AuthStep::Unavailable,
+            false => AuthStep::Refused,
+        }
     }
 
     fn attempt(&self) -> Attempt<'_> {
@@ -131,8 +133,8 @@ impl AuthExchange for Exchange {
             return self.scram.finish(&begun, message);
         }
         match self.scram.begin(message) {
-            None => AuthStep::Refused,
-            Some((answer, begun)) => {
+            Err(refusal) => refusal,
+            Ok((answer, begun)) => {
                 self.scram.named_tenant.get_or_init(|| begun.named_tenant());
                 self.begun = Some(begun);
                 AuthStep::Continue(Some(answer.into()))

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tessera_tenancy::Meters;
 
 /// The state of one tenant's meters. Times are monotonic.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Tally {
     open: u32,
     /// The most connections since the last reading.
@@ -18,6 +18,20 @@ pub(super) struct Tally {
 }
 
 impl Tally {
+    /// Begins with time that an earlier tally of the tenant has left.
+    pub(super) fn with_rest(connected: Duration) -> Self {
+        Self {
+            connected,
+            ..Self::default()
+        }
+    }
+
+    /// The rest of a second, if the readings have had everything else.
+    pub(super) fn rest(&self, now: Duration, counters: Meters) -> Option<Duration> {
+        let is_read = self.open == 0 && self.clone().read(now, 0, counters).is_zero();
+        is_read.then_some(self.connected)
+    }
+
     /// A connection has begun. `permits` is the tenant's count for its limit, in which a connection and the one that takes it
     /// over are one.
     pub(super) fn connect(&mut self, now: Duration, permits: u64) {
@@ -89,6 +103,19 @@ mod tests {
         tally.disconnect(ms(10_300));
         assert_eq!(connections(&mut tally, ms(20_000), 0), (1, 1));
         assert!(tally.read(ms(30_000), 0, Meters::default()).is_zero());
+    }
+
+    #[test]
+    fn the_next_tally_gets_the_rest_of_a_second_once_all_else_is_read() {
+        let (mut tally, mut seconds) = (Tally::default(), 0);
+        for _ in 0..5 {
+            tally.connect(ms(0), 1);
+            tally.disconnect(ms(400));
+            assert_eq!(tally.rest(ms(500), Meters::default()), None);
+            seconds += connections(&mut tally, ms(500), 0).0;
+            tally = Tally::with_rest(tally.rest(ms(600), Meters::default()).unwrap());
+        }
+        assert_eq!(seconds, 2);
     }
 
     #[test]

@@ -109,7 +109,7 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
 
 /// `None`: the configuration does not have the tenant.
 fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Work> {
-    let bounds = configured_bounds(&*state.limits.tenant(tenant.whole())?);
+    let bounds = configured_bounds(&*state.limits.peek(tenant.whole())?);
     if tenant.is_partition() {
         // Its log has bounds of its own, and only the log of its tenant reads it.
         let (bounds, readers) = (bounds.map(|_| log.bounds), Default::default());
@@ -197,7 +197,7 @@ async fn forward(
     partition: TenantId,
     published: EventCursor,
 ) -> Result<(), LogError> {
-    let limits = state.limits.tenant(partition.whole());
+    let limits = state.limits.peek(partition.whole());
     let bounds = limits
         .and_then(|limits| configured_bounds(&limits))
         .ok_or(LogError::Off)?;

@@ -67,7 +67,7 @@ impl Frontend {
         if !self.state.dist.holds_lease(tenant) {
             return Err(RequestError::NoLease);
         }
-        let limits = self.state.limits.tenant(tenant);
+        let limits = self.state.limits.peek(tenant);
         let is_logged = limits.is_some_and(|limits| self.state.log_bounds(&limits).is_some());
         let request = AttachRequest {
             tenant,

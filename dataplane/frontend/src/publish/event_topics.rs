@@ -84,9 +84,12 @@ pub(crate) async fn publish(
     tenant: TenantId,
     events: Vec<LogEvent>,
 ) -> Result<(), DeliveryError> {
-    let (Some(limits), Some(first)) = (state.limits.tenant(tenant), events.first()) else {
+    let Some(first) = events.first() else {
         return Ok(());
     };
+    let limits = state.limits.tenant(tenant);
+    let limits =
+        limits.ok_or_else(|| DeliveryError::store(&"the limits of the tenant are not known"))?;
     let publisher =
         ClientId::try_from(EVENT_PUBLISHER).map_err(|error| DeliveryError::store(&error))?;
     let floor = first.cursor.last_sequence();

@@ -163,17 +163,16 @@ async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillEr
 /// Whether the tenant exists and the credential may publish the will now. A suspension does not hold it back, or a retained
 /// `online` would stay.
 fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnreadable> {
-    let exists = state.config.tenant(will.tenant).is_some();
     let topic = &will.message.topic;
     // An older version may have stored such a topic.
     let is_fit = !will.message.has_disallowed_characters();
     let mut rights = state.publisher_rights.of(will.tenant);
-    Ok(exists && is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
+    Ok(is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
 }
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {
     let unavailable = |error: &dyn std::fmt::Display| DeliveryError::store(&error);
-    // The tenant is just being added or deleted. The next attempt finds out which.
+    // The tenant is just being deleted, or cannot be read. The next attempt finds out which.
     let limits = state.limits.tenant(will.tenant);
     let limits = limits.ok_or_else(|| unavailable(&"the limits of the tenant are not known"))?;
     Box::pin(renew_outdated_figures(state, will)).await;

@@ -20,7 +20,12 @@ impl FrontendState {
         client: Option<&ClientId>,
         address: IpAddr,
     ) -> Result<(), Refusal> {
-        let objects = self.config.objects(identity.tenant);
+        let objects = self.config.try_objects(identity.tenant).ok_or_else(|| {
+            Refusal::new(
+                ReasonCode::ServerUnavailable,
+                "the tenant's bans cannot be read",
+            )
+        })?;
         match self.find_ban(objects.bans(), identity, client, address) {
             None => Ok(()),
             Some(name) => Err(Refusal::new(

@@ -26,7 +26,7 @@ pub(crate) struct TenantRights<'a> {
     all: &'a PublisherRights,
     tenant: TenantId,
     /// `None`: the tenant was deleted.
-    epoch: Option<u64>,
+    epoch: Result<Option<u64>, RightsUnreadable>,
     last: Option<(PrincipalId, CachedPublisher)>,
 }
 
@@ -87,7 +87,7 @@ impl PublisherRights {
         TenantRights {
             all: self,
             tenant,
-            epoch: self.config.epoch(tenant),
+            epoch: self.config.epoch(tenant).or(Err(RightsUnreadable)),
             last: None,
         }
     }
@@ -186,7 +186,7 @@ impl TenantRights<'_> {
     /// Whether a publisher was surely deleted together with its messages.
     pub(crate) fn is_purged(&mut self, publisher: PrincipalId) -> bool {
         // The data of a tenant that the configuration lacks must stay.
-        self.epoch.is_some()
+        matches!(self.epoch, Ok(Some(_)))
             && self
                 .publisher(publisher)
                 .is_ok_and(|known| matches!(known.rights, Rights::None))
@@ -194,7 +194,7 @@ impl TenantRights<'_> {
 
     /// Whether a principal surely cannot log in any more, although its tenant exists.
     pub(crate) fn is_deleted(&mut self, principal: PrincipalId) -> bool {
-        self.epoch.is_some()
+        matches!(self.epoch, Ok(Some(_)))
             && self
                 .publisher(principal)
                 .is_ok_and(|known| !known.is_present)
@@ -252,7 +252,7 @@ impl TenantRights<'_> {
     }
 
     fn publisher(&mut self, id: PrincipalId) -> Result<&CachedPublisher, RightsUnreadable> {
-        let Some(epoch) = self.epoch else {
+        let Some(epoch) = self.epoch? else {
             return Ok(&CachedPublisher {
                 is_present: false,
                 rights: Rights::None,

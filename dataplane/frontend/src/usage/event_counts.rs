@@ -1,7 +1,7 @@
 //! Tells tenants that want events how many messages they had. Counting costs nothing more than what is counted anyway.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tessera_events::Event;
@@ -12,9 +12,12 @@ use crate::metrics::DropReason;
 use crate::state::FrontendState;
 
 /// How often it is told.
-const TOLD_EVERY: Duration = Duration::from_secs(10);
+pub(super) const TOLD_EVERY: Duration = Duration::from_secs(10);
 
-/// What a tenant had since the start.
+/// The totals of the last report, and whose they were: a tenant that was released has new counts, which begin at 0.
+type Told = HashMap<TenantId, (Weak<TenantCounts>, Totals)>;
+
+/// What a tenant had since it came into use.
 #[derive(Debug, Clone, Copy, Default)]
 struct Totals {
     received: u64,
@@ -36,22 +39,20 @@ pub(crate) async fn report(state: Arc<FrontendState>) {
 }
 
 /// Returns the totals of now.
-fn report_once(
-    state: &FrontendState,
-    told: &HashMap<TenantId, Totals>,
-) -> HashMap<TenantId, Totals> {
+fn report_once(state: &FrontendState, told: &Told) -> Told {
     let all = state.counts.all().into_iter();
     let now = all.map(|(tenant, counts)| {
-        let totals = Totals::of(&counts);
+        let (source, totals) = (Arc::downgrade(&counts), Totals::of(&counts));
         if counts.events.are_wanted() {
-            let before = told.get(&tenant).copied().unwrap_or_default();
+            let before = told.get(&tenant).filter(|(of, _)| of.ptr_eq(&source));
+            let before = before.map(|(_, totals)| *totals).unwrap_or_default();
             for event in totals.since(&before) {
                 counts
                     .events
                     .report(|| state.environment.date_ms(), || event);
             }
         }
-        (tenant, totals)
+        (tenant, (source, totals))
     });
     now.collect()
 }

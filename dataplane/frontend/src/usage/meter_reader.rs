@@ -11,9 +11,8 @@ use tessera_shard::ReadError;
 use tessera_tenancy::{LimitCode, MeteredTenant, Meters, TenantId};
 
 use crate::state::FrontendState;
+use crate::state::sweep::Sweep;
 
-/// Tenants whose stored bytes one reading looks up although they may have no connection.
-const SWEPT_PER_READING: usize = 256;
 /// The totals that are billed as stored bytes.
 const STORED_BYTES: [LimitCode; 2] = [LimitCode::SessionBytes, LimitCode::RetainedBytes];
 
@@ -21,10 +20,9 @@ const STORED_BYTES: [LimitCode; 2] = [LimitCode::SessionBytes, LimitCode::Retain
 #[derive(Debug)]
 pub struct MeterReader {
     state: Arc<FrontendState>,
-    /// The tenants that the present sweep over all of them has not reached yet.
-    unswept: Vec<Arc<TenantLimits>>,
-    /// Those whose figures were not known at the last reading. A remote store has sent them since.
-    awaited: Vec<Arc<TenantLimits>>,
+    sweep: Sweep,
+    /// Tenants whose figures were not known at the last reading. A remote store has sent them since.
+    awaited: Vec<TenantId>,
     day: u64,
     /// The tenants whose stored bytes a sweep has reported on that day.
     reported: HashSet<TenantId>,
@@ -38,7 +36,7 @@ impl MeterReader {
     pub(crate) fn new(state: Arc<FrontendState>) -> Self {
         Self {
             state,
-            unswept: Vec::new(),
+            sweep: Sweep::default(),
             awaited: Vec::new(),
             day: 0,
             reported: HashSet::new(),
@@ -74,27 +72,23 @@ impl MeterReader {
         if std::mem::replace(&mut self.day, day) != day {
             self.reported.clear();
         }
-        if self.unswept.is_empty() {
-            self.unswept = self.state.limits.tenants();
-        }
-        let rest = self.unswept.len().saturating_sub(SWEPT_PER_READING);
-        for limits in std::mem::take(&mut self.awaited) {
+        for tenant in std::mem::take(&mut self.awaited) {
             // If they are still unknown, the next sweep tries again.
-            drop(self.add_stored_bytes(&limits, usage));
+            drop(self.add_stored_bytes(tenant, usage));
         }
-        for limits in self.unswept.split_off(rest) {
-            if self.add_stored_bytes(&limits, usage).is_err() {
-                self.awaited.push(limits);
+        // After an error, the next reading goes on at the same place.
+        for tenant in self.sweep.next_storing(&self.state).unwrap_or_default() {
+            if self.add_stored_bytes(tenant, usage).is_err() {
+                self.awaited.push(tenant);
             }
         }
     }
 
     fn add_stored_bytes(
         &mut self,
-        limits: &TenantLimits,
+        tenant: TenantId,
         usage: &mut Vec<MeteredTenant>,
     ) -> Result<(), ReadError> {
-        let tenant = limits.tenant();
         if self.reported.contains(&tenant)
             || !self.state.inbox.leads_tenant(tenant)
             || !self.state.can_use_stores(tenant)
@@ -102,10 +96,11 @@ impl MeterReader {
             return Ok(());
         }
         let meters = Meters {
-            stored_bytes_peak: sum_of(&self.totals(limits)?, &STORED_BYTES),
+            stored_bytes_peak: sum_of(&self.totals(tenant)?, &STORED_BYTES),
             ..Meters::default()
         };
-        if !meters.is_zero() {
+        // The data of a deleted or unknown tenant is not billed.
+        if !meters.is_zero() && self.state.config.has_tenant(tenant) != Ok(false) {
             self.reported.insert(tenant);
             usage.push(MeteredTenant { tenant, meters });
         }
@@ -115,7 +110,7 @@ impl MeterReader {
     /// What the tenant has now on all nodes. Only its own connections if this node cannot read its stores.
     fn peaks(&mut self, limits: &TenantLimits) -> Meters {
         let totals = self.state.can_use_stores(limits.tenant());
-        let totals = totals.then(|| self.totals(limits).ok()).flatten();
+        let totals = totals.then(|| self.totals(limits.tenant()).ok()).flatten();
         let totals = totals.as_ref().map_or(&[][..], |totals| totals);
         Meters {
             // A node without replicas has no totals at its first reading.
@@ -127,8 +122,8 @@ impl MeterReader {
 
     /// Without a replica, this node has a copy of the figures that may be months old. Reading the copy renews it in the
     /// background. So it counts only if the reading before has read it too.
-    fn totals(&mut self, limits: &TenantLimits) -> Result<[(LimitCode, u64); 6], ReadError> {
-        let (tenant, inbox, retain) = (limits.tenant(), &self.state.inbox, &self.state.retain);
+    fn totals(&mut self, tenant: TenantId) -> Result<[(LimitCode, u64); 6], ReadError> {
+        let (inbox, retain) = (&self.state.inbox, &self.state.retain);
         if tenant.is_spread() || inbox.is_remote(tenant) || retain.is_remote(tenant) {
             self.requested.insert(tenant);
             if !self.requested_before.contains(&tenant) {
@@ -136,7 +131,7 @@ impl MeterReader {
                 return Err(ReadError::NoReplica);
             }
         }
-        self.state.totals(limits)
+        self.state.totals(tenant)
     }
 }
 

@@ -2,17 +2,21 @@
 
 use tessera_limits::TenantLimits;
 use tessera_shard::ReadError;
-use tessera_tenancy::LimitCode;
+use tessera_tenancy::{LimitCode, TenantId};
 
 use crate::state::FrontendState;
 
 impl FrontendState {
     /// The usage of each limit on a total, as far as this node has applied the logs.
-    pub(crate) fn totals(&self, limits: &TenantLimits) -> Result<[(LimitCode, u64); 6], ReadError> {
-        let inbox = self.inbox.figures(limits.tenant())?;
-        let retained = self.retain.figures(limits.tenant())?;
+    pub(crate) fn totals(&self, tenant: TenantId) -> Result<[(LimitCode, u64); 6], ReadError> {
+        let inbox = self.inbox.figures(tenant)?;
+        let retained = self.retain.figures(tenant)?;
         let connections = match self.peers {
-            None => limits.connections(),
+            None => self
+                .limits
+                .directory()
+                .tenant(tenant)
+                .map_or(0, |limits| limits.connections()),
             Some(_) => inbox.connections,
         };
         Ok([
@@ -28,7 +32,7 @@ impl FrontendState {
     /// A total has grown. If its limit is observed, counts whether it is exceeded.
     pub(crate) fn observe(&self, limits: &TenantLimits, code: LimitCode) {
         limits.observe(code, || {
-            let mut totals = self.totals(limits).into_iter().flatten();
+            let mut totals = self.totals(limits.tenant()).into_iter().flatten();
             totals
                 .find(|(of, _)| *of == code)
                 .map_or(0, |(_, total)| total)

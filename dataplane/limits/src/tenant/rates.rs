@@ -194,7 +194,7 @@ impl TenantLimits {
         self.debt(&self.terms.load(), rate, now)
     }
 
-    /// What was spent of each rate since this process started, also on other nodes. The sums wrap around.
+    /// What was spent of each rate since these limits were made, also on other nodes. The sums wrap around.
     pub fn spent(&self) -> PerRate<u64> {
         let Some(rates) = self.rates.get() else {
             return [0; _];
@@ -208,6 +208,17 @@ impl TenantLimits {
         if let Some(rates) = self.rates.get() {
             rates.reconnects.lock().forget_old(now);
         }
+    }
+
+    /// Whether every burst is whole, and no connection counts against a client's minute.
+    pub(crate) fn owes_nothing(&self, now: Instant) -> bool {
+        self.forget_old_connects(now);
+        self.rates.get().is_none_or(|rates| {
+            let has_connects = !rates.reconnects.lock().is_empty();
+            !has_connects
+                && rates.meters().iter().all(|meter| meter.debt(now).is_zero())
+                && rates.shares.lock().owes_nothing(now)
+        })
     }
 
     /// Works out this node's shares anew. Returns what to tell the other nodes, if anything. Call it every

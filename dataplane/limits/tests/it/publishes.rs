@@ -195,3 +195,13 @@ fn each_node_of_a_cluster_admits_its_part_of_the_rate() {
     bench.limits.publishes(10, bench.at(1_000)).unwrap();
     assert!(bench.limits.publishes(1, bench.at(1_000)).is_err());
 }
+
+#[test]
+fn limits_are_released_only_when_they_are_unused_and_the_burst_is_whole() {
+    let bench = Bench::new(None, Some(10));
+    assert_eq!(bench.drain(bench.at(0), 100), 20);
+    assert!(!bench.directory.release(TENANT, bench.at(1_900), |_| true));
+    assert!(!bench.directory.release(TENANT, bench.at(2_200), |_| false));
+    assert!(bench.directory.release(TENANT, bench.at(2_200), |_| true));
+    assert!(bench.directory.tenants().is_empty());
+}

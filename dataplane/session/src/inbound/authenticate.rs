@@ -149,6 +149,17 @@ impl Inbound {
                 self.proved(auth, name, before, out)
             }
             AuthStep::Refused => Err(refused("authentication failed")),
+            AuthStep::Unavailable => {
+                // DISCONNECT has no code 0x88.
+                let reason = match auth.progress.identity() {
+                    None => ReasonCode::ServerUnavailable,
+                    Some(_) => ReasonCode::ServerBusy,
+                };
+                Err(Violation::fixed(
+                    reason,
+                    "authentication is not possible now",
+                ))
+            }
         }
     }
 

@@ -44,10 +44,8 @@ impl Listener for Changed {
 }
 
 fn changes(config: &Config) -> UnboundedReceiver<TenantId> {
-    let (sender, mut receiver) = unbounded_channel();
+    let (sender, receiver) = unbounded_channel();
     config.subscribe(Arc::new(Changed(sender)));
-    // What was there before.
-    while receiver.try_recv().is_ok() {}
     receiver
 }
 

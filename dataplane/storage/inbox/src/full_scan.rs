@@ -84,23 +84,9 @@ pub(crate) fn full_scan(
                 online: None,
             };
         }
-        scanned
-            .dues
-            .extend(first_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
-        scanned
-            .wills_due
-            .extend(first_will_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
-        // The lock-out may have ended, or an integration have been deleted, while this node was down.
-        if expiry_clock(rows, tenant)?.is_some_and(ExpiryClock::is_paused)
-            || next_integration(rows, tenant, None)?.is_some()
-        {
-            scanned.dues.push((tenant, 0));
-        }
-        if has_ended(rows, tenant)? {
-            scanned.ended.push(tenant);
-        }
-        if rows.get(&head_key(tenant))?.is_some() {
-            scanned.logs.push(tenant);
+        // The scan for registered clients comes first, and has found the rest.
+        if scan_for != ScanFor::Unregistered {
+            scan_work(rows, tenant, &mut scanned)?;
         }
         if scan_online(rows, tenant, scan_for, &mut position, &mut scanned)? {
             break;
@@ -115,6 +101,29 @@ pub(crate) fn full_scan(
     }
     scanned.next = Some(position);
     Ok(scanned)
+}
+
+/// Reads what a tenant has for background work, besides its online clients.
+fn scan_work(rows: &dyn Rows, tenant: TenantId, scanned: &mut Scanned) -> Result<(), RowError> {
+    scanned
+        .dues
+        .extend(first_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
+    scanned
+        .wills_due
+        .extend(first_will_due(rows, tenant)?.map(|due_ms| (tenant, due_ms)));
+    // The lock-out may have ended, or an integration have been deleted, while this node was down.
+    if expiry_clock(rows, tenant)?.is_some_and(ExpiryClock::is_paused)
+        || next_integration(rows, tenant, None)?.is_some()
+    {
+        scanned.dues.push((tenant, 0));
+    }
+    if has_ended(rows, tenant)? {
+        scanned.ended.push(tenant);
+    }
+    if rows.get(&head_key(tenant))?.is_some() {
+        scanned.logs.push(tenant);
+    }
+    Ok(())
 }
 
 /// Reads online sessions of a tenant. `true`: the step is full, and the tenant may have more.
