@@ -1,5 +1,6 @@
 //! `tessera backup` and `tessera restore`, with every command of `docs/backup.md`.
 
+mod conversion;
 mod many_tenants;
 mod operator;
 mod s3;

@@ -51,6 +51,13 @@ impl Operator<'_> {
     }
 
     pub(super) async fn output(&self, line: &str) -> Output {
+        timeout(TIMEOUT, self.command(line).output())
+            .await
+            .unwrap()
+            .unwrap()
+    }
+
+    pub(super) fn command(&self, line: &str) -> Command {
         let endpoint = self.s3.map_or("", |s3| &s3.endpoint);
         let line = line.replace("/var/backups/tessera", self.backups.to_str().unwrap());
         let line = line.replace("https://s3.example.com", endpoint);
@@ -65,8 +72,8 @@ impl Operator<'_> {
                 ("AWS_SECRET_ACCESS_KEY", "secret"),
             ]);
         }
-        let running = command.stdin(Stdio::null()).kill_on_drop(true).output();
-        timeout(TIMEOUT, running).await.unwrap().unwrap()
+        command.stdin(Stdio::null()).kill_on_drop(true);
+        command
     }
 
     /// Creates a credential of `acme`.

@@ -23,6 +23,7 @@ mod client_activity;
 mod clients;
 mod connect_attempts;
 mod control_planes;
+mod conversions;
 mod credentials;
 mod custom_domains;
 mod database_tls;

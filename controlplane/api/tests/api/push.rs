@@ -101,7 +101,7 @@ impl Node {
     }
 
     /// The next frame that is not a heartbeat.
-    async fn news(&mut self) -> Frame {
+    pub(crate) async fn news(&mut self) -> Frame {
         loop {
             match self.frame().await {
                 Frame::Heartbeat { .. } => {}

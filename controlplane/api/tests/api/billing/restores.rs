@@ -1,4 +1,4 @@
-//! A restore changes neither plan nor bill.
+//! Neither a restore nor a conversion changes plan or bill.
 
 use serde_json::{Value, json};
 use tessera_domain::backup::{CredentialPage, SavedTenant};
@@ -10,6 +10,7 @@ use super::{
     ACME, BASE, CORP, add_version, change_plan, get, invoice, priced_rig, set_date, set_limit,
     suspended_for, until_enforced, use_messages,
 };
+use crate::conversions::convert;
 use crate::rig::{Rig, Tenant};
 use crate::usage::report;
 
@@ -102,4 +103,20 @@ async fn a_restored_tenant_without_an_owner_pays_base_price_and_storage_once() {
         rig.delete(ACME).expect(204).await;
         acme.id = restore(&rig, &saved).await;
     }
+}
+
+#[tokio::test]
+async fn a_tenant_that_becomes_spread_goes_on_with_its_prices_and_limit() {
+    let rig = priced_rig().await;
+    add_version(&rig, "free", [50, 10, 2]).await;
+    let mut acme = rig.tenant_of(&rig.organization("corp").await, "acme").await;
+    add_version(&rig, "free", [999, 0, 9]).await;
+    set_limit(&rig, ACME, 100, "stop").await;
+    use_messages(&rig, &acme, 40).await;
+    acme.id = convert(&rig, &acme).await;
+    assert_eq!(invoice(&rig, CORP, "current").await, [60, 0, 110]);
+    use_messages(&rig, &acme, 25).await;
+    until_enforced(&rig).await;
+    assert_eq!(invoice(&rig, CORP, "current").await, [110, 10, 150]);
+    assert_eq!(suspended_for(&rig, "acme").await, "spend_limit");
 }

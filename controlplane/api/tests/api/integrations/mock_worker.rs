@@ -70,7 +70,7 @@ impl MockWorker {
     }
 
     /// Its first assignment after a poll.
-    pub(super) async fn first(&mut self, rig: &Rig) -> Assignment {
+    pub(crate) async fn first(&mut self, rig: &Rig) -> Assignment {
         self.poll(rig).await;
         self.assignments[0].clone()
     }

@@ -1,0 +1,120 @@
+//! `tessera tenant spread`. `TESSERA_TEST_SESSIONS=10000` gives the tenant more sessions.
+
+use std::collections::BTreeSet;
+use std::process::Stdio;
+
+use futures_util::{StreamExt as _, stream};
+use rumqttc::QoS;
+use rustix::process::Signal;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+
+use super::operator::{Operator, retained};
+use super::{BACKUP_TENANT, RESTORE_TENANT, operator};
+use crate::clients::{Login, v311::Client};
+use crate::cluster;
+use crate::dev::{Dev, Sandbox, kill, text};
+
+const SPREAD: &str = "tenant spread acme";
+const QOS: QoS = QoS::AtLeastOnce;
+
+#[tokio::test]
+async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
+    assert!(include_str!("../../../docs/spread-tenants.md").contains(SPREAD));
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = cluster::start(&sandbox).await;
+    let operator = operator(&sandbox, backups.path());
+    operator.run("tenant create acme --plan enterprise").await;
+    let login = operator.login("sensor").await;
+    let mut online = fill(&login).await;
+    operator.run(BACKUP_TENANT).await;
+
+    kill_while_loading(&operator, &mut dev).await;
+    online.until_disconnected().await;
+    assert_eq!(operator.run(SPREAD).await["spread"], true);
+
+    let mut publisher = Client::connect(&login, "publisher", true).await;
+    publisher.publish("all", QOS, false, "after").await;
+    for_each_device(&login, async |name, device| {
+        for expected in [name, &large(), "will", "after"] {
+            assert!(
+                text(&device.next().await.payload) == expected,
+                "{name} lacks {expected:.20}"
+            );
+        }
+    })
+    .await;
+    let mut worker = Client::connect(&login, "worker", false).await;
+    assert_eq!(text(&worker.next().await.payload), "job");
+    assert_eq!(
+        retained(&login, "state").await,
+        BTreeSet::from(["open".to_owned()])
+    );
+
+    // A backup from before the conversion is still of use.
+    operator.run(RESTORE_TENANT).await;
+    let mut device = Client::connect(&login, "device-0", false).await;
+    assert_eq!(text(&device.next().await.payload), "device-0");
+    dev.stop().await;
+}
+
+/// A payload that is stored in parts if it goes to many queues.
+fn large() -> String {
+    "x".repeat(17_000)
+}
+
+/// Returns a connected client with a will.
+async fn fill(login: &Login) -> Client {
+    for_each_device(login, async |name, device| {
+        device.subscribe("all", QOS).await;
+        device.subscribe(name, QOS).await;
+    })
+    .await;
+    let mut worker = Client::connect(login, "worker", false).await;
+    worker.subscribe("$share/workers/jobs", QOS).await;
+    drop(worker);
+    let mut publisher = Client::connect_with_will(login, "online", "all", "will").await;
+    for name in device_names() {
+        publisher.publish(&name, QOS, false, &name).await;
+    }
+    publisher.publish("all", QOS, false, &large()).await;
+    publisher.publish("jobs", QOS, false, "job").await;
+    publisher.publish("state/door", QOS, true, "open").await;
+    publisher
+}
+
+fn device_names() -> impl Iterator<Item = String> {
+    let given = std::env::var_os("TESSERA_TEST_SESSIONS");
+    let count: u32 = given.map_or(90, |count| count.to_str().unwrap().parse().unwrap());
+    (0..count).map(|number| format!("device-{number}"))
+}
+
+async fn for_each_device(login: &Login, visit: impl AsyncFn(&str, &mut Client)) {
+    let connect =
+        async |name: String| visit(&name, &mut Client::connect(login, &name, false).await).await;
+    let visits = stream::iter(device_names().map(connect));
+    visits.buffer_unordered(32).count().await;
+}
+
+/// Kills the command, a node and the control plane, and waits until the servers are back.
+async fn kill_while_loading(operator: &Operator<'_>, dev: &mut Dev) {
+    let mut command = operator
+        .command(SPREAD)
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(command.stderr.take().unwrap()).lines();
+    let mut printed = String::new();
+    while !printed.contains("loading the partitions") {
+        let line = lines.next_line().await.unwrap();
+        printed += &line.unwrap_or_else(|| panic!("the command has ended: {printed}"));
+    }
+    // The nodes load some pages meanwhile.
+    operator.run("tenant get acme").await;
+    command.kill().await.unwrap();
+    let [node, control, _] = dev.pids();
+    kill(node, Signal::KILL);
+    kill(control, Signal::KILL);
+    while dev.pids().iter().any(|pid| [node, control].contains(pid)) {
+        dev.until_ready_again(&dev.ready.clone()).await;
+    }
+}
