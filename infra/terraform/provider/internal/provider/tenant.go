@@ -72,7 +72,7 @@ func (*tenant) schema() schema.Schema {
 			},
 			// A change is refused and does not replace the tenant: whoever sets it wants more room for the data, not to lose it.
 			"spread": schema.BoolAttribute{
-				Description:   "Whether its connections and data are spread over all nodes. It cannot be changed later.",
+				Description:   "Whether its connections and data are spread over all nodes. For an existing tenant, run `tessera tenant spread`.",
 				Optional:      true,
 				Computed:      true,
 				PlanModifiers: []planmodifier.Bool{boolplanmodifier.UseStateForUnknown()},
@@ -98,6 +98,10 @@ func (t *tenant) read(ctx context.Context, op operation) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	// A tenant that has become spread has a new id, but answers to the former. A new one here would replace all its logins.
+	if known := t.ID.ValueString(); known != found.Slug {
+		found.ID = known
+	}
 	*t = tenantOf(found)
 	return found.ETag, nil
 }
@@ -121,7 +125,7 @@ func (t *tenant) create(ctx context.Context, op operation) error {
 
 func (t *tenant) update(ctx context.Context, op operation, before tenant, etag string) error {
 	if t.Spread.ValueBool() != before.Spread.ValueBool() {
-		return fmt.Errorf("spread cannot be changed: it is %t for %s since the tenant was created", before.Spread.ValueBool(), t.Slug)
+		return fmt.Errorf("spread cannot be changed by Terraform: it is %t for %s. See `tessera tenant spread`", before.Spread.ValueBool(), t.Slug)
 	}
 	patch := tessera.TenantPatch{Labels: tessera.Set(mergePatch(before.Labels, t.Labels))}
 	// The key of a tenant may change labels, but neither the plan nor the protection.
