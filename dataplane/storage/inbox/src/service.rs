@@ -71,9 +71,6 @@ use expire::Round;
 use remote::NoticeHandler;
 pub use review::ShareMembers;
 
-/// How old the figures of a tenant may be on a node without a replica.
-const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
-
 /// What happened to a message that is not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LiveOutcome {
@@ -95,7 +92,7 @@ struct Inner {
     store: Store<Machine>,
     fences: Fences,
     recent: RecentRows<Machine>,
-    spread_figures: PartitionFigures<Machine, TenantFigures>,
+    figures: PartitionFigures<Machine, TenantFigures>,
     share_members: OnceLock<Box<dyn ShareMembers>>,
     directories: Arc<Directories>,
     payloads: Payloads<Machine>,
@@ -175,7 +172,7 @@ impl Inbox {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             fences: Fences::new(store.clone()),
             recent: RecentRows::new(store.clone()),
-            spread_figures: PartitionFigures::new(store.clone()),
+            figures: PartitionFigures::new(store.clone()),
             share_members: OnceLock::new(),
             directories: memory.directories,
             store,
@@ -228,14 +225,14 @@ impl Inbox {
     /// Call it before a bounded command that does not wait until [`accepts_more`](Self::accepts_more). It takes half a second at most.
     pub async fn renew_outdated_figures(&self, tenant: TenantId) {
         if self.is_renewing_figures(tenant) {
-            self.inner.spread_figures.until_recent(tenant).await;
+            self.inner.figures.until_recent(tenant).await;
         }
     }
 
     fn is_renewing_figures(&self, tenant: TenantId) -> bool {
         tenant.is_spread()
             && self.bounds_of(tenant).is_some()
-            && self.inner.spread_figures.is_renewing(tenant)
+            && self.inner.figures.is_renewing(tenant)
     }
 
     /// See [`Store::is_failing`].
@@ -311,34 +308,19 @@ impl Inbox {
         self.inner.store.disk_state()
     }
 
-    /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
+    /// What the tenant has in this store, as far as this node knows. Without a replica, they are a recent copy.
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
-        if tenant.is_spread() {
-            return self.inner.spread_figures.total(tenant);
-        }
-        let row = (|| Row::Tenant.key(tenant), FIGURES_AGE_MAX);
-        let read = |rows: &dyn Rows| query::figures(rows, tenant);
-        self.inner.recent.read(tenant, row, read)
+        self.inner.figures.total(tenant)
     }
 
     /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
     pub async fn refresh_figures(&self, tenant: TenantId) {
-        if tenant.is_spread() {
-            return self.inner.spread_figures.refresh(tenant).await;
-        }
-        let key = Row::Tenant.key(tenant);
-        self.inner.recent.refresh(tenant, key).await;
+        self.inner.figures.refresh(tenant).await;
     }
 
     /// Bytes of the tenant's queued messages in this node's replicas.
     pub fn bytes_in_replicas(&self, tenant: TenantId) -> u64 {
-        let store = &self.inner.store;
-        let figures = |id| store.read_replica(id, |rows| query::figures(rows, id)).ok();
-        tenant
-            .partitions()
-            .filter_map(figures)
-            .map(|figures| figures.queue_bytes)
-            .sum()
+        self.inner.figures.in_replicas(tenant).queue_bytes
     }
 
     /// Delivers a QoS 0 message to a connected client with a persistent session. It does no I/O.
@@ -379,7 +361,7 @@ impl Inbox {
             return command;
         };
         if partition.is_partition() {
-            let (own, others) = self.inner.spread_figures.own_and_others(partition);
+            let (own, others) = self.inner.figures.own_and_others(partition);
             bounds = match matches!(command, Command::AttachHttp(_)) {
                 true => bounds.of_partition(own.for_http(), others.for_http()),
                 false => bounds.of_partition(own.for_devices(), others.for_devices()),

@@ -8,7 +8,6 @@ mod partitions;
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures_util::TryFutureExt as _;
 use tessera_mqtt::{TopicFilter, TopicName};
@@ -19,7 +18,7 @@ use tessera_shard::{
 use tessera_store_base::fences::{Fences, StampedProposal};
 use tessera_store_base::payloads::{Payloads, Upload};
 use tessera_store_base::{
-    DueTenants, ExpiryRound, PartitionFigures, RecentRows, by_partition, try_each_finished,
+    DueTenants, ExpiryRound, PartitionFigures, by_partition, try_each_finished,
 };
 use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
@@ -33,13 +32,9 @@ use crate::lookup::Lookup;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
 use crate::path::path_of;
 use crate::publisher::{Origin, counted_max};
-use crate::query;
 use crate::search::{PageQuery, Search};
 
 pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
-
-/// How old the figures of a tenant may be on a node without a replica.
-const FIGURES_AGE_MAX: Duration = Duration::from_secs(1);
 
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;
@@ -49,8 +44,7 @@ type Round = ExpiryRound<[u8; 16]>;
 pub struct Retain {
     store: Store<Machine>,
     fences: Fences,
-    recent: RecentRows<Machine>,
-    spread_figures: PartitionFigures<Machine, TenantFigures>,
+    figures: PartitionFigures<Machine, TenantFigures>,
     payloads: Arc<Payloads<Machine>>,
     due: Arc<DueTenants>,
     round: Arc<tokio::sync::Mutex<Round>>,
@@ -82,8 +76,7 @@ impl Retain {
         Self {
             payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
             fences: Fences::new(store.clone()),
-            recent: RecentRows::new(store.clone()),
-            spread_figures: PartitionFigures::new(store.clone()),
+            figures: PartitionFigures::new(store.clone()),
             store,
             due,
             round: Arc::new(tokio::sync::Mutex::new(Round::with_scan())),
@@ -124,12 +117,12 @@ impl Retain {
     /// Call it before a message that cannot wait until [`accepts_more`](Self::accepts_more). It takes half a second at most.
     pub async fn renew_outdated_figures(&self, tenant: TenantId) {
         if self.is_renewing_figures(tenant) {
-            self.spread_figures.until_recent(tenant).await;
+            self.figures.until_recent(tenant).await;
         }
     }
 
     fn is_renewing_figures(&self, tenant: TenantId) -> bool {
-        tenant.is_spread() && self.spread_figures.is_renewing(tenant)
+        tenant.is_spread() && self.figures.is_renewing(tenant)
     }
 
     /// See [`Store::is_failing`].
@@ -312,7 +305,7 @@ impl Retain {
     /// A partition may use all that the others had left free a moment ago.
     fn bounds_in(&self, partition: TenantId, bounds: RetainBounds) -> RetainBounds {
         match partition.is_partition() {
-            true => bounds.without(self.spread_figures.own_and_others(partition).1),
+            true => bounds.without(self.figures.own_and_others(partition).1),
             false => bounds,
         }
     }
@@ -427,36 +420,19 @@ impl Retain {
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }
 
-    /// What the tenant has in this store, as far as this node knows. Without a replica, they are [recent](RecentRows).
+    /// What the tenant has in this store, as far as this node knows. Without a replica, they are a recent copy.
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
-        if tenant.is_spread() {
-            return self.spread_figures.total(tenant);
-        }
-        let row = (|| Row::Figures.key(tenant), FIGURES_AGE_MAX);
-        self.recent
-            .read(tenant, row, |rows| query::figures(rows, tenant))
+        self.figures.total(tenant)
     }
 
     /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
     pub async fn refresh_figures(&self, tenant: TenantId) {
-        match tenant.is_spread() {
-            true => self.spread_figures.refresh(tenant).await,
-            false => self.recent.refresh(tenant, Row::Figures.key(tenant)).await,
-        }
+        self.figures.refresh(tenant).await;
     }
 
     /// Bytes of the tenant's messages in this node's replicas.
     pub fn bytes_in_replicas(&self, tenant: TenantId) -> u64 {
-        let figures = |id| {
-            self.store
-                .read_replica(id, |rows| query::figures(rows, id))
-                .ok()
-        };
-        tenant
-            .partitions()
-            .filter_map(figures)
-            .map(|figures| figures.bytes)
-            .sum()
+        self.figures.in_replicas(tenant).bytes
     }
 
     /// All keys of a tenant or a partition are in one shard: shards are split between these.

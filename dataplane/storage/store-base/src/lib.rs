@@ -41,7 +41,9 @@ pub use erase::{
 pub use memory_rows::MemoryRows;
 pub use names::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use pages::{OwnedRow, PageWriter, Pages, ToBackup, read_page, row_in_page};
-pub use partitions::{Figures, PartitionFigures, by_partition, excess_max, frozen_figures};
+pub use partitions::{
+    Figures, PartitionFigures, by_partition, excess_max, frozen_figures, page_len_per_partition,
+};
 pub use recent::RecentRows;
 pub use round::{ExpiryRound, NOT_LEADER_PAUSE_MS};
 pub use transit::transit_ms;

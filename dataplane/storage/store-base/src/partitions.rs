@@ -1,4 +1,5 @@
 //! What the stores need for the partitions of spread tenants: work is divided among them, and their figures are added up.
+//! An ordinary tenant is the case of one partition, so that callers need not tell the two apart.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +14,12 @@ use tessera_tenancy::{PARTITIONS, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
-/// Older figures are still used, but replaced.
+use crate::recent::RecentRows;
+
+/// How old the figures of an ordinary tenant may be on a node without its replica.
+const ORDINARY_AGE_MAX: Duration = Duration::from_secs(1);
+
+/// Older figures of a spread tenant are still used, but replaced.
 const AGE_MAX: Duration = Duration::from_millis(500);
 
 /// A command waits for newer figures than these. Otherwise it could drop a message for want of room that is free again.
@@ -28,6 +34,15 @@ const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
 /// How far a spread tenant may exceed a limit on a total: by a tenth, or by one for each partition.
 pub fn excess_max(limit: u64) -> u64 {
     (limit / 10).max(PARTITIONS as u64)
+}
+
+/// How many items to ask of each partition for a page of `len`. Names are evenly spread, so twice its share nearly always
+/// fills the page.
+pub fn page_len_per_partition(tenant: TenantId, len: usize) -> usize {
+    match tenant.is_spread() {
+        true => 2 * len.div_ceil(PARTITIONS),
+        false => len,
+    }
 }
 
 /// Divides the positions `0..len` by the partition that each belongs to. They keep their order.
@@ -63,9 +78,10 @@ pub async fn frozen_figures<F: Figures>(partitions: &[Frozen]) -> Result<F, Read
     Ok(total)
 }
 
-/// Copies of the figures of all partitions, for the spread tenants that this node has asked about. Cheap to clone.
+/// The figures of tenants, wherever their rows are. It keeps copies for the spread tenants that it was asked about. Cheap to clone.
 pub struct PartitionFigures<M, F> {
     store: Store<M>,
+    ordinary: RecentRows<M>,
     tenants: Arc<Mutex<BTreeMap<TenantId, SharedCopy<F>>>>,
 }
 
@@ -98,17 +114,35 @@ struct TenantCopy<F> {
 impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
     /// No copy is made until figures are asked for.
     pub fn new(store: Store<M>) -> Self {
-        let tenants = Arc::default();
-        Self { store, tenants }
+        Self {
+            ordinary: RecentRows::new(store.clone()),
+            store,
+            tenants: Arc::default(),
+        }
     }
 
     /// The sum of all partitions. [`ReadError::NoReplica`]: some are not known yet.
     pub fn total(&self, tenant: TenantId) -> Result<F, ReadError> {
+        if !tenant.is_spread() {
+            let row = (|| F::key(tenant), ORDINARY_AGE_MAX);
+            return self
+                .ordinary
+                .read(tenant, row, |rows| F::read(rows, tenant));
+        }
         let partitions = self.recent(tenant).known.lock().partitions;
         let total = partitions
             .into_iter()
             .try_fold(F::default(), |sum, one| Some(sum + one?));
         total.ok_or(ReadError::NoReplica)
+    }
+
+    /// The sum of the partitions of which this node has replicas.
+    pub fn in_replicas(&self, tenant: TenantId) -> F {
+        let read = |id| self.store.read_replica(id, |rows| F::read(rows, id)).ok();
+        tenant
+            .partitions()
+            .filter_map(read)
+            .fold(F::default(), Add::add)
     }
 
     /// The figures of a partition, and the sum of the tenant's other ones, as far as they are known.
@@ -149,8 +183,11 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
         }
     }
 
-    /// Waits for figures that show all that was committed before the call.
+    /// Waits for figures that show what this node has stored. Those of a spread tenant show all that was committed.
     pub async fn refresh(&self, tenant: TenantId) {
+        if !tenant.is_spread() {
+            return self.ordinary.refresh(tenant, F::key(tenant)).await;
+        }
         let copy = self.copy_of(tenant);
         let round = {
             let mut known = copy.known.lock();
@@ -250,6 +287,7 @@ impl<M, F> Clone for PartitionFigures<M, F> {
     fn clone(&self) -> Self {
         Self {
             store: self.store.clone(),
+            ordinary: self.ordinary.clone(),
             tenants: Arc::clone(&self.tenants),
         }
     }

@@ -215,7 +215,7 @@ impl Inbox {
     ) -> Result<Stored, AttachError> {
         let (tenant, partition) = (request.tenant, request.partition());
         if tenant.is_spread() && self.bounds_of(tenant).is_some() {
-            Box::pin(self.inner.spread_figures.until_recent(tenant)).await;
+            Box::pin(self.inner.figures.until_recent(tenant)).await;
         }
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         loop {
@@ -314,7 +314,7 @@ impl Inbox {
 
     /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.
     async fn renew_share(&self, request: &AttachRequest, outcome: AttachOutcome) -> bool {
-        let (tenant, figures) = (request.tenant, &self.inner.spread_figures);
+        let (tenant, figures) = (request.tenant, &self.inner.figures);
         let (Some(bounds), total) = (
             self.bounds_of(tenant),
             figures.total(tenant).unwrap_or_default(),

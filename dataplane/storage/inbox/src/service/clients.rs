@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_shard::{Freshness, ReadError, Rows, StepBudget};
-use tessera_store_base::{SessionIncarnation, by_partition};
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, PARTITIONS, PrincipalId, TenantId};
+use tessera_store_base::{SessionIncarnation, by_partition, page_len_per_partition};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, PrincipalId, TenantId};
 
 use super::Inbox;
 use crate::attached::SessionRef;
@@ -56,11 +56,10 @@ impl Inbox {
         after: Option<&ClientId>,
         max: usize,
     ) -> Result<Vec<StoredClient>, ReadError> {
-        if !tenant.is_spread() {
-            return self.clients_of(tenant, after, max).await;
-        }
-        // Clients are evenly spread, so twice its share from each partition nearly always is enough.
-        let (mut found, each) = (Vec::<StoredClient>::new(), 2 * max.div_ceil(PARTITIONS));
+        let (mut found, each) = (
+            Vec::<StoredClient>::new(),
+            page_len_per_partition(tenant, max),
+        );
         while found.len() < max {
             let after = found.last().map(|last| &last.client).or(after);
             let pages = tenant

@@ -18,7 +18,7 @@ impl Inbox {
     /// Removes some rows of a deleted tenant. Call it again while there are more. After the first
     /// step, other commands of the tenant are refused until the last step.
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, SessionError> {
-        self.inner.spread_figures.forget(tenant);
+        self.inner.figures.forget(tenant);
         let replies = tenant
             .with_partitions()
             .map(|id| self.propose(id, Command::Erase));

@@ -12,7 +12,7 @@ use crate::error::ExpireError;
 impl Retain {
     /// Removes some rows of a deleted tenant. Call it again while there are more.
     pub async fn erase(&self, tenant: TenantId) -> Result<Erased, ExpireError> {
-        self.spread_figures.forget(tenant);
+        self.figures.forget(tenant);
         let erase = |id| self.store.submit(id, Vec::new(), (&Command::Erase).into());
         let replies = try_join_all(tenant.partitions().map(erase)).await?;
         replies

@@ -9,7 +9,8 @@ use std::ops::Range;
 use futures_util::future::try_join_all;
 use tessera_mqtt::TopicFilter;
 use tessera_shard::{Freshness, ReadError, RowError, Rows};
-use tessera_tenancy::{PARTITIONS, TenantId};
+use tessera_store_base::page_len_per_partition;
+use tessera_tenancy::TenantId;
 
 use super::Retain;
 use crate::browse::{BrowsedPage, with_excerpts};
@@ -183,14 +184,9 @@ fn partitions_for(tenant: TenantId, filter: &TopicFilter) -> Vec<TenantId> {
     }
 }
 
-/// Topics are evenly spread, so twice its share from each partition nearly always fills a page.
 fn for_each_partition(tenant: TenantId, query: &PageQuery) -> PageQuery {
-    let limit = match tenant.is_spread() {
-        true => 2 * query.limit.div_ceil(PARTITIONS),
-        false => query.limit,
-    };
     PageQuery {
-        limit,
+        limit: page_len_per_partition(tenant, query.limit),
         ..query.clone()
     }
 }
