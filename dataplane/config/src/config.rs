@@ -14,6 +14,7 @@ use tessera_tenancy::{
 use crate::cache::{Cached, CredentialCache, Found};
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, DraftError, Purpose};
+use crate::history::History;
 use crate::keys::{self, Bank};
 use crate::listener::{ConfigChange, Listener};
 use crate::memory::{Memory, TenantUpdate, View};
@@ -37,6 +38,7 @@ struct Shared {
     memory: RwLock<Memory>,
     /// Held while a push is applied, until the last listener has received it.
     writer: Mutex<Writer>,
+    history: Mutex<History>,
     cache: CredentialCache,
     objects: ObjectsCache,
     failed_lookups: AtomicU64,
@@ -81,6 +83,7 @@ impl Config {
             shared: Arc::new(Shared {
                 disk,
                 options,
+                history: Mutex::new(History::starting_at(memory.position())),
                 memory: RwLock::new(memory),
                 writer: Mutex::default(),
                 cache,
@@ -185,8 +188,8 @@ impl Config {
             )
         };
         expect_timeline(in_force, timeline)?;
-        let changes = unapplied(changes, applied)?;
-        let Some(last) = changes.last() else {
+        let pushed = unapplied(changes, applied)?;
+        let Some(last) = pushed.last() else {
             return Ok(None);
         };
         let position = Position {
@@ -197,6 +200,8 @@ impl Config {
             },
             bank,
         };
+        let filtered = self.memory().read().coverage.filter(pushed);
+        let changes = &*filtered;
         let draft = Draft::new(self.disk(), bank, Purpose::Changes);
         let mut writes = self.draft(&mut writer, draft, changes)?;
         let updates =
@@ -205,6 +210,7 @@ impl Config {
         writes.extend(removed(changes).map(|tenant| (keys::provided(tenant), None)));
         self.write(&mut writer, writes)?;
         self.memory().write().apply(changes, &updates, position);
+        self.history().lock().record(pushed, position);
         writer.unknown_names.warn_of(changes);
         writer.notify_changes(changes, &updates);
         self.memory().write().note_notified();
@@ -272,6 +278,10 @@ impl Config {
 
     pub(crate) fn memory(&self) -> &RwLock<Memory> {
         &self.shared.memory
+    }
+
+    pub(crate) fn history(&self) -> &Mutex<History> {
+        &self.shared.history
     }
 
     pub(crate) fn objects_cache(&self) -> &ObjectsCache {

@@ -229,6 +229,11 @@ impl<'a> Draft<'a> {
         self.known_tenant = None;
         // Also of a tenant that is not known: the node may have data of it all the same.
         self.put(keys::erasure(tenant), Vec::new());
+        Ok(self.orphan(tenant)?)
+    }
+
+    /// Adds the removal of a tenant's record, which leaves its other rows to the sweep.
+    pub(crate) fn orphan(&mut self, tenant: TenantId) -> Result<(), DiskError> {
         if let Some(former) = self.tenant(tenant)? {
             self.delete(keys::slug(self.bank, &former.slug));
             self.delete(keys::tenant(self.bank, tenant));

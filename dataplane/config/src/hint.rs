@@ -1,11 +1,12 @@
 //! What a device shows that can name its tenant without its slug.
 
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tessera_tenancy::{CertificateFingerprint, CredentialRecord, TenantId, TenantObject};
 
 /// Something that a device shows: who issued its token or certificate, the certificate itself, or a custom domain.
 /// Different tenants may know the same.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoginHint([u8; 16]);
 
 /// Which tenants know a hint.
@@ -20,6 +21,9 @@ pub enum HintedTenant {
 }
 
 impl LoginHint {
+    /// Tenants with the same hint that a login tries. With more, the device must name its tenant.
+    pub const CANDIDATES_MAX: usize = 16;
+
     /// The claim `iss` of a token.
     pub fn of_token_issuer(issuer: &str) -> Self {
         Self::new(b"token issuer", issuer.as_bytes())

@@ -16,6 +16,7 @@
 //! - [`Config::kept_keys`]: the last good keys of token issuers.
 //! - [`LastChange`]: tells whether another node has changes of a tenant that this one lacks.
 //! - [`ProvidedValues`]: limits and settings that the node's own provider gives a tenant instead of the pushed ones.
+//! - [`Config::make_partial`]: an ephemeral node has only the tenants that it has copied from others, in [`CopyPage`]s.
 //! - [`Disk`]: what it is kept on, a trait that the node implements; [`MemoryDisk`] for tests.
 //! - [`Listener`]: is notified of each applied change.
 //!
@@ -67,10 +68,13 @@
 
 mod cache;
 mod config;
+mod copy;
+mod copy_source;
 mod disk;
 mod draft;
 mod erasures;
 mod hint;
+mod history;
 mod issuer_keys;
 mod keys;
 mod last_change;
@@ -78,6 +82,7 @@ mod listener;
 mod memory;
 mod objects;
 mod options;
+mod partial;
 mod provide;
 mod provided;
 mod purged;
@@ -93,9 +98,11 @@ mod tenants;
 mod unknown;
 
 pub use config::{Config, KeyIdOwner, MessageWriter};
+pub use copy::{CopyCursor, CopyError, CopyPage, Resolved};
 pub use disk::{Disk, DiskError, MemoryDisk, RowWrites, Visit};
 pub use draft::InvalidChange;
 pub use hint::{HintedTenant, LoginHint};
+pub use history::{AppliedPoint, TenantName};
 pub use issuer_keys::KEPT_KEYS_BYTES_MAX;
 pub use last_change::LastChange;
 pub use listener::{ConfigChange, Listener};

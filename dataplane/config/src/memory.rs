@@ -7,6 +7,7 @@ use tessera_tenancy::{
     Change, ChangeBody, HistoryPoint, Revision, TenantId, TenantRecord, TimelineId,
 };
 
+use crate::copy::Coverage;
 use crate::disk::Disk;
 use crate::keys::{self, Bank};
 use crate::options::OpenError;
@@ -21,6 +22,7 @@ pub(crate) struct Memory {
     /// The position whose changes all listeners have received.
     pub(crate) notified: Option<Position>,
     pub(crate) tenants: TenantCache,
+    pub(crate) coverage: Coverage,
     /// Whether the bank in force had a tenant when it was opened or came into force.
     had_tenants: bool,
     /// Grows with every write that may change a tenant.
@@ -59,6 +61,7 @@ impl Memory {
             notified: position,
             tenants: TenantCache::new(idle_tenants_max, revision),
             had_tenants: !tenant_rows::ids(disk, bank, None, 1)?.is_empty(),
+            coverage: Coverage::Whole,
             version: 0,
             switches: 0,
             erasures: erasures.into_iter().collect(),

@@ -51,16 +51,24 @@ impl Config {
 
     /// The tenants that know what a device shows, in the order of their ids, but not more than `max`.
     pub fn tenants_by_hint(&self, hint: LoginHint, max: usize) -> Vec<TenantId> {
+        self.answered(self.try_tenants_by_hint(hint, max))
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn try_tenants_by_hint(
+        &self,
+        hint: LoginHint,
+        max: usize,
+    ) -> Result<Vec<TenantId>, DiskError> {
         let mut read_max = max.max(1);
         loop {
-            let read = self.read_stable(|bank| self.read_hinted(bank, hint, read_max));
-            let hinted = self.answered(read).unwrap_or_default();
+            let hinted = self.read_stable(|bank| self.read_hinted(bank, hint, read_max))?;
             // The rows of a removed tenant stay until they are swept. One that cannot be read counts, or another tenant
             // would seem to be the only one.
             let may_exist = |tenant: &TenantId| !matches!(self.known(*tenant), Ok(None));
             let found = Vec::from_iter(hinted.iter().copied().filter(may_exist).take(max));
             if found.len() == max || hinted.len() < read_max {
-                return found;
+                return Ok(found);
             }
             read_max = read_max.saturating_mul(2);
         }

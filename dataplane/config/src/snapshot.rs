@@ -17,6 +17,7 @@ use tessera_tenancy::{
 use crate::config::{Config, Writer};
 use crate::disk::{Disk, DiskError};
 use crate::draft::{Draft, Purpose};
+use crate::history::History;
 use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::listener::ConfigChange;
 use crate::memory::{Memory, TenantUpdate};
@@ -86,8 +87,11 @@ impl Staging {
         let mut writer = config.writer()?;
         self.expect_current(&writer)?;
         let draft = Draft::new(config.disk(), self.position.bank, Purpose::Snapshot);
-        let writes = config.draft(&mut writer, draft, changes)?;
-        config.write(&mut writer, writes)?;
+        let filtered = config.memory().read().coverage.filter(changes);
+        let writes = config.draft(&mut writer, draft, &filtered)?;
+        if !writes.is_empty() {
+            config.write(&mut writer, writes)?;
+        }
         writer.unknown_names.warn_of(changes);
         let is_tenant = |change: &&Change| matches!(change.body, ChangeBody::Tenant(_));
         self.tenants += changes.iter().filter(is_tenant).count();
@@ -104,7 +108,8 @@ impl Staging {
         let replaces = self.replaces_other_history(&config.memory().read());
         if replaces && self.tenants == 0 && !self.announced.empty_allowed {
             let tenants = config.tenant_count().map_err(|error| writer.fail(error))?;
-            if tenants > 0 {
+            // The tenants of a partial configuration may all be elsewhere.
+            if tenants > 0 || config.is_partial() {
                 return Err(PushRefused::EmptyDatabase { tenants });
             }
         }
@@ -115,6 +120,7 @@ impl Staging {
             .memory()
             .write()
             .switch_to(self.position, self.tenants > 0);
+        *config.history().lock() = History::starting_at(Some(self.position));
         writer.staging = None;
         if replaces {
             self.report(former_revision);

@@ -81,6 +81,11 @@ impl Config {
         loop {
             let (bank, version) = {
                 let memory = self.memory().read();
+                if memory.coverage.missing_page(tenant).is_some() {
+                    return Err(DiskError(format!(
+                        "tenant {tenant} is not copied to this node"
+                    )));
+                }
                 if let Some(known) = memory.tenants.get(tenant) {
                     return Ok(Some(known.clone()));
                 }

@@ -97,6 +97,6 @@ pub use stream::DeviceStream;
 pub use stream::http_login::HttpLogin;
 pub use tenant::response_locks::RESPONSE_LOCK_PREFIX;
 pub use tessera_events::{Events, LogEvent, LogReaders};
-pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails};
+pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails, TenantCopier};
 pub use usage::meter_reader::MeterReader;
 pub use usage::{UsageMeter, UsageReports};

@@ -1,5 +1,7 @@
 //! Finds the tenant that a device names, in the configuration.
 
+mod copy;
+
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,6 +12,7 @@ use tessera_tenancy::{
     CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord, TenantSlug,
 };
 
+pub use self::copy::TenantCopier;
 use crate::identity::{Identity, Proof, has_key};
 use crate::issued::{CANDIDATES_MAX, NamedTenants, authority_of};
 use crate::provider::{Attempt, LoginRequest, Shown};

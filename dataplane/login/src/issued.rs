@@ -24,7 +24,7 @@ use crate::work::{Busy, Requester, Work};
 
 /// Tenants that may have registered the same issuer so that its keys still tell which one a device belongs to. With more,
 /// the device must name its tenant.
-pub(crate) const CANDIDATES_MAX: usize = 16;
+pub(crate) const CANDIDATES_MAX: usize = LoginHint::CANDIDATES_MAX;
 
 /// The tenants that a device names besides its token.
 #[derive(Debug, Clone, Copy)]

@@ -46,6 +46,7 @@ mod work;
 #[cfg(test)]
 mod tests;
 
+pub use find_tenant::TenantCopier;
 pub use identity::{Identity, LoggedIn, Mark, Proof, TokenTerms, is_device_of};
 pub use keys::{KeySource, KeysFuture};
 pub use login::{Login, LoginOptions, REFUSAL_STEP};

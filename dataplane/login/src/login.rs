@@ -6,11 +6,12 @@ use std::time::Duration;
 use tessera_config::{Config, HintedTenant};
 use tessera_egress::HttpsClient;
 use tessera_login_methods::certificate::CertificateError;
+use tessera_login_methods::scram::ClientFirst;
 use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
-use crate::find_tenant::{FoundTenant, TenantFinder, TenantNotFound};
+use crate::find_tenant::{FoundTenant, TenantCopier, TenantFinder, TenantNotFound};
 use crate::handover;
 use crate::identity::{Identity, LoggedIn, Proof};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
@@ -37,6 +38,8 @@ pub struct LoginOptions {
     pub key_source: Arc<dyn KeySource>,
     /// Asks the web services of tenants. `None`: they are not asked.
     pub webhooks: Option<HttpsClient>,
+    /// `None`: the configuration has all tenants.
+    pub copier: Option<Arc<dyn TenantCopier>>,
 }
 
 impl LoginOptions {
@@ -46,6 +49,7 @@ impl LoginOptions {
             device_domain: device_domain.map(|domain| domain.to_ascii_lowercase()),
             key_source: Arc::new(client.clone()),
             webhooks: Some(client),
+            copier: None,
         }
     }
 }
@@ -57,6 +61,7 @@ impl Default for LoginOptions {
             device_domain: None,
             key_source: Arc::new(NoKeySource),
             webhooks: None,
+            copier: None,
         }
     }
 }
@@ -68,6 +73,7 @@ pub struct Login {
     tenant_finder: TenantFinder,
     credentials: Credentials,
     webhooks: Option<Webhooks>,
+    copier: Option<Arc<dyn TenantCopier>>,
     /// Checks signatures. Password hashes have their own threads, because one of them takes as long as hundreds of these.
     pub(crate) work: Work,
 }
@@ -80,6 +86,7 @@ impl Login {
         Self {
             credentials: Credentials::new(config.clone(), server_key, keys, work.clone()),
             work,
+            copier: options.copier,
             tenant_finder: TenantFinder::new(config.clone(), options.device_domain),
             webhooks: options
                 .webhooks
@@ -116,6 +123,30 @@ impl Login {
     /// of a refusal.
     pub fn addressed_tenant(&self, attempt: &Attempt<'_>) -> Option<TenantId> {
         self.tenant_finder.addressed_tenant(attempt)
+    }
+
+    /// Comes before [`begin_scram`](Self::begin_scram). A node that copies tenants takes as long for this as for a refusal, so
+    /// that the time does not tell which tenants exist.
+    pub async fn prepare_scram(
+        &self,
+        attempt: &Attempt<'_>,
+        message: &[u8],
+    ) -> Result<(), Refused> {
+        let Some(first) = self
+            .copier
+            .as_ref()
+            .and_then(|_| ClientFirst::read(message).ok())
+        else {
+            return Ok(());
+        };
+        let attempt = Attempt {
+            username: Some(&first.username),
+            ..*attempt
+        };
+        let arrived = Instant::now();
+        let copied = self.copy_tenants(&attempt).await;
+        tokio::time::sleep_until(arrived + until_answer(arrived.elapsed())).await;
+        copied
     }
 
     /// Begins a login by SCRAM-SHA-256 with the device's first message, and returns the answer. `random` must be new each
@@ -231,8 +262,21 @@ impl Login {
         }
     }
 
+    async fn copy_tenants(&self, attempt: &Attempt<'_>) -> Result<(), Refused> {
+        if let Some(copier) = &self.copier
+            && !Box::pin(self.tenant_finder.copy_tenants(&**copier, attempt)).await
+        {
+            return Err(Refused {
+                tenant: None,
+                cause: RefusedCause::Unavailable,
+            });
+        }
+        Ok(())
+    }
+
     /// A right password says who the device is. Otherwise a valid certificate does, whatever was sent beside it.
     async fn decide(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
+        self.copy_tenants(attempt).await?;
         if let Some(HttpCaller::Api(tenant)) = attempt.peer.http() {
             return self.for_api(tenant).map_err(refused_in(tenant));
         }

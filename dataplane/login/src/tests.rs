@@ -1,6 +1,7 @@
 //! Logins against a configuration in memory, as devices see them.
 
 mod certificates;
+mod copies;
 mod issued;
 mod webhook;
 
@@ -48,6 +49,7 @@ fn options(key_source: Arc<dyn KeySource>) -> LoginOptions {
         device_domain: Some("mqtt.example.com".into()),
         key_source,
         webhooks: None,
+        copier: None,
     }
 }
 

@@ -169,7 +169,7 @@ impl LastResponse {
     }
 }
 
-fn overlap(keys: &[KeyFingerprint], others: &[KeyFingerprint]) -> bool {
+pub(crate) fn overlap(keys: &[KeyFingerprint], others: &[KeyFingerprint]) -> bool {
     keys.iter().any(|key| others.contains(key))
 }
 

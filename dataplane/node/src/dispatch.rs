@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use tessera_config::TenantName;
 use tessera_events::Webhooks;
-use tessera_frontend::Frontend;
+use tessera_frontend::{Frontend, TenantCopier as _};
 use tessera_http::Publisher;
 use tessera_tenancy::{
     ClusterRequest, NodeId, NodeRequest, NodeRequestKind, NodeResponse, TenantId,
@@ -13,6 +14,7 @@ use tracing::debug;
 use crate::backup::Backups;
 use crate::cluster::OperatorRequests;
 use crate::control_plane::RequestHandler;
+use crate::copies::Copier;
 use crate::event_requests::EventRequests;
 
 /// The parts of a node that carry out requests: about devices and events, about the cluster, and for backups. Cheap to clone.
@@ -25,10 +27,18 @@ pub(crate) struct Dispatcher {
     /// `None`: the node is alone.
     pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
     pub(crate) backups: Arc<Backups>,
+    /// `None`: the configuration has all tenants.
+    pub(crate) copier: Option<Copier>,
 }
 
 impl RequestHandler for Dispatcher {
     async fn handle(&self, request: NodeRequest) -> NodeResponse {
+        if let Some((copier, tenant)) = self.copier.as_ref().zip(request.tenant)
+            && needs_configuration(&request.kind)
+            && !copier.copy(vec![TenantName::Id(tenant)]).await
+        {
+            return NodeResponse::Unavailable;
+        }
         match request.kind {
             NodeRequestKind::Cluster { request } => self.handle_cluster_request(request).await,
             NodeRequestKind::Publish(messages) => match request.tenant {
@@ -98,4 +108,15 @@ impl Dispatcher {
             Err(reason) => NodeResponse::Refused { reason },
         }
     }
+}
+
+/// Other requests ask an ephemeral node only about its own connections, or log in first.
+const fn needs_configuration(kind: &NodeRequestKind) -> bool {
+    matches!(
+        kind,
+        NodeRequestKind::Backup { .. }
+            | NodeRequestKind::Client { .. }
+            | NodeRequestKind::Diagnosis { .. }
+            | NodeRequestKind::Events { .. }
+    )
 }

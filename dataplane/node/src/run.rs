@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tessera_egress::HttpsClient;
-use tessera_frontend::{Environment, Frontend, LoginOptions, Services};
+use tessera_frontend::{Environment, Frontend, LoginOptions, Services, TenantCopier};
 use tessera_http::Publisher;
 use tessera_listeners::TlsFailures;
 use tessera_shard::DamageMonitor;
@@ -27,6 +27,7 @@ pub(crate) use self::open::shards_folder;
 use self::open::{Node, not_opened};
 use self::ports::serve_devices;
 use self::tasks::Tasks;
+use crate::acceptance::Verdict;
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
@@ -35,6 +36,7 @@ use crate::control_plane::{
     CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, PushProblem,
     ReportSender, Reporter, RequestPoller,
 };
+use crate::copies::{CopySource, Fingerprints};
 use crate::credential_uses;
 use crate::dispatch::Dispatcher;
 use crate::ephemeral::EphemeralFolder;
@@ -192,9 +194,8 @@ impl Node {
         let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
-        let config_failed = CancellationToken::new();
-        let pushes = push_client.run(tasks.stop.clone(), config_failed.clone());
-        tasks.spawn_for_member(&self.acceptance, pushes);
+        let config_failed = self.start_pushes(options, push_client, &tasks);
+        self.start_copies(options, &frontend, &control_plane, &tasks);
         tasks.spawn(frontend.background().run(tasks.stop.clone()));
         if let Some(settings) = tenant_settings {
             let frontend = frontend.clone();
@@ -219,7 +220,7 @@ impl Node {
         let serving = serve_devices(
             options,
             (&frontend, &publisher),
-            (member.as_ref(), &self.acceptance),
+            (member.as_ref(), self.copier.as_ref(), &self.acceptance),
             &tls_failures,
             &tasks,
             on_ready,
@@ -282,11 +283,18 @@ impl Node {
         collectors: &Collectors,
         egress: HttpsClient,
     ) -> Frontend {
+        let copier = self
+            .copier
+            .clone()
+            .map(|copier| Arc::new(copier) as Arc<dyn TenantCopier>);
         let services = Services {
             config: self.config.clone(),
             stores: self.stores.clone(),
             server_key: options.server_key.clone(),
-            login: LoginOptions::new(options.device_domain.clone(), egress),
+            login: LoginOptions {
+                copier,
+                ..LoginOptions::new(options.device_domain.clone(), egress)
+            },
             events: collectors.events(),
         };
         Frontend::start(services, Environment::of(&self.clock))
@@ -335,6 +343,49 @@ impl Node {
             self.config.clone(),
         )
         .map_err(|error| NodeError::Setup(error.to_string()))
+    }
+
+    /// Returns a token that is cancelled if the configuration's disk fails.
+    fn start_pushes(
+        &self,
+        options: &NodeOptions,
+        client: PushClient,
+        tasks: &Tasks,
+    ) -> CancellationToken {
+        let failed = CancellationToken::new();
+        let pushes = client.run(tasks.stop.clone(), failed.clone());
+        let (copier, acceptance) = (self.copier.clone(), self.acceptance.clone());
+        let keys = Fingerprints::of(options);
+        tasks.spawn_until_stop(async move {
+            if let Some(copier) = copier {
+                copier.find_starting_point(&acceptance, &keys).await;
+            }
+            acceptance.until(Verdict::is_member).await;
+            pushes.await;
+        });
+        failed
+    }
+
+    /// Starts to answer ephemeral nodes, and to drop this node's unused copies of tenants.
+    fn start_copies(
+        &self,
+        options: &NodeOptions,
+        frontend: &Frontend,
+        control_plane: &ControlPlane,
+        tasks: &Tasks,
+    ) {
+        let Some(member) = &self.member else { return };
+        let source = CopySource {
+            config: self.config.clone(),
+            frontend: frontend.clone(),
+            acceptance: self.acceptance.clone(),
+            control_plane: control_plane.clone(),
+            keys: Fingerprints::of(options),
+        };
+        source.serve(&member.link);
+        if let Some(copier) = self.copier.clone() {
+            tasks.spawn_until_stop(copier.keep_sweeping());
+        }
     }
 
     fn start_check_ins(&self, options: &NodeOptions, control_plane: &ControlPlane, tasks: &Tasks) {
@@ -417,6 +468,7 @@ impl Node {
             publisher: Arc::clone(publisher),
             operator_requests,
             backups,
+            copier: self.copier.clone(),
         };
         let poller = RequestPoller {
             control_plane,

@@ -3,9 +3,12 @@
 use rumqttc::QoS;
 use rustix::process::Signal;
 use tessera_api_types::MemberState;
+use tessera_sdk::rest::Wait;
+use tokio::net::TcpStream;
 
 use super::{Operator, commands};
 use crate::clients::v311;
+use crate::cluster::publish;
 use crate::dev::{text, until};
 use crate::installation::Postgres;
 
@@ -55,7 +58,8 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     operator.run(0, "rotate-key", &[]).await.unwrap();
     assert_eq!(operator.member(2).await.state, MemberState::Removed);
     operator.run(1, "--minutes", &[]).await.unwrap();
-    // The same folder and address make a new member.
+    operator.run(0, "raise-level", &["5"]).await.unwrap();
+    // The same folder and address make a new member. This one copies its tenants.
     operator.start(2, "--ephemeral").await;
     let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;
     while !operator.published.is_empty() {
@@ -69,4 +73,40 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     })
     .await;
     assert!(operator.not_run.is_empty(), "{:?}", operator.not_run);
+    add_a_node_without_the_control_plane(&mut operator).await;
+}
+
+async fn add_a_node_without_the_control_plane(operator: &mut Operator) {
+    let mut dormant = Vec::new();
+    for tenant in ["north", "south"] {
+        operator.json(&format!("tenant create {tenant}")).await;
+        dormant.push(operator.logins(tenant).await.remove(0));
+    }
+    revoke(operator, "south").await;
+    operator.installation.stop_control();
+    operator.spawn(3, "--ephemeral");
+    let port = operator.running[&3].1.port;
+    until("the new node listens", async || {
+        TcpStream::connect(("127.0.0.1", port)).await.is_ok()
+    })
+    .await;
+    dormant.iter_mut().for_each(|login| login.port = port);
+    assert!(dormant[0].is_accepted().await);
+    assert!(!dormant[1].is_accepted().await, "it was revoked");
+    publish(&operator.running[&3].1, "kept/last").await;
+
+    operator.installation.start_control().await;
+    revoke(operator, "north").await;
+    until("the new node follows the control plane", async || {
+        !dormant[0].is_accepted().await
+    })
+    .await;
+}
+
+async fn revoke(operator: &Operator, tenant: &str) {
+    let tenant = operator.installation.rest().tenant(tenant);
+    tenant
+        .delete_credential("device", Wait::Applied)
+        .await
+        .unwrap();
 }

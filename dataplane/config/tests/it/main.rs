@@ -5,6 +5,7 @@
     reason = "helpers of tests fail as tests do: by a panic"
 )]
 
+mod copies;
 mod crash;
 mod full;
 mod idle;

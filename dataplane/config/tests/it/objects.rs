@@ -10,7 +10,7 @@ use tessera_tenancy::{
 
 use crate::support::*;
 
-const ISSUER: &str = "https://login.example.com";
+pub(crate) const ISSUER: &str = "https://login.example.com";
 const SUBJECT: CertificateFingerprint = CertificateFingerprint::from_bytes([0x5b; 32]);
 const DEVICE: CertificateFingerprint = CertificateFingerprint::from_bytes([0xde; 32]);
 
@@ -18,7 +18,7 @@ fn object_id(number: u8) -> ObjectId {
     ObjectId::from_bytes([number; 16])
 }
 
-fn set_object(tenant: TenantId, id: u8, object: TenantObject) -> (TenantId, ChangeBody) {
+pub(crate) fn set_object(tenant: TenantId, id: u8, object: TenantObject) -> (TenantId, ChangeBody) {
     let id = object_id(id);
     (tenant, ChangeBody::Object { id, object })
 }
@@ -34,7 +34,7 @@ fn policy() -> TenantObject {
     })
 }
 
-fn issuer(issuer: &str) -> TenantObject {
+pub(crate) fn issuer(issuer: &str) -> TenantObject {
     TenantObject::TokenIssuer(TokenIssuer {
         name: "login".parse().unwrap(),
         issuer: issuer.into(),
@@ -66,7 +66,7 @@ fn with_certificate(tenant: TenantId, id: u8, username: &str) -> (TenantId, Chan
     (tenant, ChangeBody::Credential { id, record })
 }
 
-fn issued_by(config: &Config) -> HintedTenant {
+pub(crate) fn issued_by(config: &Config) -> HintedTenant {
     config.tenant_by_hint(LoginHint::of_token_issuer(ISSUER))
 }
 

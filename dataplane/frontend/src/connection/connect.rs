@@ -11,7 +11,7 @@ use tessera_limits::TenantLimits;
 use tessera_login::{
     Attempt, DisclosedCause, Identity, LoggedIn, REFUSAL_STEP, Refused, RefusedCause,
 };
-use tessera_mqtt::{ClientId, Packet, ReasonCode, TopicName};
+use tessera_mqtt::{ClientId, Connect, LastPacket, Packet, ReasonCode, TopicName};
 use tessera_session::{
     Accepted, ConnectRequest, Event, Numbering, Outbound, Refusal, Sequence, assign_client_id,
 };
@@ -94,9 +94,7 @@ impl Connection {
                 if let Packet::Connect(connect) = &packet
                     && connect.authentication_method.is_some()
                 {
-                    let new = Scram::new(Arc::clone(&self.state), self.peer.clone(), connect);
-                    self.inbound.offer_methods(new.methods());
-                    scram = Some(new);
+                    scram = Some(Box::pin(self.offer_scram(connect)).await?);
                 }
                 let answer_at = Instant::now() + REFUSAL_STEP;
                 let event = self.inbound.handle_packet(packet, &mut self.unwritten);
@@ -143,6 +141,24 @@ impl Connection {
                 received.extend_from_slice(&self.unread[known..]);
             }
         }
+    }
+
+    async fn offer_scram(&mut self, connect: &Connect) -> Result<Arc<Scram>, End> {
+        let scram = Scram::new(Arc::clone(&self.state), self.peer.clone(), connect);
+        if let Err(refused) = scram.prepare(connect).await {
+            let refusal = Refusal {
+                answer: Some(LastPacket::ConnAckV5),
+                ..refusal(&refused)
+            };
+            self.state
+                .metrics
+                .connect_attempts
+                .count(connect.version, refusal.reason);
+            self.inbound.close(&refusal, &mut self.unwritten);
+            return Err(End::Refused);
+        }
+        self.inbound.offer_methods(scram.methods());
+        Ok(scram)
     }
 
     async fn handle_connect(

@@ -50,6 +50,15 @@ impl Scram {
         })
     }
 
+    /// Gets the tenant that the first message names, because the exchange itself cannot wait.
+    pub(super) async fn prepare(&self, connect: &Connect) -> Result<(), Refused> {
+        let message = connect.authentication_data.as_deref().unwrap_or_default();
+        self.state
+            .login
+            .prepare_scram(&self.attempt(), message)
+            .await
+    }
+
     /// The methods that the client may use.
     pub(super) fn methods(self: &Arc<Self>) -> Arc<AuthMethods> {
         let method: Arc<dyn AuthMethod> = Arc::new(Method(Arc::clone(self)));

@@ -395,3 +395,19 @@ async fn a_missing_intermediate_is_told_also_if_another_tenant_has_registered_it
         tenant(ACME)
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_copies_tenants_sees_all_that_have_an_authority() {
+    let (mut node, issuer) = (Node::new(), authority("devices"));
+    let device = with_certificate(&issuer, "x");
+    set_authority(&mut node, ACME, &issuer);
+    node.use_partial_node();
+    node.log_in(&device).await.unwrap();
+    set_authority(&mut node, BETA, &issuer);
+    let partial = node.use_partial_node();
+    node.log_in(&behind("acme.mqtt.example.com", device.clone()))
+        .await
+        .unwrap();
+    assert_eq!(partial.tenant_count(), Ok(1));
+    assert!(node.log_in(&device).await.is_err());
+}

@@ -433,3 +433,18 @@ async fn many_keys_that_fit_a_token_are_not_tried_on_a_thread_that_serves_socket
             .await
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_token_is_a_reason_to_copy_other_tenants_only_if_it_names_none() {
+    let mut node = Node::new();
+    let [own, foreign] = ["1", "1"].map(Signer::new);
+    set_issuer(&mut node, ACME, issuer(TokenKeys::Inline(own.keys())));
+    set_issuer(&mut node, BETA, issuer(TokenKeys::Inline(foreign.keys())));
+    let naming =
+        own.sign(&json!({"iss": ISSUER, "sub": "x", "exp": NOW + 60, "aud": "tessera:acme"}));
+    for (token, copies) in [(naming, 1), (own.token("x"), 2)] {
+        let partial = node.use_partial_node();
+        node.log_in(&sent("", &token)).await.unwrap();
+        assert_eq!(partial.tenant_count(), Ok(copies));
+    }
+}

@@ -13,7 +13,8 @@ use tracing::info;
 
 use super::config_file::{self, CONFIG_FILE};
 use crate::acceptance::{Acceptance, Verdict};
-use crate::cluster::ClusterMember;
+use crate::cluster::{ClusterLevel, ClusterMember};
+use crate::copies::Copier;
 use crate::error::NodeError;
 use crate::options::NodeOptions;
 use crate::{clock, identity, repair};
@@ -24,6 +25,8 @@ pub(super) struct Node {
     pub(super) engine: Engine,
     pub(super) config: Config,
     pub(super) config_damage: DamageMonitor,
+    /// `None`: the configuration has all tenants.
+    pub(super) copier: Option<Copier>,
     pub(super) stores: Stores,
     pub(super) clock: ClusterClock,
     /// `None`: the node is alone.
@@ -72,11 +75,22 @@ impl Node {
         }
         engine.keep_scrubbing();
         let (config, config_damage) = config_file::open(&engine, &options.data_dir)?;
+        let copies_tenants =
+            options.is_ephemeral() && engine.level().allows(ClusterLevel::COPIED_TENANTS);
+        let copier = member.as_ref().filter(|_| copies_tenants).map(|member| {
+            Copier::new(
+                identity.node,
+                config.clone(),
+                member.link.clone(),
+                member.view.clone(),
+            )
+        });
         Ok(Some(Self {
             identity,
             engine,
             config,
             config_damage,
+            copier,
             stores,
             clock,
             member,

@@ -14,6 +14,7 @@ use tracing::info;
 use super::tasks::Tasks;
 use crate::acceptance::{Acceptance, Verdict};
 use crate::cluster::ServingMember;
+use crate::copies::Copier;
 use crate::options::NodeOptions;
 
 /// How often a node that does not belong looks for devices that were still logging in when it closed its ports.
@@ -23,13 +24,16 @@ const DISCONNECT_EVERY: Duration = Duration::from_millis(100);
 pub(super) async fn serve_devices(
     options: &NodeOptions,
     (frontend, publisher): (&Frontend, &Arc<Publisher>),
-    (member, acceptance): (Option<&ServingMember>, &Acceptance),
+    (member, copier, acceptance): (Option<&ServingMember>, Option<&Copier>, &Acceptance),
     tls_failures: &Arc<TlsFailures>,
     tasks: &Tasks,
     on_ready: fn(),
 ) -> Result<Infallible, OpenError> {
     if let Some(member) = member {
         member.until_ready().await;
+    }
+    if let Some(copier) = copier {
+        copier.copy_large_tenants().await;
     }
     acceptance.until(Verdict::opens_ports).await;
     loop {

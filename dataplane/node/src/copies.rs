@@ -1,0 +1,15 @@
+//! An ephemeral node copies the tenants that it needs from the permanent nodes (`EPHEMERAL_NODES.md`, Configuration).
+//!
+//! The crate `config` decides whether a copy may be used. This module only carries it.
+//!
+//! - `source` answers, and `copier` asks. `wire` has what they send.
+//! - `start`: what a new node does instead of taking a snapshot.
+
+mod copier;
+mod source;
+mod start;
+mod wire;
+
+pub(crate) use self::copier::Copier;
+pub(crate) use self::source::CopySource;
+pub(crate) use self::wire::Fingerprints;
