@@ -2,7 +2,7 @@
 
 mod tally;
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
@@ -185,7 +185,7 @@ impl TenantCounts {
 /// The counts of the tenants in use.
 #[derive(Debug)]
 pub(crate) struct AllCounts {
-    tenants: Mutex<HashMap<TenantId, Arc<TenantCounts>>>,
+    tenants: Mutex<BTreeMap<TenantId, Arc<TenantCounts>>>,
     /// Those of deleted tenants, until their last usage was read.
     deleted: Mutex<Vec<Arc<TenantCounts>>>,
     /// The nanoseconds of connection time that released tenants have left. Without them, short connections would never add up.
@@ -238,7 +238,7 @@ impl AllCounts {
         self.tenants.lock().get(&tenant).cloned()
     }
 
-    /// The counts of all tenants.
+    /// The counts of all tenants, sorted by id.
     pub(crate) fn all(&self) -> Vec<(TenantId, Arc<TenantCounts>)> {
         let tenants = self.tenants.lock();
         let all = tenants.iter();

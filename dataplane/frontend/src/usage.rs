@@ -119,7 +119,9 @@ impl UsageMeter {
         for (limits, warning) in self.incidents.report(&self.state).await {
             self.tell(&limits, warning);
         }
-        let tenants = self.state.limits.directory().tenants();
+        let mut tenants = self.state.limits.directory().tenants();
+        // In a fixed order, so that each gets its turn, and a simulation is repeatable.
+        tenants.sort_unstable_by_key(|limits| limits.tenant());
         let rounds = tenants.len().div_ceil(QUIET_PER_ROUND);
         // Deleted tenants stay behind in the former map.
         let mut former = std::mem::replace(&mut self.seen, HashMap::with_capacity(tenants.len()));

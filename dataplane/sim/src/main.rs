@@ -95,6 +95,9 @@ enum Command {
         /// Threads; one per core if not given.
         #[arg(long)]
         threads: Option<usize>,
+        /// Adds idle tenants, of which each node keeps only one in memory.
+        #[arg(long)]
+        idle_tenants: bool,
     },
     /// Runs one seed of the whole data plane.
     ServiceOne {
@@ -107,6 +110,9 @@ enum Command {
         /// Writes what the nodes log to standard error.
         #[arg(long)]
         log: bool,
+        /// Adds idle tenants, of which each node keeps only one in memory.
+        #[arg(long)]
+        idle_tenants: bool,
     },
     /// Runs each of many seeds of the whole data plane twice; fails if the two traces of one differ.
     ServiceTwice {
@@ -161,15 +167,21 @@ fn main() -> std::io::Result<ExitCode> {
             seeds,
             from,
             threads,
+            idle_tenants,
         } => {
-            let tally = service(from, seeds, threads)?;
+            let tally = service(from, seeds, threads, service_course(idle_tenants))?;
             Ok(exit(tally.failed.is_empty()))
         }
-        Command::ServiceOne { seed, trace, log } => {
+        Command::ServiceOne {
+            seed,
+            trace,
+            log,
+            idle_tenants,
+        } => {
             if log {
                 log_nodes();
             }
-            service_one(seed, trace)
+            service_one(seed, service_course(idle_tenants), trace)
         }
         Command::ServiceTwice { seeds, from } => twice(from, seeds, |seed| {
             let outcome = run_service_seed(seed, Course::Full, true)?;
@@ -231,6 +243,14 @@ const fn course(has_any_rollback: bool) -> Course {
     }
 }
 
+const fn service_course(has_idle_tenants: bool) -> Course {
+    if has_idle_tenants {
+        Course::FullWithIdleTenants
+    } else {
+        Course::Full
+    }
+}
+
 fn run(from: u64, seeds: u64, threads: Option<usize>, course: Course) -> std::io::Result<Tally> {
     let (begun, mut tally) = (Instant::now(), Tally::default());
     let one = |seed| run_seed(seed, course, false);
@@ -242,9 +262,14 @@ fn run(from: u64, seeds: u64, threads: Option<usize>, course: Course) -> std::io
     Ok(tally)
 }
 
-fn service(from: u64, seeds: u64, threads: Option<usize>) -> std::io::Result<ServiceTally> {
+fn service(
+    from: u64,
+    seeds: u64,
+    threads: Option<usize>,
+    course: Course,
+) -> std::io::Result<ServiceTally> {
     let (begun, mut tally) = (Instant::now(), ServiceTally::default());
-    let one = |seed| run_service_seed(seed, Course::Full, false);
+    let one = |seed| run_service_seed(seed, course, false);
     run_many(from, seeds, threads, one, |outcome| {
         print_service_failure(&outcome);
         tally.add(&outcome);
@@ -340,9 +365,9 @@ fn one(seed: u64, course: Course, is_traced: bool) -> std::io::Result<ExitCode> 
     Ok(exit(outcome.violation.is_none()))
 }
 
-fn service_one(seed: u64, is_traced: bool) -> std::io::Result<ExitCode> {
+fn service_one(seed: u64, course: Course, is_traced: bool) -> std::io::Result<ExitCode> {
     let begun = Instant::now();
-    let outcome = run_service_seed(seed, Course::Full, is_traced)?;
+    let outcome = run_service_seed(seed, course, is_traced)?;
     for line in &outcome.lines {
         println!("{line}");
     }

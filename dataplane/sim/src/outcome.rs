@@ -46,6 +46,8 @@ pub enum Course {
     Full,
     /// The same, and the engine's simulation also rolls a disk back when a member that is behind cannot know it. Some seeds fail.
     FullWithAnyRollback,
+    /// All of it, and the whole data plane has idle tenants whatever the seed chooses.
+    FullWithIdleTenants,
     /// A quarter of the load and of the time for faults: for debug builds.
     Brief,
     /// A quarter of the load, and no fault except the power cut of all nodes at the end.
@@ -57,7 +59,7 @@ pub enum Course {
 pub fn run_seed(seed: u64, course: Course, is_traced: bool) -> io::Result<Outcome> {
     let plan = Plan::of(seed);
     let plan = match course {
-        Course::Full => plan,
+        Course::Full | Course::FullWithIdleTenants => plan,
         Course::FullWithAnyRollback => Plan {
             has_any_rollback: true,
             ..plan

@@ -12,6 +12,7 @@ mod qos2_bursts;
 mod retained;
 mod spread;
 mod spread_races;
+mod usage_reports;
 mod waiting;
 mod wills;
 

@@ -35,6 +35,7 @@
 //! - `pipe`: a connection, in bytes. What clients do with it is in [`devices`](crate::devices).
 //! - `presence`: checks the event log, which about half of the runs have. `log_reader`: reads it as a webhook does.
 //! - `counted`: the figures that nodes and clients must agree on.
+//! - `idle`: further tenants in a tenth of the runs, of which a node keeps one in memory. `bills`: the meters of those runs.
 //!
 //! # Decisions
 //! - *The rules are the same as for real processes*: they allow only that a QoS 2 message that was sent again comes
@@ -49,11 +50,13 @@
 //! - *A killed process loses disk, network and clients at the same moment.* Its tasks get errors, and end. They are also
 //!   told to end, so that this happens soon.
 
+mod bills;
 mod clock;
 mod counted;
 mod environment;
 mod faults;
 mod forwarding;
+mod idle;
 mod log_reader;
 mod members;
 mod network;

@@ -208,7 +208,7 @@ struct Subject {
 impl Subject {
     fn new() -> Self {
         let disk = MemoryDisk::new();
-        let config = open_small(std::sync::Arc::new(disk.clone()));
+        let config = open(&disk);
         Self {
             told: Told::by(&config),
             config,
@@ -234,7 +234,11 @@ impl Subject {
                 stream.send(heartbeat(self.revision)).unwrap();
             }
             Step::Restart => {
-                self.config = open(&self.disk);
+                // Only now and then, because each lookup then decodes its tenant.
+                self.config = match self.revision % 4 {
+                    1 => open_small(std::sync::Arc::new(self.disk.clone())),
+                    _ => open(&self.disk),
+                };
                 self.told = Told::by(&self.config);
                 // A new listener is not told what was there before.
                 let credentials = self.expected.credentials.clone();

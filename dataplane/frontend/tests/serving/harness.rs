@@ -213,7 +213,8 @@ impl Harness {
         }
     }
 
-    fn snapshot(&self) {
+    /// Replaces the configuration with the first tenants.
+    pub(crate) fn snapshot(&self) {
         self.push.lock().snapshot(first_tenants());
     }
 

@@ -14,6 +14,7 @@ mod bans;
 mod client;
 mod harness;
 mod held_disk;
+mod idle_tenants;
 
 mod buffered;
 mod cluster;

@@ -27,6 +27,7 @@ use crate::disk::SimDisk;
 use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::net::RequestHandler;
 use crate::rng::Rng;
+use crate::service::bills::Bills;
 use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
 use crate::service::forwarding::Forwarding;
@@ -86,6 +87,8 @@ pub(crate) struct Process {
     pub(crate) frontend: Frontend,
     pub(crate) config: Config,
     pub(crate) stores: Stores,
+    /// Only in runs with idle tenants.
+    pub(crate) bills: Option<Bills>,
     cut_handles: Arc<Mutex<Vec<CutHandle>>>,
     /// Stops the background work.
     stop: CancellationToken,
@@ -114,6 +117,10 @@ impl Process {
 
     /// Messages that came from and went to a tenant's clients.
     pub(crate) fn counted(&self, tenant: TenantId) -> Option<(u64, u64)> {
+        if let Some(bill) = self.bills.as_ref().map(|bills| bills.of(tenant)) {
+            // The counters of a tenant end when it is released, but its bill does not.
+            return Some((bill.messages_in, bill.messages_out));
+        }
         let live = self.frontend.tenant_live(tenant)?;
         Some((live.received, live.delivered))
     }
@@ -325,6 +332,10 @@ impl Node {
         }
         link.serve(Service::Frontend, PeerHandler(frontend.clone()));
         tokio::spawn(frontend.background().run(stop.clone()));
+        let bills = env.plan.has_idle_tenants.then(|| Bills::new(&frontend));
+        if let Some(bills) = bills.clone() {
+            spawn_until(&stop, bills.keep_measuring(frontend.usage_meter()));
+        }
         stops_unless_open.disarm();
         Ok(Process {
             engine,
@@ -333,6 +344,7 @@ impl Node {
             frontend,
             config,
             stores,
+            bills,
             cut_handles: Arc::default(),
             stop,
         })

@@ -40,6 +40,10 @@ pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Resul
     let plan = Plan::of(seed);
     let plan = match course {
         Course::Full | Course::FullWithAnyRollback => plan,
+        Course::FullWithIdleTenants => Plan {
+            has_idle_tenants: true,
+            ..plan
+        },
         Course::Brief => plan.briefly(),
         Course::BriefWithoutFaults => plan.briefly().without_faults(),
     };

@@ -71,6 +71,9 @@ const REASSIGNING_PER_MILLE: u64 = 40;
 /// How many of a thousand runs have a spread tenant, if their level allows it.
 const SPREAD_PER_MILLE: u64 = 300;
 
+/// How many of a thousand runs have idle tenants.
+const IDLE_TENANTS_PER_MILLE: u64 = 100;
+
 /// Two nodes that cannot reach each other, while both reach all others.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PairCut {
@@ -105,6 +108,8 @@ pub(crate) struct Plan {
     pub(crate) has_event_log: bool,
     /// Whether one of the tenants is spread.
     pub(crate) has_spread_tenant: bool,
+    /// Whether there are idle tenants too, of which each node keeps only one in memory.
+    pub(crate) has_idle_tenants: bool,
     /// A cut that happens for certain, besides the random `faults`.
     pub(crate) pair_cut: Option<PairCut>,
     /// The nodes whose machines can have another wrong clock at each start.
@@ -161,6 +166,7 @@ impl Plan {
         {
             plan.topology.add_ephemeral(rng);
         }
+        plan.has_idle_tenants = Rng::of_part(seed, 900).chance(IDLE_TENANTS_PER_MILLE);
         plan.has_spread_tenant = plan.raises_level_after.is_none() && rng.chance(SPREAD_PER_MILLE);
         if plan.raises_level_after.is_none() {
             if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
@@ -199,6 +205,7 @@ impl Plan {
             raises_level_after: None,
             has_event_log: false,
             has_spread_tenant: false,
+            has_idle_tenants: false,
             pair_cut: None,
             wrong_clocks: Vec::new(),
             ranges: rng.pick(&[1, 1, 2]),

@@ -16,7 +16,7 @@ use crate::service::plan::{CutSpan, Plan};
 use crate::service::presence::Watchers;
 use crate::service::tenants::{self, Refused};
 use crate::service::world::World;
-use crate::service::{faults, operator};
+use crate::service::{faults, idle, operator};
 
 /// Invariant: all clients become idle, and every phase of a run ends.
 pub(crate) const COMES_TO_REST: &str = "comes to rest";
@@ -163,6 +163,7 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     );
     take_turns(world, &idle_states, recovered, rng).await?;
 
+    let _until_cut = Box::pin(idle::connect_with_wills(world)).await?;
     journal.trace(|| "all nodes lose power".to_owned());
     recorder.set_condition(Condition::Faulty);
     world.cut_all_power();
@@ -184,6 +185,9 @@ async fn phases(world: &Arc<World>) -> Result<(), Refused> {
     before.tell_until(world, &Reading::take(world));
     overfill_queue(world).await?;
     settle(world, &idle_states, "after the full queue").await?;
+    if let Err(Refused(why)) = Box::pin(idle::check(world)).await {
+        journal.violated(idle::NAME, why);
+    }
     world.phases.set(Phase::Over);
     Ok(())
 }
@@ -382,6 +386,18 @@ mod tests {
         let ran = run(plan.briefly().without_faults(), false).unwrap();
         assert_eq!(ran.record.violation, None);
         assert!(ran.counts.answers_timed > 100, "{:?}", ran.counts);
+    }
+
+    #[test]
+    fn idle_tenants_lose_nothing_with_a_cache_of_one() {
+        let plan = Plan {
+            clients: 4,
+            pause: Duration::from_millis(100),
+            has_idle_tenants: true,
+            ..Plan::of_size(0, Size::new(1, 0, 0))
+        };
+        let ran = run(plan.briefly().without_faults(), false).unwrap();
+        assert_eq!(ran.record.violation, None);
     }
 
     #[test]

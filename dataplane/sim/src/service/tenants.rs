@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use tessera_config::{Config, MemoryDisk, PushStream};
+use tessera_config::{Config, ConfigOptions, MemoryDisk, PushStream};
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
     Change, ChangeBody, CredentialId, CredentialRecord, CredentialSecret, EventLog, Frame,
@@ -16,6 +16,8 @@ use crate::contract::Tenant;
 
 /// How many tenants a run has.
 pub(crate) const TENANTS: u16 = 2;
+/// How many idle ones it may have besides.
+const IDLE_TENANTS: u16 = 3;
 /// The one that is spread. In some runs it takes the place of the last tenant.
 pub(crate) const SPREAD: Tenant = Tenant(255);
 
@@ -49,6 +51,16 @@ pub(crate) fn all(plan: &Plan) -> impl Iterator<Item = Tenant> + use<> {
     (1..TENANTS).map(Tenant).chain([last])
 }
 
+/// Those that it uses only now and then.
+pub(crate) fn idle(plan: &Plan) -> impl Iterator<Item = Tenant> + use<> {
+    let count = if plan.has_idle_tenants {
+        IDLE_TENANTS
+    } else {
+        0
+    };
+    (1..=count).map(|number| Tenant(TENANTS + number))
+}
+
 /// A tenant's id. In one range of every store until that is split, or in two.
 pub(crate) fn id(tenant: Tenant) -> TenantId {
     let mut bytes = [number(tenant).wrapping_mul(100); 16];
@@ -65,7 +77,11 @@ pub(crate) fn access(tenant: Tenant) -> (String, String) {
 
 /// The configuration on a node's disk. A new disk gets all tenants.
 pub(crate) fn config(disk: &MemoryDisk, plan: &Plan) -> Result<Config, Refused> {
-    let config = Config::open(Arc::new(disk.clone()))?;
+    let mut options = ConfigOptions::default();
+    if plan.has_idle_tenants {
+        options.idle_tenants_max = 1;
+    }
+    let config = Config::open_with(Arc::new(disk.clone()), options)?;
     if config.position().0.is_some() {
         return Ok(config);
     }
@@ -78,7 +94,7 @@ pub(crate) fn config(disk: &MemoryDisk, plan: &Plan) -> Result<Config, Refused> 
         ..TenantSettings::default()
     };
     let mut changes = Vec::new();
-    for tenant in all(plan) {
+    for tenant in all(plan).chain(idle(plan)) {
         let record = TenantRecord {
             settings: settings.into(),
             ..record(tenant)?
@@ -173,6 +189,12 @@ pub(crate) fn credential(tenant: Tenant) -> Result<ChangeBody, Refused> {
     });
     let id = CredentialId::from_bytes([number(tenant); 16]);
     Ok(ChangeBody::Credential { id, record })
+}
+
+/// The removal of that credential.
+pub(crate) fn revocation(tenant: Tenant) -> ChangeBody {
+    let id = CredentialId::from_bytes([number(tenant); 16]);
+    ChangeBody::CredentialRemoved { id, former: None }
 }
 
 fn secret(tenant: Tenant) -> GeneratedSecret {

@@ -1,0 +1,66 @@
+//! Tenants that are not in use cost a node nothing, and are never taken for unknown ones.
+
+use tessera_mqtt::{Qos, ReasonCode};
+use tessera_tenancy::{ChangeBody, TenantId};
+use tessera_test_support::push::tenant_record;
+
+use crate::client::{Hello, TIMEOUT};
+use crate::harness::{ACME, Harness, free};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_many() {
+    let harness = Harness::start().await;
+    let _device = harness.connected(&Hello::new(ACME, "device")).await;
+    for numbers in [1..300_u128, 300..600] {
+        for number in numbers {
+            let record = tenant_record(&format!("idle-{number}"), "free", free());
+            harness.change((
+                TenantId::from_bytes(number.to_be_bytes()),
+                ChangeBody::Tenant(record),
+            ));
+        }
+        let mut meter = harness.frontend.usage_meter();
+        meter.measure().await;
+        assert_eq!(harness.frontend.metrics().tenants_loaded.get(), 1);
+        assert_eq!(meter.reports().take(usize::MAX).len(), 1 + 256);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_device_of_an_unreadable_tenant_is_told_to_try_again() {
+    let harness = Harness::start().await.reopen(|_folder| {}).await;
+    let (disk, hello) = (
+        harness.held().upgrade().unwrap(),
+        Hello::new(ACME, "device"),
+    );
+    disk.fail_reads(true);
+    let answer = harness.device().await.hello(&hello).await;
+    assert_eq!(answer.reason, ReasonCode::ServerUnavailable);
+    disk.fail_reads(false);
+    harness.connected(&hello).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_will_of_an_unreadable_tenant_waits() {
+    let harness = Harness::start().await.reopen(|_folder| {}).await;
+    let disk = harness.held().upgrade().unwrap();
+    let mut watcher = harness.watcher().await;
+    let mut device = harness
+        .connected(&Hello::new(ACME, "device").watched())
+        .await;
+    // After this answer, its login looks nothing up any more.
+    device.subscribe("other", Qos::AtMostOnce).await;
+    // A snapshot empties the cache.
+    harness.snapshot();
+    disk.fail_reads(true);
+    let reads = disk.reads();
+    device.hang_up().await;
+    let failing = async {
+        while disk.reads() < reads + 2 {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, failing).await.unwrap();
+    disk.fail_reads(false);
+    assert_eq!(watcher.receive_payload().await, "left");
+}
