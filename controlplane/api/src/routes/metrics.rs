@@ -27,7 +27,7 @@ pub(crate) fn resource() -> Resource {
 
 /// Gets a tenant's metrics, in the text format of Prometheus.
 ///
-/// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every five seconds.
+/// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least once a minute.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/metrics", tag = "metrics",
     params(("tenant" = String, Path, description = "Its id or slug")),
     responses((status = 200, content_type = "text/plain", body = String, description = "The metrics")))]
