@@ -77,6 +77,7 @@ pub use life::{KnownLives, Life, Outdated};
 pub use link::{ArrivedStream, Link, LinkOptions};
 pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};
+pub use pump::FrameCounter;
 pub use redundancy::{Obstacle, Redundancy};
 pub use relay::{Caller, Network, Relay};
 pub use services::Handler;

@@ -35,6 +35,7 @@ use crate::keys::ClusterKeys;
 use crate::life::{KnownLives, Life, Outdated};
 use crate::limits::{CHECK_EVERY, LaneLimits};
 use crate::outgoing::{Begun, OutgoingLane};
+use crate::pump::FrameCounter;
 use crate::relay::{Caller, Relay};
 use crate::served::CutOff;
 use crate::services::{Handler, Services};
@@ -89,6 +90,7 @@ pub(crate) struct Shared {
     pub(crate) incoming: Mutex<HashMap<(NodeId, Lane), Arc<IncomingLane>>>,
     lives: KnownLives,
     outages: PeerOutages,
+    frames_sent: FrameCounter,
     /// The encoded list of members for nodes that join. `None`: there is none yet.
     members: ArcSwapOption<Vec<u8>>,
     /// Whether others know a later run of this node, or have removed it.
@@ -124,6 +126,7 @@ impl Link {
             incoming: Mutex::default(),
             lives: KnownLives::default(),
             outages: PeerOutages::default(),
+            frames_sent: FrameCounter::default(),
             members: ArcSwapOption::empty(),
             outdated: watch::Sender::new(None),
             runtime: Handle::current(),
@@ -150,6 +153,11 @@ impl Link {
     /// Knows which members this node reaches directly.
     pub fn relay(&self) -> &Relay {
         &self.0.relay
+    }
+
+    /// Counts the frames on all lanes to other nodes.
+    pub fn frames_sent(&self) -> FrameCounter {
+        self.0.frames_sent.clone()
     }
 
     /// Answers the calls of other nodes that arrive at this port.

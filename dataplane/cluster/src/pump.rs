@@ -4,6 +4,8 @@ use std::convert::Infallible;
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, ReadBuf};
@@ -46,23 +48,40 @@ pub(crate) trait LaneEnd {
     fn poll_output(&self, cx: &Context<'_>, out: &mut WriteQueue) -> Result<(), ConnectionError>;
 }
 
+/// Counts the frames that a node has sent to others. All clones show the same number.
+#[derive(Debug, Clone, Default)]
+pub struct FrameCounter(Arc<AtomicU64>);
+
+impl FrameCounter {
+    /// The number since the link was started.
+    pub fn get(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    fn count(&self, out: &mut WriteQueue) {
+        self.0.fetch_add(out.take_frame_count(), Ordering::Relaxed);
+    }
+}
+
 /// A stream of frames.
 #[derive(Debug)]
 pub(crate) struct Pump<S> {
     stream: S,
     reader: FrameReader,
     out: WriteQueue,
+    sent: FrameCounter,
     must_flush: bool,
     /// Whether other tasks had their turn since this one was woken.
     has_yielded: bool,
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Pump<S> {
-    pub(crate) fn new(stream: S, body_bytes_max: usize) -> Self {
+    pub(crate) fn new(stream: S, body_bytes_max: usize, sent: FrameCounter) -> Self {
         Self {
             stream,
             reader: FrameReader::new(body_bytes_max),
             out: WriteQueue::default(),
+            sent,
             must_flush: false,
             has_yielded: false,
         }
@@ -79,6 +98,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Pump<S> {
 
     pub(crate) async fn write_hello(&mut self, hello: &Hello) -> Result<(), ConnectionError> {
         self.out.push(Frame::Hello(hello.encode()));
+        self.sent.count(&mut self.out);
         while !self.out.is_empty() {
             let count = self.stream.write(self.out.chunk()).await?;
             self.out.advance(count);
@@ -140,6 +160,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Pump<S> {
             if self.out.is_empty() {
                 break;
             }
+            self.sent.count(&mut self.out);
             match Pin::new(&mut self.stream).poll_write(cx, self.out.chunk())? {
                 Poll::Ready(count) => self.out.advance(count),
                 Poll::Pending => return Ok(has_written),

@@ -278,6 +278,7 @@ impl ClusterMember {
                 node: identity.node,
                 layouts,
                 relay: link.relay().clone(),
+                frames_sent: link.frames_sent(),
                 draining: CancellationToken::new(),
                 is_quarantined: Arc::default(),
             },

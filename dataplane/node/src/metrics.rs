@@ -55,7 +55,7 @@ impl NodeMetrics {
             gauge.set(value);
             add(&page, gauge)?;
         }
-        for (name, help, value) in self.counters() {
+        for (name, help, value) in self.counters().into_iter().chain(self.cost_counters()) {
             let counter = IntCounter::new(name, help)?;
             counter.inc_by(value);
             add(&page, counter)?;
@@ -320,6 +320,23 @@ impl NodeMetrics {
                 "tessera_usage_batches_lost_total",
                 "batches of usage that were not counted, because they were damaged, refused or too old",
                 self.usage_backlog.lost.load(Ordering::Relaxed),
+            ),
+        ]
+    }
+
+    fn cost_counters(&self) -> [(&'static str, &'static str, u64); 2] {
+        [
+            (
+                "tessera_cluster_frames_sent_total",
+                "requests, responses and pings sent to other nodes",
+                self.cluster
+                    .as_ref()
+                    .map_or(0, |view| view.frames_sent.get()),
+            ),
+            (
+                "tessera_log_syncs_total",
+                "times that the Raft log was synced to disk",
+                self.engine.log_syncs(),
             ),
         ]
     }

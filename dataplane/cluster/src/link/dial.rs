@@ -85,7 +85,8 @@ async fn open(
     let name = expected_name(to).map_err(|_invalid| ConnectionError::OtherNode)?;
     let connector = TlsConnector::from(Arc::clone(&shared.tls.load().client));
     let stream = connector.connect(name, BufReader::new(stream)).await?;
-    let mut pump = Pump::new(stream, LaneLimits::of(lane).body_bytes_max);
+    let body_bytes_max = LaneLimits::of(lane).body_bytes_max;
+    let mut pump = Pump::new(stream, body_bytes_max, shared.frames_sent.clone());
     pump.write_hello(&shared.hello(to, lane)).await?;
     let theirs = pump.read_hello().await?;
     shared.agree(&theirs)?;

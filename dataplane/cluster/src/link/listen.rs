@@ -102,7 +102,7 @@ async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, Connection
         let request = guest::read(&mut stream, |token| shared.admits(token)).await?;
         return Ok(Greeted::Guest(Guest { stream, request }));
     }
-    let mut pump = Pump::new(stream, HELLO_BYTES_MAX);
+    let mut pump = Pump::new(stream, HELLO_BYTES_MAX, shared.frames_sent.clone());
     let hello = pump.read_hello().await?;
     if !is_certificate_of(pump.stream().get_ref().1.peer_certificates(), hello.node) {
         return Err(ConnectionError::OtherNode);

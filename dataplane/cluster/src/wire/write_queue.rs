@@ -17,10 +17,12 @@ pub(crate) struct WriteQueue {
     chunks: VecDeque<Bytes>,
     /// What comes after the chunks.
     tail: BytesMut,
+    new_frames: u64,
 }
 
 impl WriteQueue {
     pub(crate) fn push(&mut self, frame: Frame) {
+        self.new_frames += 1;
         let (head, body) = frame.into_parts();
         let length = head.as_bytes().len() + body.len();
         // Requests and answers are far shorter: lanes have limits.
@@ -33,6 +35,11 @@ impl WriteQueue {
             self.chunks.push_back(self.tail.split().freeze());
             self.chunks.push_back(body);
         }
+    }
+
+    /// The number of frames that were added since the last call.
+    pub(crate) fn take_frame_count(&mut self) -> u64 {
+        std::mem::take(&mut self.new_frames)
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use tessera_cluster::Relay;
+use tessera_cluster::{FrameCounter, Relay};
 use tessera_shard::{Layout, NodePlacement, PlacementGroups, PlacementState};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
@@ -16,6 +16,7 @@ pub(crate) struct ClusterView {
     pub(super) layouts: watch::Receiver<Arc<Layout>>,
     /// Knows which members this node reaches directly.
     pub(crate) relay: Relay,
+    pub(crate) frames_sent: FrameCounter,
     /// Cancelled when this node leaves and takes no more devices.
     pub(super) draining: CancellationToken,
     /// Its disk is so slow that it leaves its devices to the other nodes.

@@ -305,6 +305,11 @@ impl Engine {
         self.0.setup.log.appends()
     }
 
+    /// How often the log was synced to disk since the engine was opened. One sync can cover many appends.
+    pub fn log_syncs(&self) -> u64 {
+        self.0.setup.log.syncs()
+    }
+
     /// Lets `leader` lead a shard, and keep it while it runs and is fit to lead. Call it on all members of the
     /// shard: the one that leads it hands it over.
     pub async fn choose_leader(&self, shard: ShardId, leader: NodeId) -> Result<(), ChangeError> {

@@ -84,6 +84,7 @@ pub(crate) struct NodeLog {
     worker: Arc<Worker>,
     writing_since: WritingSince,
     appends: Arc<AtomicU64>,
+    syncs: Arc<AtomicU64>,
 }
 
 impl std::fmt::Debug for NodeLog {
@@ -135,6 +136,7 @@ impl NodeLog {
         );
         let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
+        let syncs = writer.syncs();
         let worker = queue
             .start("tessera-log", storage, writer)
             .map_err(|source| OpenError::io(path, source))?;
@@ -146,6 +148,7 @@ impl NodeLog {
             worker: Arc::new(worker),
             writing_since,
             appends: Arc::default(),
+            syncs,
         })
     }
 
@@ -163,6 +166,10 @@ impl NodeLog {
 
     pub(crate) fn appends(&self) -> u64 {
         self.appends.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn syncs(&self) -> u64 {
+        self.syncs.load(Ordering::Relaxed)
     }
 
     /// For how long the write in progress has lasted.

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use redb::Durability;
@@ -50,6 +51,7 @@ enum Archiving {
 
 pub(super) struct Writer {
     writing_since: WritingSince,
+    syncs: Arc<AtomicU64>,
     database: SharedDatabase,
     journal: Journal,
     level: KnownLevel,
@@ -107,6 +109,7 @@ impl Writer {
     ) -> Self {
         Self {
             writing_since: WritingSince::default(),
+            syncs: Arc::default(),
             database,
             journal,
             level,
@@ -118,6 +121,11 @@ impl Writer {
 
     pub(super) fn writing_since(&self) -> WritingSince {
         Arc::clone(&self.writing_since)
+    }
+
+    /// Counts the records of the journal and the transactions of the archive. Each takes one sync.
+    pub(super) fn syncs(&self) -> Arc<AtomicU64> {
+        Arc::clone(&self.syncs)
     }
 
     /// Runs a write. An error or a panic fences the node. Fails if the node is fenced already.
@@ -154,6 +162,7 @@ impl Writer {
             Some(record) if self.journal.has_room(&record) => {
                 self.journal.mark().map_err(RowError::storage)?;
                 self.expect_end_marker(true)?;
+                self.syncs.fetch_add(1, Ordering::Relaxed);
                 self.journal.append(record).map_err(RowError::storage)
             }
             Some(_too_large) => self.write_archive(&[], Archiving::Everything),
@@ -253,6 +262,7 @@ impl Writer {
             write_start(&txn, start)?;
         }
         txn.commit().map_err(RowError::storage)?;
+        self.syncs.fetch_add(1, Ordering::Relaxed);
         self.journal.release(start);
         archived.into_iter().for_each(Archived::tell_group);
         Ok(())
