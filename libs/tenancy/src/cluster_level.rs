@@ -101,6 +101,8 @@ impl ClusterLevel {
     pub const INTEGRATIONS: Self = Self(5);
     /// An ordinary tenant can be converted into a spread one.
     pub const CONVERSION: Self = Self(5);
+    /// A leader delays the entries and commits that nobody on a follower waits for.
+    pub const LAZY_REPLICATION: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

@@ -31,7 +31,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tessera_shard::{ApplyContext, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine};
+use tessera_shard::{
+    ApplyContext, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine, WaitingNodes,
+};
 use tessera_store_base::{DueTenants, fences};
 use tessera_tenancy::{NodeId, TenantId};
 
@@ -45,7 +47,7 @@ use crate::owners::Owners;
 use crate::partition::is_foreign;
 use crate::reply::Reply;
 use crate::shared_members::SharedMembers;
-use crate::wake::{wake_all, wake_readers};
+use crate::wake::{nodes_to_wake, wake_all, wake_readers};
 
 use change::Change;
 
@@ -85,6 +87,8 @@ struct Pending {
     changed_logs: BTreeSet<TenantId>,
     /// A backup was loaded.
     is_loaded: bool,
+    /// Others than the readers of the changed queues may wait for one of the commands.
+    concerns_all_nodes: bool,
 }
 
 /// What a command did besides changing rows.
@@ -177,12 +181,16 @@ impl StateMachine for Machine {
         command: &[u8],
     ) -> Result<Bytes, RowError> {
         let Some(command) = fences::admit(rows, scope, command)? else {
+            self.pending.lock().concerns_all_nodes = true;
             return Ok(Bytes::new());
         };
         let (Scope::Tenant(tenant), Some(command)) = (scope, Command::decode(command)) else {
             return Ok(Reply::Malformed.encode());
         };
         let (reply, effects) = apply_command(cx, rows, tenant, &command)?;
+        if !only_passes_messages(&command, &effects) {
+            self.pending.lock().concerns_all_nodes = true;
+        }
         self.note(tenant, cx.time_ms, effects);
         Ok(reply.encode())
     }
@@ -220,6 +228,14 @@ impl StateMachine for Machine {
         leave_notices(rows, &pending.queue_changes, &pending.registered, notices)
     }
 
+    fn waiting_nodes(&self, rows: &dyn Rows) -> Result<WaitingNodes, RowError> {
+        let pending = self.pending.lock();
+        match pending.concerns_all_nodes {
+            true => Ok(WaitingNodes::All),
+            false => nodes_to_wake(rows, &pending.queue_changes),
+        }
+    }
+
     fn query(&self, rows: &dyn Rows, tenant: TenantId, query: &[u8]) -> Result<(), RowError> {
         let lookup = Lookup::decode(query).ok_or(RowError::undecodable("query"))?;
         lookup.read(rows, tenant)
@@ -240,6 +256,21 @@ impl fmt::Debug for Machine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Machine").finish_non_exhaustive()
     }
+}
+
+/// Whether a command has added or acknowledged messages, without any incident or event.
+fn only_passes_messages(command: &Command<'_>, effects: &Effects) -> bool {
+    if let Command::Bounded(bounded) = command {
+        return only_passes_messages(&bounded.1, effects);
+    }
+    let passes_messages = matches!(
+        command,
+        Command::Insert(_)
+            | Command::InsertAll(_)
+            | Command::Acknowledge { .. }
+            | Command::AcknowledgeAll(_)
+    );
+    passes_messages && effects.incidents.is_empty() && !effects.has_changed_log
 }
 
 fn note_first(dues: &mut BTreeMap<TenantId, u64>, tenant: TenantId, due_ms: u64) {

@@ -31,6 +31,7 @@
 //!   such a node reads rows. [`Watcher`], `notices`, `interests`: how it learns of commits.
 //! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
 //!   each other, the format of the messages, both ends, and a transport for engines in one process.
+//! - `followers`, [`WaitingNodes`]: which followers need a commit at once. The others get several in one request.
 //! - `raft_formats`: the formats in which Raft's values are sent and stored. [`Lag`]: whether a replica
 //!   keeps up with its leader.
 //! - [`ClusterClock`], `timekeeper`: the time of batches, and how the members agree on it.
@@ -141,6 +142,7 @@ mod fair;
 mod fence;
 mod figures;
 mod folder;
+mod followers;
 mod frozen;
 mod frozen_views;
 #[cfg(any(test, feature = "fuzzing"))]
@@ -226,7 +228,7 @@ pub use local::{LocalStore, LocalStoreError};
 pub use local_network::{Faults, LocalNetwork};
 pub use log::{LogChecksum, LogPosition};
 pub use log::{SalvagedJournal, salvage_journal};
-pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit};
+pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit, WaitingNodes};
 pub use members::Members;
 pub use notices::{NewNotices, Watcher};
 pub use options::{

@@ -11,6 +11,8 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, NodeId};
 use tokio::sync::Semaphore;
 
+use crate::level::KnownLevel;
+use crate::log::GroupLog;
 use crate::options::RaftTiming;
 use crate::raft_types::LogId;
 use crate::range::{RangeRecord, ShardId, StoreKind};
@@ -102,6 +104,8 @@ pub(crate) struct GroupLink {
     pub(crate) node_link: Arc<NodeLink>,
     pub(crate) kind: StoreKind,
     pub(crate) group: Arc<Group>,
+    pub(crate) log: Arc<GroupLog>,
+    pub(crate) level: KnownLevel,
     /// Set if this node was removed from the group and then added again: the change of members that
     /// removed it. Its old vote and log are deleted. Until its new log contains that change, the
     /// node knows only old members, so it must not vote and must not become a candidate.

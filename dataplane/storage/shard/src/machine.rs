@@ -55,6 +55,24 @@ pub struct ApplyContext {
     pub time_ms: u64,
 }
 
+/// The nodes on which somebody may wait until the node's own replica has applied some commands.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum WaitingNodes {
+    /// Any node.
+    All,
+    /// No others than these.
+    Only(Vec<NodeId>),
+}
+
+impl WaitingNodes {
+    pub(crate) fn include(&self, node: NodeId) -> bool {
+        match self {
+            Self::All => true,
+            Self::Only(nodes) => nodes.contains(&node),
+        }
+    }
+}
+
 /// The logic of one shard. Each shard has its own value, which the applying thread and readers
 /// share.
 pub trait StateMachine: Send + Sync + 'static {
@@ -82,6 +100,13 @@ pub trait StateMachine: Send + Sync + 'static {
     fn leave_notices(&self, rows: &dyn Rows, notices: &mut NewNotices) -> Result<(), RowError> {
         let _ = (rows, notices);
         Ok(())
+    }
+
+    /// Called before [`committed`](Self::committed) on a leader with followers. The replicas of these nodes learn of the same
+    /// commands at once, and the others up to 50 ms later. Answers to proposals and linearizable reads do not depend on it.
+    fn waiting_nodes(&self, rows: &dyn Rows) -> Result<WaitingNodes, RowError> {
+        let _ = rows;
+        Ok(WaitingNodes::All)
     }
 
     /// What a [watcher](crate::Watcher::note_lost) needs in place of lost notices and cannot query, because it belongs to no

@@ -1,14 +1,19 @@
 //! Sends Raft's requests to the replicas on other nodes.
 
+mod replication;
+mod schedule;
+
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use futures_util::stream::{BoxStream, Stream};
 use openraft::alias::SnapshotOf;
 use openraft::error::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
-use openraft::network::{Backoff, RPCOption};
+use openraft::network::{Backoff, RPCOption, stream_append_sequential};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -19,6 +24,7 @@ use serde::de::DeserializeOwned;
 use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep_until};
 
+use self::replication::{Response, replicate};
 use crate::link::{CallError, GroupLink};
 use crate::raft_formats::{AppendPositions, WireTransferResponse, WireVoteResponse};
 use crate::raft_types::{LogId, Types, Vote};
@@ -172,6 +178,21 @@ impl RaftNetworkV2<Types> for Peer {
         result.ok_or_else(malformed)
     }
 
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Response>, RPCError<Types>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
+    {
+        if self.is_for_heartbeats {
+            return stream_append_sequential::<Types, _, _>(self, requests, option);
+        }
+        let responses = replicate(self, Box::pin(requests), option);
+        Box::pin(std::future::ready(Ok(responses)))
+    }
+
     /// Each pause counts from the failure. Raft begins it only when it has something to send, which may be long after the node
     /// has returned.
     fn backoff(&self) -> Option<Backoff> {
@@ -211,6 +232,10 @@ impl RaftNetworkV2<Types> for Peer {
         request: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
+        if let Some(last) = request.last_log_id() {
+            // The next leader waits for the whole log.
+            self.group.group.followers.hurry(last.index);
+        }
         let request = Request::TransferLeader(request);
         let response = self
             .call(RPCTypes::TransferLeader, request, option.soft_ttl())

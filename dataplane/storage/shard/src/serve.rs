@@ -91,10 +91,10 @@ async fn serve_replica(
         }
         Request::Forward(batches) => Ok(answer(&replica.forward(batches).await)),
         Request::ReadIndex => {
-            let index = replica.read_index().await;
-            index
-                .map(|index| answer(&index))
-                .ok_or(Refusal::Unavailable)
+            let index = replica.read_index().await.ok_or(Refusal::Unavailable)?;
+            // The caller now waits until its replica has applied this index.
+            replica.state.group.followers.hurry(index);
+            Ok(answer(&index))
         }
         Request::ReplicatedIndex => Ok(answer(&replica.replicated_index())),
         Request::Compare(request) => Ok(answer(&replica.answer_comparison(request).await)),

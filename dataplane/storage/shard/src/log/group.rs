@@ -58,6 +58,11 @@ impl GroupLog {
         Ok(group)
     }
 
+    /// The last index that is on this node's disk.
+    pub(crate) fn durable_index(&self) -> u64 {
+        self.memory.lock().durable.unwrap_or(0)
+    }
+
     /// The last purged index.
     pub(crate) fn purged(&self) -> Option<u64> {
         self.memory.lock().purged.map(|id| id.index)

@@ -11,6 +11,7 @@ use openraft::storage::EntryResponder;
 use tokio::time::Instant;
 
 use crate::error::RowError;
+use crate::machine::WaitingNodes;
 use crate::raft_types::Types;
 use crate::state::file::ChangeLock;
 use crate::state::group::Group;
@@ -80,6 +81,12 @@ pub(super) fn apply(
             let view = View::new(file.current_open()?, group.extent());
             group.machine.leave_notices(&view, notices)?;
         }
+        if !group.followers.is_empty() {
+            let view = View::new(file.current_open()?, group.extent());
+            let waiting = waiting_nodes(group, &view, &entries)?;
+            let (index, took) = (group.applied_index(), group.last_apply_time());
+            group.followers.note_applied(index, took, &waiting);
+        }
         group.machine.committed();
         group.notices.publish(group.applied_index(), notices);
         Ok(())
@@ -90,6 +97,21 @@ pub(super) fn apply(
         }
     }
     Ok(())
+}
+
+/// A new leader, a change of the members and a split concern all nodes. For commands, the state machine knows.
+fn waiting_nodes(
+    group: &Group,
+    view: &View,
+    entries: &[EntryResponder<Types>],
+) -> Result<WaitingNodes, RowError> {
+    let are_commands = entries.iter().all(|(entry, _)| {
+        matches!(&entry.payload, EntryPayload::Normal(batch) if batch.decode().is_some())
+    });
+    match are_commands {
+        true => group.machine.waiting_nodes(view),
+        false => Ok(WaitingNodes::All),
+    }
 }
 
 /// Does the jobs of a stripe.

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use crate::batch::{Commands, EncodedBatch};
 use crate::dedupe::{BatchCheck, ForgetNode, PastOutcome};
 use crate::error::{ReadError, RowError};
+use crate::followers::Followers;
 use crate::log::payload_bytes;
 use crate::machine::{ApplyContext, Scope, StateMachine};
 use crate::notices::Notices;
@@ -42,6 +43,7 @@ pub(crate) struct Group {
     /// The learners in `meta`, for the same reason.
     learners: RwLock<BTreeSet<NodeId>>,
     pub(crate) notices: Notices,
+    pub(crate) followers: Followers,
     pub(crate) work: WorkCounters,
     pub(crate) pinned: PinnedView,
     last_apply_time: Mutex<Duration>,
@@ -104,6 +106,7 @@ impl Group {
             applied_index: AtomicU64::new(index_of(meta.applied)),
             learners: RwLock::new(learners_of(&meta)),
             notices: Notices::new(index_of(meta.applied)),
+            followers: Followers::default(),
             work: WorkCounters::new(),
             pinned: PinnedView::default(),
             meta: Mutex::new(meta),

@@ -73,7 +73,11 @@ fn replicas_have_the_same_entries_after_the_purged_ones() {
         let first = log_of(&cluster.shard(1, 7).await).await;
         assert_eq!(first[0].position.index, 0);
         for node in [2, 3] {
-            assert_eq!(log_of(&cluster.shard(node, 7).await).await, first);
+            let shard = cluster.shard(node, 7).await;
+            // A lazy follower applies an entry before that is on its disk.
+            let (log, last) = (&shard.replica().state.log, shard.status().last.unwrap());
+            until(|| (log.durable_index() == last.index).then_some(())).await;
+            assert_eq!(log_of(&shard).await, first);
         }
         let shard = cluster.shard(1, 7).await;
         assert_eq!(shard.log_checksums(1, 1).await.unwrap(), first[1..2]);
