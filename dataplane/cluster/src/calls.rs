@@ -19,7 +19,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use slab::Slab;
 
-use crate::limits::{IDLE_MAX, LaneLimits, PING_AFTER, SILENCE_MAX};
+use crate::limits::{IDLE_MAX, LaneLimits, ONE_WAY_BYTES_MAX, PING_AFTER, SILENCE_MAX};
 use crate::window::Window;
 use crate::wire::{Frame, Outcome, Service, WriteQueue};
 
@@ -83,6 +83,8 @@ pub(crate) struct Calls {
     /// Calls that were not sent yet, in order.
     waiting: VecDeque<usize>,
     out: WriteQueue,
+    /// Bytes of the one-way requests in `out`.
+    one_way_bytes: usize,
     is_connected: bool,
     /// The time of the last check. Precise enough for deadlines, and costs a call nothing.
     now: Duration,
@@ -101,6 +103,7 @@ impl Calls {
             calls: Slab::new(),
             waiting: VecDeque::new(),
             out: WriteQueue::default(),
+            one_way_bytes: 0,
             is_connected: false,
             now,
             has_heard: false,
@@ -127,6 +130,17 @@ impl Calls {
         self.waiting.push_back(number);
         self.send_waiting();
         Ok(number)
+    }
+
+    /// Sends a request that gets no answer. `false`: the lane is not connected, or it is congested.
+    pub(crate) fn send_one_way(&mut self, request: Bytes) -> bool {
+        let bytes = self.one_way_bytes + request.len();
+        let has_room = self.is_connected && self.waiting.is_empty() && bytes <= ONE_WAY_BYTES_MAX;
+        if has_room {
+            self.one_way_bytes = bytes;
+            self.out.push(Frame::OneWay(request));
+        }
+        has_room
     }
 
     /// The answer to a call. After it the number is no longer valid.
@@ -205,7 +219,9 @@ impl Calls {
                 answer,
             } => self.handle_answer(call, outcome, answer),
             Frame::Pong => Ok(None),
-            Frame::Hello(_) | Frame::Call { .. } | Frame::Ping => Err(CloseReason::UnexpectedFrame),
+            Frame::Hello(_) | Frame::Call { .. } | Frame::Ping | Frame::OneWay(_) => {
+                Err(CloseReason::UnexpectedFrame)
+            }
         }
     }
 
@@ -283,6 +299,7 @@ impl Calls {
 
     /// Moves the frames that are ready into `out`, which must be empty.
     pub(crate) const fn take_output(&mut self, out: &mut WriteQueue) {
+        self.one_way_bytes = 0;
         std::mem::swap(&mut self.out, out);
     }
 

@@ -44,7 +44,9 @@ fn check_frame(frame: &Frame) {
                 assert!(PROTOCOLS.contains(&common) && hello.protocols.contains(&common));
             }
         }
-        Frame::Call { request: body, .. } | Frame::Response { answer: body, .. } => {
+        Frame::Call { request: body, .. }
+        | Frame::Response { answer: body, .. }
+        | Frame::OneWay(body) => {
             assert!(body.len() <= BODY_BYTES_MAX + SLACK_BYTES);
             if let Some(request) = Request::decode(body.clone()) {
                 assert_eq!(&request.encode(), body);
@@ -116,6 +118,7 @@ pub fn seeds() -> Vec<Vec<u8>> {
         Frame::Ping,
         answer(vec![1]),
         Frame::Pong,
+        Frame::OneWay(Bytes::from_static(b"request")),
     ]);
     let padding = 70;
     let zeros = usize::from(padding) * 256;

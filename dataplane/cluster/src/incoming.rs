@@ -13,7 +13,7 @@ use crate::pump::{ConnectionError, LaneEnd};
 use crate::relay::Relay;
 use crate::served::{CutOff, Served, Ticket};
 use crate::services::Services;
-use crate::wire::{Frame, WriteQueue};
+use crate::wire::{Frame, Service, WriteQueue};
 
 #[derive(Debug)]
 pub(crate) struct IncomingLane {
@@ -76,6 +76,17 @@ impl State {
 
 impl LaneEnd for IncomingLane {
     fn handle_frame(&self, frame: Frame) -> Result<(), ConnectionError> {
+        if let Frame::OneWay(request) = &frame
+            && self.relay.accepts(self.from, Service::Frontend)
+        {
+            self.services.answer(
+                Service::Frontend,
+                self.from,
+                request.clone(),
+                Duration::MAX,
+                drop,
+            );
+        }
         let received = self.state.lock().served.handle_frame(frame)?;
         if let Some(call) = received {
             let debt = Debt {

@@ -31,6 +31,7 @@
 //! - Both ends prove with a certificate which node they are. A call reaches the node that was meant, or
 //!   none. A relay is trusted to say who has made a call, as every member is trusted with all data.
 //! - Every call is answered, or its connection ends. Until then it takes room in the lane's window.
+//! - A one-way request takes no room in the window. So its sender must make a call after a few of them.
 //! - A call for the front end that has arrived is carried out to its end.
 //!
 //! # Decisions

@@ -24,6 +24,9 @@ pub(crate) const IDLE_MAX: Duration = Duration::from_mins(1);
 /// [`IDLE_MAX`], so that only connections of dead machines end this way.
 pub(crate) const ABANDONED_AFTER: Duration = Duration::from_mins(2);
 
+/// Bytes of the one-way requests that may wait to be written. They take no room in the window.
+pub(crate) const ONE_WAY_BYTES_MAX: usize = 256 * KIB;
+
 /// The limits of a lane. They hold for both ends: a caller waits, and is cut off if it does not.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LaneLimits {

@@ -311,6 +311,10 @@ impl Transport for Link {
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
         self.call(to, lane, Service::Frontend, request)
     }
+
+    fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
+        self.0.relay.send_one_way(to, request)
+    }
 }
 
 fn transport_error(to: NodeId, error: CallError) -> TransportError {

@@ -82,6 +82,18 @@ impl OutgoingLane {
         Ok((begun, ResponseFuture { lane, number }))
     }
 
+    /// See [`Calls::send_one_way`].
+    pub(crate) fn send_one_way(&self, request: Bytes) -> bool {
+        let mut state = self.0.lock();
+        let is_sent = state.calls.send_one_way(request);
+        let writer = state.writer.take();
+        drop(state);
+        if let Some(writer) = writer {
+            writer.wake();
+        }
+        is_sent
+    }
+
     /// The connection is ready for frames.
     pub(crate) fn connected(&self) {
         self.0.lock().calls.connected();

@@ -51,6 +51,11 @@ pub trait Network: fmt::Debug + Send + Sync + 'static {
     /// Calls a service of another node directly.
     fn call(&self, to: NodeId, lane: Lane, service: Service, request: Bytes) -> Response;
 
+    /// See [`Transport::send_one_way`]. Default: the network has only calls.
+    fn send_one_way(&self, _to: NodeId, _request: Bytes) -> bool {
+        false
+    }
+
     /// Gives a relayed call to a service of this node, if a direct call of this caller would be admitted. `None`: there
     /// is no response.
     fn deliver(
@@ -325,6 +330,14 @@ impl Transport for Relay {
 
     fn call_frontend(&self, to: NodeId, lane: Lane, request: Bytes) -> Response {
         self.call(to, lane, Service::Frontend, request)
+    }
+
+    /// Such requests are not relayed.
+    fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
+        let is_direct = |peer: Arc<Peer>| peer.selector.lock().path() == Path::Direct;
+        self.0.level.allows(ClusterLevel::ONE_WAY_BATCHES)
+            && self.peer(to).is_none_or(is_direct)
+            && self.0.network.send_one_way(to, request)
     }
 }
 

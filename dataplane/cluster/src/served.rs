@@ -90,6 +90,7 @@ impl Served {
                     request,
                 }))
             }
+            Frame::OneWay(_) => Ok(None),
             Frame::Ping => {
                 self.owes_pong = true;
                 Ok(None)

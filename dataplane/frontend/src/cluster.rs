@@ -23,7 +23,8 @@ use tessera_inbox::Registration;
 use tessera_shard::ShardId;
 use tessera_tenancy::{NodeId, TenantId};
 
-use crate::peers::{Request, Response, client_id};
+use self::receive::deliver_batch;
+use crate::peers::{BatchKind, Request, Response, client_id};
 use crate::state::FrontendState;
 
 pub(crate) use catch_up::CatchUpError;
@@ -92,7 +93,11 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
                 Some(false) | None => Response::Done,
             }
         }
-        Request::Deliver(batch) => receive::deliver_batch(state, batch).await,
+        Request::Deliver(batch) => deliver_batch(state, batch, BatchKind::Plain).await,
+        Request::DeliverOneWay(batch) => deliver_batch(state, batch, BatchKind::OneWay).await,
+        Request::DeliverAndConfirm(batch) => {
+            deliver_batch(state, batch, BatchKind::Confirming).await
+        }
         Request::Spent {
             node,
             round,

@@ -5,7 +5,7 @@
 //!
 //! - `wire` defines the requests and responses, and `golden` tests that their bytes do not change.
 //! - `peer_stream` sends one tenant's messages to one node, and `received` recognizes batches that arrive twice.
-//! - `backlog` chooses the messages of each batch.
+//! - `backlog` chooses the messages of each batch, and `one_way` the batches that need no response.
 //! - `held` lets publishers wait for full queues on the other node.
 //! - `parts` splits large payloads and reassembles them.
 //! - `shared_rounds` lets concurrent callers share their requests.
@@ -18,6 +18,7 @@ pub(crate) mod forward;
 mod golden;
 mod held;
 mod nodes;
+mod one_way;
 mod parts;
 mod peer_stream;
 mod received;
@@ -36,8 +37,11 @@ use tessera_tenancy::{NodeId, TenantId};
 pub(crate) use backlog::Publisher;
 pub(crate) use held::Arrival;
 pub(crate) use nodes::cluster_nodes;
+pub(crate) use one_way::OneWayWindow;
 pub(crate) use peer_stream::{BatchSender, PeerStream, PeerStreamError};
-pub(crate) use received::{BatchState, LastBatch, ReceivedStreams, forget_ended_senders};
+pub(crate) use received::{
+    BatchKind, BatchState, LastBatch, ReceivedStreams, forget_ended_senders,
+};
 use shared_rounds::SharedRounds;
 pub(crate) use wire::{
     Batch, Clocks, Copies, Item, ItemId, NodeFigures, Request, Response, TenantDemand, WireMessage,
@@ -78,6 +82,12 @@ impl Peers {
         let response = self.transport.call_frontend(to, lane, request.into());
         let response = tokio::time::timeout(CALL_TIMEOUT, response).await;
         postcard::from_bytes(&response.ok()?.ok()?).ok()
+    }
+
+    /// Sends a request that gets no response. `false`: it was not sent.
+    fn send_one_way(&self, to: NodeId, request: &Request) -> bool {
+        postcard::to_stdvec(request)
+            .is_ok_and(|bytes| self.transport.send_one_way(to, bytes.into()))
     }
 
     /// Sends a request, and returns whether the response is [`Response::Done`].

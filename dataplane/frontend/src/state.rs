@@ -40,7 +40,7 @@ use crate::metrics::Metrics;
 use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
 use crate::peers::forward::Forwarder;
-use crate::peers::{BatchSender, CatchUpRounds, PeerStream, Peers};
+use crate::peers::{BatchSender, CatchUpRounds, OneWayWindow, PeerStream, Peers};
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::tenant::{Tenant, Tenants};
 
@@ -149,6 +149,7 @@ impl FrontendState {
             to,
             stream: self.next_stream.fetch_add(1, Ordering::Relaxed),
             sequence: 0,
+            one_way: OneWayWindow::default(),
         };
         Some(PeerStream::begin(&self.tasks, sender))
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use parking_lot::Mutex;
 use tessera_shard::{Lane, Transport, TransportError, WeakEngine};
 use tessera_tenancy::NodeId;
@@ -201,6 +201,16 @@ impl SimNet {
         Some(Ok(answer))
     }
 
+    /// Carries one copy of a request that gets no answer.
+    async fn carry_one_way(self, way: Way, request: Bytes, number: u64, delay: Duration) {
+        tokio::time::sleep(delay).await;
+        let handling = match self.arrive(&way, number) {
+            Arrival::At(_life, who) => who.answer(way.from, request),
+            Arrival::Lost | Arrival::Nobody => None,
+        };
+        OptionFuture::from(handling).await;
+    }
+
     /// What happens when a request arrives.
     fn arrive(&self, way: &Way, number: u64) -> Arrival {
         let mut state = self.0.state.lock();
@@ -307,6 +317,23 @@ impl fmt::Debug for Line {
 }
 
 impl Transport for Line {
+    fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
+        let way = Way {
+            from: self.node,
+            to,
+        };
+        let (number, copies) = self.net.send(&way, self.life, &request);
+        for delay in copies {
+            let delay = delay + self.net.lane_delay(&way, Lane::Messages);
+            tokio::spawn(
+                self.net
+                    .clone()
+                    .carry_one_way(way, request.clone(), number, delay),
+            );
+        }
+        true
+    }
+
     fn call(
         &self,
         to: NodeId,

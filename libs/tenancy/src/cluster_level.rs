@@ -103,6 +103,8 @@ impl ClusterLevel {
     pub const CONVERSION: Self = Self(5);
     /// A leader delays the entries and commits that nobody on a follower waits for.
     pub const LAZY_REPLICATION: Self = Self(5);
+    /// Small batches of QoS 0 messages travel between nodes without a response of their own.
+    pub const ONE_WAY_BATCHES: Self = Self(5);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(5);
 }

@@ -365,3 +365,16 @@ fn an_answer_that_is_too_long_for_its_lane_does_not_end_the_connection() {
     let unavailable = Poll::Ready(Err(CallError::Unavailable));
     assert_eq!(poll(&mut pair.calls, call), unavailable);
 }
+
+#[test]
+fn one_way_requests_need_a_connection_that_takes_them() {
+    let request = || Bytes::from(vec![0; ONE_WAY_BYTES_MAX / 2]);
+    assert!(!Calls::new(LIMITS, Duration::ZERO).send_one_way(request()));
+    let mut calls = connected();
+    assert_eq!(
+        [(); 3].map(|()| calls.send_one_way(request())),
+        [true, true, false]
+    );
+    calls.take_output(&mut WriteQueue::default());
+    assert!(calls.send_one_way(request()));
+}

@@ -40,6 +40,11 @@ impl Network for DirectCalls {
         .boxed()
     }
 
+    fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
+        let shared = self.0.upgrade();
+        shared.is_some_and(|shared| shared.outgoing(to, Lane::Messages).send_one_way(request))
+    }
+
     fn deliver(
         &self,
         caller: Caller,

@@ -6,6 +6,7 @@
 //! answer   length u32 | 3 | call u64 | outcome u8 | answer
 //! ping     length u32 | 4
 //! pong     length u32 | 5
+//! one-way  length u32 | 6 | request
 //! ```
 //!
 //! The length counts what follows it.
@@ -20,6 +21,7 @@ const CALL: u8 = 2;
 const RESPONSE: u8 = 3;
 const PING: u8 = 4;
 const PONG: u8 = 5;
+const ONE_WAY: u8 = 6;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Frame {
@@ -40,6 +42,9 @@ pub(crate) enum Frame {
     },
     Ping,
     Pong,
+    /// A request for the front end that gets no response. Needs
+    /// [`ClusterLevel::ONE_WAY_BATCHES`](tessera_tenancy::ClusterLevel::ONE_WAY_BATCHES).
+    OneWay(Bytes),
 }
 
 /// Who answers a call.
@@ -182,6 +187,7 @@ impl Frame {
             }
             Self::Ping => (Head::new(PING), Bytes::new()),
             Self::Pong => (Head::new(PONG), Bytes::new()),
+            Self::OneWay(request) => (Head::new(ONE_WAY), request),
         }
     }
 
@@ -206,6 +212,7 @@ impl Frame {
             }),
             PING => Ok(Self::Ping),
             PONG => Ok(Self::Pong),
+            ONE_WAY => Ok(Self::OneWay(body(head.at))),
             kind => Err(FrameError::UnknownKind(kind)),
         }
     }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use tessera_cluster::{ClusterKey, Handler, Link, Service};
 use tessera_shard::{Lane, TransportError};
-use tessera_tenancy::{ClusterId, NodeId};
+use tessera_tenancy::{ClusterId, ClusterLevel, NodeId};
 use tokio::sync::{Notify, mpsc};
 
 use crate::nodes::{listening, options, serve};
@@ -155,4 +155,27 @@ async fn a_call_that_the_engine_does_not_answer_ends_at_its_deadline() {
     assert!(answer.is_err());
     caller.shutdown().await;
     called.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_one_way_request_needs_its_level_and_takes_one_frame() {
+    let (arrived, mut requests) = mpsc::channel(3);
+    let (caller, called) = pair(Arc::new(move |_from, request| {
+        arrived.try_send(request).unwrap();
+        std::future::ready(Bytes::new()).boxed()
+    }))
+    .await;
+    let transport = caller.transport();
+    let call = || transport.call_frontend(NodeId(2), Lane::Messages, "call".into());
+    call().await.unwrap();
+    assert!(!transport.send_one_way(NodeId(2), "too early".into()));
+    caller.level().raise(ClusterLevel::ONE_WAY_BATCHES);
+    let before = [&caller, &called].map(|link| link.frames_sent().get());
+    assert!(transport.send_one_way(NodeId(2), "one way".into()));
+    call().await.unwrap();
+    for expected in ["call", "one way", "call"] {
+        assert_eq!(requests.recv().await, Some(Bytes::from(expected)));
+    }
+    let after = [&caller, &called].map(|link| link.frames_sent().get());
+    assert_eq!(after, [before[0] + 2, before[1] + 1]);
 }

@@ -13,14 +13,18 @@ use tokio::time::timeout;
 use self::delivery::{BatchDelivery, Interrupted};
 use crate::outbox::STALL_MAX;
 use crate::peers::{
-    Batch, BatchState, CALL_TIMEOUT, Clocks, Copies, Item, ItemId, LastBatch, Response,
+    Batch, BatchKind, BatchState, CALL_TIMEOUT, Clocks, Copies, Item, ItemId, LastBatch, Response,
     forget_ended_senders,
 };
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// Delivers a batch once, however often it comes.
-pub(super) async fn deliver_batch(state: &Arc<FrontendState>, batch: Batch) -> Response {
+pub(super) async fn deliver_batch(
+    state: &Arc<FrontendState>,
+    batch: Batch,
+    kind: BatchKind,
+) -> Response {
     let tenant_id = batch.tenant.into();
     if batch.to != state.dist.node_session(tenant_id).number {
         return Response::Gone;
@@ -29,7 +33,7 @@ pub(super) async fn deliver_batch(state: &Arc<FrontendState>, batch: Batch) -> R
         // No client of the tenant is connected here.
         return Response::Delivered(Copies::default());
     };
-    let response = deliver_in_order(state, &tenant, batch).await;
+    let response = deliver_in_order(state, &tenant, batch, kind).await;
     state.tenants.release(tenant);
     response
 }
@@ -38,13 +42,16 @@ async fn deliver_in_order(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     batch: Batch,
+    kind: BatchKind,
 ) -> Response {
     let arrived_at = state.clock.now();
     let is_ordered = state.level.allows(ClusterLevel::ORDERED_DELIVERY);
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
+    let (stream, sequence) = ((number, batch.stream), batch.sequence);
+    let locking = LastBatch::lock_for(&last, stream, sequence, kind);
     // A sender without a response would give up, and let its clients send newer messages through other nodes.
-    let mut last = match timeout(CALL_TIMEOUT / 2, last.lock()).await {
+    let mut last = match timeout(CALL_TIMEOUT / 2, locking).await {
         Ok(last) => last,
         Err(_elapsed) if is_ordered => return Response::Delivering,
         Err(_elapsed) => return Response::Unavailable,
@@ -64,23 +71,23 @@ async fn deliver_in_order(
             forget_ended_senders(&tenant.received, |sender| tenant.is_live(sender));
         }
     }
-    match last.check((number, batch.stream), batch.sequence) {
+    match last.check(stream, sequence, kind) {
         BatchState::New => {}
         BatchState::Delivered => return last.response(),
         BatchState::Outdated => return Response::Gone,
+        BatchState::Early => return Response::Gap,
     }
     let clocks = Clocks {
         sent_at: batch.sent_at,
         here: arrived_at,
     };
     let mut delivery = BatchDelivery::new(state, tenant, from, clocks);
-    let sequence = batch.sequence;
     let delivered = deliver_items(state, &mut delivery, batch, &mut last).await;
     let copies = delivery.finish();
     if delivered.is_err() {
         return Response::Unavailable;
     }
-    last.note_delivered(sequence, copies);
+    last.note_delivered(sequence, kind, copies);
     last.response()
 }
 

@@ -223,3 +223,20 @@ fn figures_and_response_locks_have_the_bytes_of_level_5() {
     };
     assert_bytes(&Response::Figures(figures), &["08 0102030405060708"]);
 }
+
+#[test]
+fn one_way_batches_have_the_bytes_of_level_5() {
+    let batch = || Batch {
+        tenant: TENANT.into(),
+        from: (1, 2),
+        to: 3,
+        stream: 4,
+        sequence: 5,
+        sent_at: Duration::new(6, 7),
+        items: Vec::new(),
+    };
+    let fields = |kind| [kind, TENANT_BYTES, "01 02 03 04 05 0607 00"];
+    assert_bytes(&Request::DeliverOneWay(batch()), &fields("0a"));
+    assert_bytes(&Request::DeliverAndConfirm(batch()), &fields("0b"));
+    assert_bytes(&Response::Gap, &["09"]);
+}

@@ -1,4 +1,4 @@
-//! One tenant's messages for the connections of another node. They travel in numbered batches, one at a time. A
+//! One tenant's messages for the connections of another node. They travel in numbered batches, one call at a time. A
 //! batch is sent again with the same number until the node answers or its session has ended. If this node
 //! loses its own session first, the stream ends, and all its messages fail. They also fail if the other node keeps its
 //! session but cannot be reached for long, so that their clients can go on through a third one.
@@ -18,6 +18,7 @@ use tokio_util::task::TaskTracker;
 
 use super::backlog::{BYTES_MAX, Backlog, BacklogFull, BatchSize, MESSAGES_MAX, Publisher};
 use super::held::{Arrival, WaitingPublishers};
+use super::one_way::{CONFIRM_AFTER, OneWayWindow};
 use super::parts::{parts_of, take_large_payload};
 use super::wire::{Batch, Copies, HeldReport, Item, Request, Response};
 use super::{CALL_TIMEOUT, Peers};
@@ -64,6 +65,19 @@ struct Outgoing {
     item: Option<SplitItem>,
     delivered: oneshot::Sender<Arrival>,
 }
+
+impl Outgoing {
+    /// Its item, if that needs no response.
+    fn one_way_item(&self) -> Option<Item> {
+        let Some((item, None)) = &self.item else {
+            return None;
+        };
+        (self.delivered.is_closed() && OneWayWindow::accepts(item)).then(|| item.clone())
+    }
+}
+
+/// The response to a batch. There is no report if the other node holds no message.
+type Receipt = (Copies, Option<HeldReport>);
 
 /// Why a batch is not sent any more, although it was not answered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -211,6 +225,7 @@ pub(crate) struct BatchSender {
     pub(crate) stream: u64,
     /// The number of the last batch.
     pub(crate) sequence: u64,
+    pub(crate) one_way: OneWayWindow,
 }
 
 impl BatchSender {
@@ -228,10 +243,11 @@ impl BatchSender {
         loop {
             let waiting_since = Instant::now();
             let has_more = match held.is_empty() {
-                true => Ok(source.has_more().await),
+                true if self.one_way.is_empty() => Ok(source.has_more().await),
+                true => timeout(CONFIRM_AFTER, source.has_more()).await,
                 false => timeout(POLL_PAUSE, source.has_more()).await,
             };
-            if has_more == Ok(false) {
+            if has_more == Ok(false) && self.one_way.is_empty() {
                 // The other node's session has ended, or no client of the tenant is left here.
                 return held.release();
             }
@@ -239,6 +255,9 @@ impl BatchSender {
                 size = BatchSize::FIRST;
             }
             let (batch, mut waiting) = (source.take_batch(size), Waiting::default());
+            if held.is_empty() && self.send_one_way(&batch) {
+                continue;
+            }
             let len = batch.len();
             match self.deliver_all(waiting.add(batch), &mut held).await {
                 Ok(delivered) => {
@@ -283,9 +302,14 @@ impl BatchSender {
     ) -> Result<(), Undelivered> {
         let len = items.len();
         let parts = usize::from(matches!(items.first(), Some(Item::Part(_))));
-        let (copies, report) = match items.is_empty() && held.is_empty() {
+        let (copies, report) = match items.is_empty() && held.is_empty() && self.one_way.is_empty()
+        {
             true => Default::default(),
-            false => self.call_until_answered(items).await?,
+            false => {
+                let (copies, report) = self.call(items).await?;
+                self.one_way.reopen(copies, Instant::now());
+                (copies, report)
+            }
         };
         self.charge(copies);
         let arrivals = held.update((self.sequence, len), report);
@@ -294,29 +318,71 @@ impl BatchSender {
         Ok(())
     }
 
-    /// Sends a batch until it is answered or the other node's session has ended. There is no report if that node holds no message.
-    async fn call_until_answered(
-        &mut self,
-        items: Vec<Item>,
-    ) -> Result<(Copies, Option<HeldReport>), Undelivered> {
-        let mut deadline = Instant::now() + UNANSWERED_MAX;
-        self.sequence += 1;
-        let mut request = Request::Deliver(Batch {
+    /// Sends messages that nobody waits for, if they need no response. `false`: they were not sent.
+    fn send_one_way(&mut self, messages: &[Outgoing]) -> bool {
+        if !self.one_way.has_room(messages.len(), Instant::now()) {
+            return false;
+        }
+        let Some(items) = messages.iter().map(Outgoing::one_way_item).collect() else {
+            return false;
+        };
+        let batch = self.next_batch(items);
+        let request = Request::DeliverOneWay(batch.clone());
+        let is_sent = self.peers.send_one_way(self.to.node, &request);
+        if is_sent {
+            self.sequence = batch.sequence;
+            self.one_way.add(batch);
+        }
+        is_sent
+    }
+
+    fn next_batch(&self, items: Vec<Item>) -> Batch {
+        Batch {
             tenant: self.tenant.into(),
             from: (self.from.node.0, self.from.number),
             to: self.to.number,
             stream: self.stream,
-            sequence: self.sequence,
-            sent_at: Duration::ZERO,
+            sequence: self.sequence + 1,
+            sent_at: self.clock.now(),
             items,
-        });
+        }
+    }
+
+    /// Returns when the other node has these items and all one-way batches before them, or its session has ended.
+    async fn call(&mut self, items: Vec<Item>) -> Result<Receipt, Undelivered> {
+        let (batch, unconfirmed) = (self.next_batch(items), self.one_way.close());
+        self.sequence = batch.sequence;
+        if !unconfirmed.is_empty() {
+            let request = Request::DeliverAndConfirm(batch.clone());
+            if let Some(receipt) = self.call_until_answered(request).await? {
+                return Ok(receipt);
+            }
+        }
+        let (mut copies, mut report) = Receipt::default();
+        // The other node skips the batches that it has.
+        for batch in unconfirmed.into_iter().chain([batch]) {
+            if let Some(receipt) = self.call_until_answered(Request::Deliver(batch)).await? {
+                copies.add_all(receipt.0);
+                report = receipt.1;
+            }
+        }
+        Ok((copies, report))
+    }
+
+    /// Sends a batch until it is answered or the other node's session has ended. `None`: a one-way batch before it is missing.
+    async fn call_until_answered(
+        &self,
+        mut request: Request,
+    ) -> Result<Option<Receipt>, Undelivered> {
+        let mut deadline = Instant::now() + UNANSWERED_MAX;
         while self.dist.is_live(self.tenant, self.to) {
-            if let Request::Deliver(batch) = &mut request {
+            if let Request::Deliver(batch) | Request::DeliverAndConfirm(batch) = &mut request {
                 batch.sent_at = self.clock.now();
             }
             match self.peers.call(self.to.node, &request).await {
-                Some(Response::Delivered(copies)) => return Ok((copies, None)),
-                Some(Response::Holding(copies, report)) => return Ok((copies, Some(report))),
+                Some(Response::Delivered(copies)) => return Ok(Some((copies, None))),
+                Some(Response::Holding(copies, report)) => return Ok(Some((copies, Some(report)))),
+                Some(Response::Gap) => return Ok(None),
                 Some(Response::Gone) => break,
                 Some(_) | None if self.has_lost_session() => return Err(Undelivered::SessionLost),
                 Some(Response::Delivering) => deadline = Instant::now() + UNANSWERED_MAX,
@@ -335,7 +401,7 @@ impl BatchSender {
                 }
             }
         }
-        Ok(Default::default())
+        Ok(Some(Receipt::default()))
     }
 
     fn has_lost_session(&self) -> bool {

@@ -2,13 +2,30 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tessera_dist::NodeSession;
 use tessera_tenancy::NodeId;
+use tokio::sync::{Mutex, MutexGuard, Notify};
+use tokio::time::{Instant, timeout_at};
 
 use super::held::HeldItems;
 use super::parts::Reassembly;
 use super::wire::{Copies, HeldReport, Response};
+
+/// How long a batch waits for a one-way batch that it has overtaken. Each request is handled in a task of its own.
+const GAP_WAIT_MAX: Duration = Duration::from_millis(20);
+
+/// How a batch was sent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BatchKind {
+    /// In a call, after all earlier batches were answered or given up.
+    Plain,
+    /// Without a response.
+    OneWay,
+    /// In a call that follows one-way batches.
+    Confirming,
+}
 
 /// The last batch that one node sent for one tenant.
 #[derive(Debug, Default)]
@@ -19,6 +36,10 @@ pub(crate) struct LastBatch {
     /// Its response, which is sent again if the batch is.
     copies: Copies,
     report: Option<HeldReport>,
+    /// Those of one-way batches, for the next response.
+    unreported_copies: Copies,
+    /// Notified when `sequence` has grown.
+    advanced: Arc<Notify>,
     /// The messages of this stream that wait behind full queues.
     pub(crate) held: HeldItems,
     /// The parts of a large payload that have come in this stream.
@@ -26,8 +47,7 @@ pub(crate) struct LastBatch {
 }
 
 /// The last batches for one tenant, by sender. A sender's entry is locked while a batch of it is delivered.
-pub(crate) type ReceivedStreams =
-    parking_lot::Mutex<BTreeMap<NodeId, Arc<tokio::sync::Mutex<LastBatch>>>>;
+pub(crate) type ReceivedStreams = parking_lot::Mutex<BTreeMap<NodeId, Arc<Mutex<LastBatch>>>>;
 
 /// Forgets the senders whose node sessions have ended. Each start of an ephemeral node has a new id.
 pub(crate) fn forget_ended_senders(
@@ -52,11 +72,45 @@ pub(crate) enum BatchState {
     Delivered,
     /// The sender has sent later ones: nobody waits for the answer.
     Outdated,
+    /// A one-way batch before it is missing.
+    Early,
 }
 
 impl LastBatch {
+    /// Locks the last batch for another one. If that is [early](BatchState::Early), it first waits a little.
+    pub(crate) async fn lock_for(
+        last: &Mutex<Self>,
+        stream: (u64, u64),
+        sequence: u64,
+        kind: BatchKind,
+    ) -> MutexGuard<'_, Self> {
+        let deadline = Instant::now() + GAP_WAIT_MAX;
+        loop {
+            let locked = last.lock().await;
+            if locked.stream != stream || !locked.is_early(sequence, kind) {
+                return locked;
+            }
+            let advanced = Arc::clone(&locked.advanced).notified_owned();
+            drop(locked);
+            if timeout_at(deadline, advanced).await.is_err() {
+                return last.lock().await;
+            }
+        }
+    }
+
+    /// A node forgets its streams with the tenant's last connection. Then any batch may be the first, because asking for
+    /// the earlier ones could deliver them twice.
+    fn is_early(&self, sequence: u64, kind: BatchKind) -> bool {
+        kind != BatchKind::Plain && self.sequence > 0 && sequence.saturating_sub(self.sequence) > 1
+    }
+
     /// Compares a batch with the last one. A new stream begins here.
-    pub(crate) fn check(&mut self, stream: (u64, u64), sequence: u64) -> BatchState {
+    pub(crate) fn check(
+        &mut self,
+        stream: (u64, u64),
+        sequence: u64,
+        kind: BatchKind,
+    ) -> BatchState {
         if stream > self.stream {
             *self = Self {
                 stream,
@@ -67,15 +121,25 @@ impl LastBatch {
             BatchState::Outdated
         } else if sequence == self.sequence {
             BatchState::Delivered
+        } else if self.is_early(sequence, kind) {
+            BatchState::Early
         } else {
             BatchState::New
         }
     }
 
     /// A batch of the current stream was delivered.
-    pub(crate) fn note_delivered(&mut self, sequence: u64, copies: Copies) {
-        (self.sequence, self.copies) = (sequence, copies);
-        self.report = self.held.take_report();
+    pub(crate) fn note_delivered(&mut self, sequence: u64, kind: BatchKind, copies: Copies) {
+        self.sequence = sequence;
+        self.unreported_copies.add_all(copies);
+        (self.copies, self.report) = match kind {
+            BatchKind::OneWay => (Copies::default(), None),
+            BatchKind::Plain | BatchKind::Confirming => (
+                std::mem::take(&mut self.unreported_copies),
+                self.held.take_report(),
+            ),
+        };
+        self.advanced.notify_waiters();
     }
 
     /// The response to the last batch.
@@ -104,11 +168,40 @@ mod tests {
             ((2, 1), 1, BatchState::New),
             ((2, 1), 1, BatchState::Delivered),
         ] {
-            assert_eq!(last.check(stream, sequence), state, "{stream:?} {sequence}");
+            assert_eq!(
+                last.check(stream, sequence, BatchKind::Plain),
+                state,
+                "{stream:?} {sequence}"
+            );
             if state == BatchState::New {
-                last.note_delivered(sequence, Copies::default());
+                last.note_delivered(sequence, BatchKind::Plain, Copies::default());
             }
         }
+    }
+
+    #[test]
+    fn a_confirmation_needs_all_one_way_batches_and_reports_their_copies() {
+        let (mut last, copies) = (
+            LastBatch::default(),
+            Copies {
+                messages: 1,
+                bytes: 1,
+            },
+        );
+        for (sequence, kind, state) in [
+            (1, BatchKind::Plain, BatchState::New),
+            (3, BatchKind::OneWay, BatchState::Early),
+            (2, BatchKind::OneWay, BatchState::New),
+            (4, BatchKind::Confirming, BatchState::Early),
+            (3, BatchKind::OneWay, BatchState::New),
+            (4, BatchKind::Confirming, BatchState::New),
+        ] {
+            assert_eq!(last.check((1, 1), sequence, kind), state, "{sequence}");
+            if state == BatchState::New {
+                last.note_delivered(sequence, kind, copies);
+            }
+        }
+        assert!(matches!(last.response(), Response::Delivered(copies) if copies.messages == 3));
     }
 
     #[test]

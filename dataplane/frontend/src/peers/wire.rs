@@ -51,6 +51,11 @@ pub(crate) enum Request {
     /// Answer [`Response::Done`] if none of your connections has this response lock. Needs
     /// [`ClusterLevel::RESPONSE_LOCKS`](tessera_tenancy::ClusterLevel::RESPONSE_LOCKS).
     CheckUnlocked { tenant: TenantBytes, lock: Vec<u8> },
+    /// Like `Deliver`, but only directly after the batch before it, and without a response. Needs
+    /// [`ClusterLevel::ONE_WAY_BATCHES`](tessera_tenancy::ClusterLevel::ONE_WAY_BATCHES), as does the next one.
+    DeliverOneWay(Batch),
+    /// The batch after those. Its response stands for them too.
+    DeliverAndConfirm(Batch),
 }
 
 impl Request {
@@ -62,6 +67,8 @@ impl Request {
             | Self::CatchUpEverywhere { .. }
             | Self::Fence { .. } => Lane::Urgent,
             Self::Deliver(_)
+            | Self::DeliverOneWay(_)
+            | Self::DeliverAndConfirm(_)
             | Self::Spent { .. }
             | Self::LastChange { .. }
             | Self::Figures { .. }
@@ -90,6 +97,8 @@ pub(crate) enum Response {
     /// `None`: the node does not know the tenant.
     LastChange(Option<LastChange>),
     Figures(NodeFigures),
+    /// The batch was not delivered, because a one-way batch before it is missing.
+    Gap,
 }
 
 /// What one node counts for a tenant. Messages and bytes count from the start of its process.
@@ -122,6 +131,11 @@ pub(crate) struct Copies {
 }
 
 impl Copies {
+    pub(crate) const fn add_all(&mut self, other: Self) {
+        self.messages = self.messages.saturating_add(other.messages);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+    }
+
     /// Adds those of a message with so many receivers.
     pub(crate) fn add_further(&mut self, message: &Message, receivers: usize) {
         let further = receivers.saturating_sub(1) as u64;
@@ -182,7 +196,7 @@ impl TenantDemand {
 pub(crate) struct TenantBytes([u8; 16]);
 
 /// Messages of one tenant, in order. It may be the last batch again. One without items asks for a [`HeldReport`].
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Batch {
     pub(crate) tenant: TenantBytes,
     /// The sender: its node and the number of its node session.

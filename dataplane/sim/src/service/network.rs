@@ -89,6 +89,11 @@ impl Network for Lines {
         }
     }
 
+    fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
+        self.of(Service::Frontend)
+            .is_some_and(|(_net, line)| line.send_one_way(to, request))
+    }
+
     fn deliver(
         &self,
         caller: Caller,

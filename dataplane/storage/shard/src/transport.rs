@@ -51,6 +51,12 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
     ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
         Box::pin(std::future::ready(Err(TransportError::Unreachable { to })))
     }
+
+    /// The same on [`Lane::Messages`] without an answer, so the caller does not learn whether the request has arrived.
+    /// `false`: that is not possible now, and nothing was sent.
+    fn send_one_way(&self, _to: NodeId, _request: Bytes) -> bool {
+        false
+    }
 }
 
 /// Why a call was not answered. In both cases the request may have arrived.
