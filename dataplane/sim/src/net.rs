@@ -80,6 +80,7 @@ struct State {
     /// Requests from the first node to the second, on this lane, take so much longer.
     slow_lanes: Vec<((NodeId, NodeId, Lane), Duration)>,
     sent: u64,
+    answered: u64,
     /// The latest sent of the requests that arrived, by sender and receiver.
     arrived: BTreeMap<(NodeId, NodeId), u64>,
 }
@@ -105,6 +106,7 @@ impl SimNet {
             cut: BTreeSet::new(),
             slow_lanes: Vec::new(),
             sent: 0,
+            answered: 0,
             arrived: BTreeMap::new(),
         };
         Self(Arc::new(Shared {
@@ -174,6 +176,13 @@ impl SimNet {
         self.0.state.lock().slow_lanes = lanes.into_iter().map(|lane| (lane, by)).collect();
     }
 
+    /// The requests and answers so far. Each is one frame of a real link.
+    #[cfg(test)]
+    pub(crate) fn frames(&self) -> u64 {
+        let state = self.0.state.lock();
+        state.sent + state.answered
+    }
+
     fn lane_delay(&self, way: &Way, lane: Lane) -> Duration {
         let state = self.0.state.lock();
         let slow = state
@@ -233,6 +242,7 @@ impl SimNet {
     /// How long an answer takes; `None` if it is lost.
     fn answer(&self, way: &Way, life: u64, number: u64, answer: &[u8]) -> Option<Duration> {
         let mut state = self.0.state.lock();
+        state.answered += 1;
         let is_same = state.up.get(&way.to).is_some_and(|(up, _)| *up == life);
         if !is_same || state.cut.contains(&(way.to, way.from)) {
             return None;

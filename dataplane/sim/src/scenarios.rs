@@ -5,6 +5,7 @@ mod abandoned_sessions;
 mod broadcasts;
 mod connections;
 mod consumers;
+mod costs;
 mod exactly_once;
 mod forwarding;
 mod full_queues;
