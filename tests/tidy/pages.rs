@@ -22,17 +22,16 @@ fn relative_links_and_their_anchors_resolve() {
 #[test]
 fn a_link_to_a_missing_file_or_heading_does_not_resolve() {
     let page = "dataplane/PROMISES.md";
-    assert!(resolves(page, "PROTOCOLS.md#wills"));
+    assert!(resolves(page, "protocols/messages.md#wills"));
     assert!(resolves(page, "#messages"));
     assert!(!resolves(page, "PROTOCOLS.md#no-such-heading"));
     assert!(!resolves(page, "../PROTOCOLS.md"));
 }
 
-/// Comments cite the page of protocols by its headings.
+/// Comments cite a page of the protocols and one of its headings.
 #[test]
 fn references_to_the_protocols_name_a_heading() {
-    let page = Prose::of(&read("dataplane/PROTOCOLS.md"));
-    let mark = concat!("PROTOCOLS", ".md, ");
+    let mark = concat!("protocols", "/");
     let (mut faults, mut cited) = (Vec::new(), 0);
     for path in files(".rs") {
         let text = read(path);
@@ -42,6 +41,11 @@ fn references_to_the_protocols_name_a_heading() {
             .map(|line| line.trim().trim_start_matches(['/', '!', ' ']));
         let text = lines.collect::<Vec<_>>().join(" ");
         for reference in text.split(mark).skip(1) {
+            let (name, rest) = reference.split_once(".md").unwrap_or_default();
+            let Some(reference) = rest.strip_prefix(", ") else {
+                continue;
+            };
+            let page = Prose::of(&read(&format!("dataplane/{mark}{name}.md")));
             cited += 1;
             if !page
                 .headings()

@@ -7,11 +7,16 @@
 use crate::markdown::Prose;
 use crate::repository::{assert_none, exists, files, folder_of, packages, read};
 
-const PAGES: [&str; 5] = [
+const PAGES: [&str; 10] = [
     "ARCHITECTURE.md",
     "CONTRIBUTING.md",
     "dataplane/CONTRACT.md",
-    "dataplane/PROTOCOLS.md",
+    "dataplane/protocols/cluster.md",
+    "dataplane/protocols/control-plane.md",
+    "dataplane/protocols/devices.md",
+    "dataplane/protocols/load.md",
+    "dataplane/protocols/messages.md",
+    "dataplane/protocols/replication.md",
     "dataplane/RELAYED_CALLS.md",
 ];
 

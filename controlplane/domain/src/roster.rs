@@ -1,4 +1,4 @@
-//! Which cluster serves the tenants, and which nodes are gone (PROTOCOLS.md, Which nodes belong).
+//! Which cluster serves the tenants, and which nodes are gone (protocols/control-plane.md, Which nodes belong).
 
 use std::collections::BTreeSet;
 use std::time::Duration;

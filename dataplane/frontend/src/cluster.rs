@@ -1,5 +1,5 @@
 //! What the front ends of a cluster do for each other: they hand over messages, announce and show routes, renew their
-//! node sessions, and close connections that another node has taken over (PROTOCOLS.md, Node sessions). A front
+//! node sessions, and close connections that another node has taken over (protocols/cluster.md, Node sessions). A front
 //! end that is alone needs none of this.
 //!
 //! - `lease` opens and renews this node's sessions.

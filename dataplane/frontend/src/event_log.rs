@@ -1,4 +1,4 @@
-//! The event log of tenants, as the front end uses it (PROTOCOLS.md, The event log).
+//! The event log of tenants, as the front end uses it (protocols/devices.md, The event log).
 //!
 //! The inbox stores the log. `render` turns its entries into what customers get. `readers` runs those who read it, on the
 //! node that leads the tenant's sessions, and `work` decides what they have to do.

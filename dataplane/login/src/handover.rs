@@ -1,4 +1,4 @@
-//! Whether a session may pass from one login to another (PROTOCOLS.md, Taking a session over).
+//! Whether a session may pass from one login to another (protocols/devices.md, Taking a session over).
 //!
 //! Both must have the same user name. The tenant gives out the names of credentials and certificates. Those of token
 //! issuers and login webhooks may be chosen by their users, so they count only if the tenant says so.

@@ -1,4 +1,4 @@
-//! Finds out which tenant and which credential a device is (PROTOCOLS.md, Who is the device).
+//! Finds out which tenant and which credential a device is (protocols/devices.md, Who is the device).
 //!
 //! # Contents
 //! - [`Login`]: logs devices in. Start reading here.

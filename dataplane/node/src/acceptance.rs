@@ -1,4 +1,4 @@
-//! Whether this node belongs to its installation, and so may serve devices (PROTOCOLS.md, Which nodes belong).
+//! Whether this node belongs to its installation, and so may serve devices (protocols/control-plane.md, Which nodes belong).
 //!
 //! The control plane decides about the cluster. The node itself compares the keys, because it must also do so while the
 //! control plane is down. `control_plane::check_in` asks, and keeps the [`Verdict`] up to date.

@@ -1,4 +1,4 @@
-//! How a node asks the control plane whether it belongs to the installation (PROTOCOLS.md, Which nodes belong).
+//! How a node asks the control plane whether it belongs to the installation (protocols/control-plane.md, Which nodes belong).
 
 use std::collections::BTreeSet;
 

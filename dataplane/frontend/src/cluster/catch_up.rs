@@ -1,4 +1,4 @@
-//! Waiting until every front end shows a change of routes, before SUBACK and UNSUBACK leave (PROTOCOLS.md,
+//! Waiting until every front end shows a change of routes, before SUBACK and UNSUBACK leave (protocols/messages.md,
 //! Subscriptions).
 //!
 //! ```text

@@ -1,6 +1,6 @@
 //! Flushing: waiting until the commands and messages of a closed connection have taken effect, or never will.
 //!
-//! Only then may the client go on through another node (PROTOCOLS.md, Late commands). Stores and streams keep the order of
+//! Only then may the client go on through another node (protocols/cluster.md, Late commands). Stores and streams keep the order of
 //! a client's commands, so it is enough to wait for one more behind them. A node that is alone needs none of this: the
 //! client's next connection uses the same queues.
 

@@ -1,5 +1,5 @@
 //! Opens this front end's node session in each shard that it has, and renews it with the leader. If a leader has ended
-//! one, the connections of that shard are closed and a new session is opened (PROTOCOLS.md, Node sessions).
+//! one, the connections of that shard are closed and a new session is opened (protocols/cluster.md, Node sessions).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

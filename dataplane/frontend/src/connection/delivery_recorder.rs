@@ -1,4 +1,4 @@
-//! Records in a publisher's session that all receivers have its QoS 2 messages (PROTOCOLS.md, Exactly once).
+//! Records in a publisher's session that all receivers have its QoS 2 messages (protocols/messages.md, Exactly once).
 //!
 //! The messages of one read have one task for this, so that it goes on if the connection ends. Those that are delivered at the
 //! same time share a command, but none waits for another.

@@ -1,4 +1,4 @@
-//! Publishes the wills of a client's earlier connections before its new packets are handled (PROTOCOLS.md, Wills).
+//! Publishes the wills of a client's earlier connections before its new packets are handled (protocols/messages.md, Wills).
 
 use std::sync::Arc;
 use std::time::Duration;

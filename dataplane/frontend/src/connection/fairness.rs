@@ -1,4 +1,4 @@
-//! How a connection lets others work: its turns, and its rests while its tenant is throttled (PROTOCOLS.md, Fairness).
+//! How a connection lets others work: its turns, and its rests while its tenant is throttled (protocols/load.md, Fairness).
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
 //! Messages with a large payload: reading them from the client, their permits, and loading them from the inbox for it
-//! (PROTOCOLS.md, Large messages).
+//! (protocols/load.md, Large messages).
 
 use std::pin::pin;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The steps of QoS 2 handshakes that a persistent session has to store (PROTOCOLS.md, Exactly once).
+//! The steps of QoS 2 handshakes that a persistent session has to store (protocols/messages.md, Exactly once).
 //!
 //! Each step waits for a commit. So the steps of one kind that arrive with one read share a command.
 

@@ -8,7 +8,7 @@ use tessera_tenancy::{LimitCode, OverRate};
 use crate::clock::Clock;
 use crate::outbox::bounds::STORED_BYTES_MIN;
 
-/// How long reading may pause for the tenant's rate before publishes are refused (PROTOCOLS.md, Fairness).
+/// How long reading may pause for the tenant's rate before publishes are refused (protocols/load.md, Fairness).
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The longest debt for which an HTTP request waits. After a longer one it might time out, with its outcome unknown.

@@ -1,4 +1,4 @@
-//! An inner connection locks a response topic on all nodes (PROTOCOLS.md, Response locks).
+//! An inner connection locks a response topic on all nodes (protocols/messages.md, Response locks).
 
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@
 //! If few rows have to be searched, the first page is read before the SUBACK leaves. Otherwise another thread searches
 //! the store, and the page arrives as a [`Completion`]. Meanwhile the connection does other work.
 //!
-//! A retained message is left out if the client got a newer message of its topic first (PROTOCOLS.md, Retained messages).
+//! A retained message is left out if the client got a newer message of its topic first (protocols/messages.md, Retained messages).
 
 use std::sync::Arc;
 use std::time::Duration;

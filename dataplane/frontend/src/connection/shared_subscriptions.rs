@@ -1,4 +1,4 @@
-//! Shared subscriptions whose messages go through the inbox (PROTOCOLS.md, Shared subscriptions). A connection takes
+//! Shared subscriptions whose messages go through the inbox (protocols/messages.md, Shared subscriptions). A connection takes
 //! messages that wait for any member when its client has room and its own queue is empty.
 
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Adding, removing and loading the subscriptions of a session.
 //!
-//! SUBACK leaves only after every publisher sees the new routes (PROTOCOLS.md, Subscriptions). That takes at most two
+//! SUBACK leaves only after every publisher sees the new routes (protocols/messages.md, Subscriptions). That takes at most two
 //! commits, however many subscriptions the packet has.
 //!
 //! - A transient session adds itself to the members of this node. Among several nodes, the others learn of it from a

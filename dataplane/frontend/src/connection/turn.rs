@@ -1,4 +1,4 @@
-//! How much a connection has done since other tasks could run (PROTOCOLS.md, Fairness).
+//! How much a connection has done since other tasks could run (protocols/load.md, Fairness).
 //!
 //! Work is counted in units. A packet of any kind is one, and so is each receiver of a message. The cost of a turn has
 //! the same units. It also counts what does not make a turn longer, such as the work of the stores. The throttle uses

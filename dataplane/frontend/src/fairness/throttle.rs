@@ -1,4 +1,4 @@
-//! Throttles busy tenants while quiet ones have to wait (PROTOCOLS.md, Fairness).
+//! Throttles busy tenants while quiet ones have to wait (protocols/load.md, Fairness).
 //!
 //! Turns keep the runtime's own queue short. But if all cores are busy, a thread also waits for the operating system,
 //! and a tenant with thousands of small clients never needs a permit. So a task checks whether it is woken in time. If

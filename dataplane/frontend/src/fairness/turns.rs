@@ -1,4 +1,4 @@
-//! Turns of busy connections, so that others do not wait for all of them (PROTOCOLS.md, Fairness).
+//! Turns of busy connections, so that others do not wait for all of them (protocols/load.md, Fairness).
 //!
 //! The runtime runs tasks that are ready one after the other. If a hundred publishers always have more to send, a client
 //! with a single message would wait for a turn of each. So a busy connection needs a permit for its next turn, and there

@@ -1,6 +1,6 @@
 //! The topics on which a client got live messages while retained messages are still to be sent to it.
 //!
-//! A retained message must not follow a newer message of its topic (PROTOCOLS.md, Retained messages). Live messages
+//! A retained message must not follow a newer message of its topic (protocols/messages.md, Retained messages). Live messages
 //! cannot wait for a search of any length, so such a retained message is left out instead.
 
 use std::collections::HashMap;

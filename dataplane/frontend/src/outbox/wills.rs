@@ -1,6 +1,6 @@
 //! Keeps a will from reaching a connection both from its session's queue and directly.
 //!
-//! A will can be published more than once (PROTOCOLS.md, Wills). The inbox queues it once for a session, and
+//! A will can be published more than once (protocols/messages.md, Wills). The inbox queues it once for a session, and
 //! [`DeliveredPublishes`](crate::tenant::deduplication::DeliveredPublishes) lets one copy of QoS 0 pass. If a subscription
 //! changes to or from QoS 0 in between, there is one copy of each kind, and only the connection sees both.
 

@@ -1,7 +1,7 @@
 //! The topics below `$SYS/events/`: the events of a tenant's log, at QoS 1.
 //!
 //! An event is published with its sequence number as its origin. So if a batch is published again, receivers skip the
-//! events that they have (PROTOCOLS.md, The event log).
+//! events that they have (protocols/devices.md, The event log).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 //!
 //! Sessions of this node have the message when [`route`] returns, or after the last turn of a [`FanOut`]. A
 //! message with many receivers goes out in several turns, and other tasks run in between. What has to be stored
-//! is returned as futures: the publisher is acknowledged when all of them have finished (PROTOCOLS.md,
+//! is returned as futures: the publisher is acknowledged when all of them have finished (protocols/messages.md,
 //! Publishing). Stores get messages in the order of the calls.
 
 mod direct;

@@ -1,6 +1,6 @@
 //! Finds the receivers of a topic's messages from one publisher, and caches them.
 //!
-//! A connection matches a topic once, and reuses the result while nothing has changed (PROTOCOLS.md, Work per message).
+//! A connection matches a topic once, and reuses the result while nothing has changed (protocols/load.md, Work per message).
 //! Its [`TargetCache`] notices a change by the generations of the tenant's routes, local members and node sessions, and by
 //! the strategy for shared subscriptions. All of these are read before the match.
 

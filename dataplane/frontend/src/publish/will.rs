@@ -2,7 +2,7 @@
 //!
 //! The inbox stores wills and says when one is due, also after a crash. This task publishes them, for several
 //! tenants at a time. The inbox forgets a will only after all receivers have it. If the process dies before that, the will
-//! is published again with the same number, and receivers that have it skip it (PROTOCOLS.md, Wills).
+//! is published again with the same number, and receivers that have it skip it (protocols/messages.md, Wills).
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Confirms a denial with the other nodes, because this one may lack a change that lifts it (PROTOCOLS.md, Rights of stored messages).
+//! Confirms a denial with the other nodes, because this one may lack a change that lifts it (protocols/devices.md, Rights of stored messages).
 //!
 //! The control plane pushes to each node on its own. So one node may store a message, a subscription or a will under a
 //! configuration that another node does not have yet. Before a node drops such a thing, it asks the others for their last

@@ -1,4 +1,4 @@
-//! Makes the stamps of messages for integrations (PROTOCOLS.md, Integrations).
+//! Makes the stamps of messages for integrations (protocols/messages.md, Integrations).
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicU32, Ordering};

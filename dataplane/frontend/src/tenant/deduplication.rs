@@ -2,7 +2,7 @@
 //!
 //! Two kinds of publishes can come again: QoS 2 messages, because a client sends them again if it lost its
 //! connection before PUBREC (MQTT-4.4.0-1), and wills, because they are published again if the process died
-//! before it forgot them. Each has a number that stays the same (PROTOCOLS.md, Exactly once). Stored queues and
+//! before it forgot them. Each has a number that stays the same (protocols/messages.md, Exactly once). Stored queues and
 //! retained messages check the number in their shards. For transient sessions it is checked here. Like these
 //! sessions, the numbers are lost when the process ends.
 

@@ -1,4 +1,4 @@
-//! The subscriptions of the transient sessions that are connected to this node (PROTOCOLS.md, Subscriptions).
+//! The subscriptions of the transient sessions that are connected to this node (protocols/messages.md, Subscriptions).
 //!
 //! They are only in memory: such a session ends with its connection. Other nodes learn about them from routes in
 //! `dist`: see [`crate::tenant::node_routes`].

@@ -1,4 +1,4 @@
-//! What the other nodes were told about this node's clients (PROTOCOLS.md, Subscriptions).
+//! What the other nodes were told about this node's clients (protocols/messages.md, Subscriptions).
 //!
 //! `dist` has one route for a filter and this node, however many clients subscribe to it. A node that is alone needs no
 //! such routes: it finds its clients in [`LocalMembers`](crate::tenant::local::LocalMembers).

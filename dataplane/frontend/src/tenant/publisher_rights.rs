@@ -1,4 +1,4 @@
-//! Checks a device's stored messages and its will against what the device may do now (PROTOCOLS.md, Rights of stored
+//! Checks a device's stored messages and its will against what the device may do now (protocols/devices.md, Rights of stored
 //! messages).
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The response topics that the inner connections of this node have locked (PROTOCOLS.md, Response locks).
+//! The response topics that the inner connections of this node have locked (protocols/messages.md, Response locks).
 
 use std::collections::BTreeMap;
 

@@ -9,7 +9,7 @@ use crate::client::{Device, Hello, id, message, subscription};
 use crate::harness::{ACME, Harness};
 use crate::held_disk::HeldDisk;
 
-/// MQTT-4.4.0-2 and PROTOCOLS.md, Publishing: the message waits for its sync. Other packets are answered
+/// MQTT-4.4.0-2 and protocols/messages.md, Publishing: the message waits for its sync. Other packets are answered
 /// meanwhile.
 async fn is_acknowledged_after_its_sync(message: Message) {
     let disk = HeldDisk::new();

@@ -1,4 +1,4 @@
-//! Who a device is, as it finds out: PROTOCOLS.md, Who is the device.
+//! Who a device is, as it finds out: protocols/devices.md, Who is the device.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;

@@ -1,5 +1,5 @@
 //! Stored messages whose publishers were deleted or may not publish them any more, or whose receivers may not
-//! receive them any more (PROTOCOLS.md, Rights of stored messages).
+//! receive them any more (protocols/devices.md, Rights of stored messages).
 
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Packet, Qos, ReasonCode, SubscriptionOptions};

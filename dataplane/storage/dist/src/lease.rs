@@ -5,7 +5,7 @@
 //! The node counts its lease from the moment it *sends* a renewal. The leader counts from the
 //! moment it *answers*. So however long the renewal takes, the node's lease ends first.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Node sessions`.
+//! The rules are in `dataplane/protocols/cluster.md, Node sessions`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The event log of a tenant, and when each of its clients was last seen: the types of this crate's API.
 //!
 //! `keys` and `rows` have the stored forms, and `query` reads them. The rules are in
-//! `dataplane/PROTOCOLS.md, The event log`.
+//! `dataplane/protocols/devices.md, The event log`.
 
 pub(crate) mod keys;
 pub(crate) mod query;

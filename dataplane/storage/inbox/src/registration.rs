@@ -4,7 +4,7 @@
 //!
 //! An attach through another node is accepted only after the old connection was closed. So this row
 //! always names the only node that may have a connection of the client. It stays until nothing of
-//! that connection can take effect any more: see `dataplane/PROTOCOLS.md, Late commands`.
+//! that connection can take effect any more: see `dataplane/protocols/cluster.md, Late commands`.
 
 use std::fmt;
 

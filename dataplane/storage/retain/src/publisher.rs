@@ -7,7 +7,7 @@
 //! The publisher's session ends in another store. So these rows are removed after some time. Clients with random identifiers leave
 //! a row for each connection, so only a bounded number of rows is kept for days. These are **counted**.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Exactly once`.
+//! The rules are in `dataplane/protocols/messages.md, Exactly once`.
 
 use tessera_store_base::{Reader, SessionIncarnation, Writer};
 use tessera_tenancy::{PARTITIONS, TenantId};

@@ -1,4 +1,4 @@
-//! The time of the stores, which all members of a cluster share (PROTOCOLS.md, Time).
+//! The time of the stores, which all members of a cluster share (protocols/cluster.md, Time).
 //!
 //! Sessions, wills and messages end after durations, and a system's clock can be wrong by any amount. So this clock is
 //! set once when the node starts, and then runs on the monotonic clock. `rules` decides what it is set to, and

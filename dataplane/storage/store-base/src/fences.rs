@@ -7,7 +7,7 @@
 //! - `apply` has the encodings, and [`admit`], which each store calls before it decodes a command.
 //! - `service` has [`Fences`], through which a store submits such commands.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Late commands`.
+//! The rules are in `dataplane/protocols/cluster.md, Late commands`.
 
 mod apply;
 mod service;

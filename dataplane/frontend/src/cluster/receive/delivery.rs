@@ -1,7 +1,7 @@
 //! Hands the messages of one batch to the connections of this node.
 //!
 //! The tenant decides how many receivers a batch has. So other tasks run in between, as they do while a connection publishes
-//! (PROTOCOLS.md, Fairness).
+//! (protocols/load.md, Fairness).
 
 use std::sync::Arc;
 use std::time::Duration;

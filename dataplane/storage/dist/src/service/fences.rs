@@ -1,4 +1,4 @@
-//! What the stores need to know of node sessions to refuse late commands (`dataplane/PROTOCOLS.md, Late commands`).
+//! What the stores need to know of node sessions to refuse late commands (`dataplane/protocols/cluster.md, Late commands`).
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //!
 //! A client's last seen row says whether its last event is `connected`. Every command that gives the client identifier
 //! to another connection, or to none, first adds `disconnected` if it is. So the two alternate, whatever commands are
-//! lost or late (`dataplane/PROTOCOLS.md, The event log`).
+//! lost or late (`dataplane/protocols/devices.md, The event log`).
 
 use tessera_shard::RowError;
 use tessera_tenancy::{Partition, is_http_client};

@@ -3,7 +3,7 @@
 //! The publisher's session gives each packet identifier a number. The shards of the receivers
 //! remember which numbers they have stored. So a publish that is sent again is stored only once.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Exactly once`.
+//! The rules are in `dataplane/protocols/messages.md, Exactly once`.
 
 use tessera_shard::RowError;
 

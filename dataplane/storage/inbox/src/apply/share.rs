@@ -5,7 +5,7 @@
 //! member could take it, or a member has returned it: its connection ended before the message was
 //! sent, or its session ended before the message was acknowledged.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Shared subscriptions`.
+//! The rules are in `dataplane/protocols/messages.md, Shared subscriptions`.
 
 use tessera_mqtt::{Qos, SubscriptionId, SubscriptionOptions};
 use tessera_shard::RowError;

@@ -1,7 +1,7 @@
 //! Subscriptions of a session. A subscription is recorded before its route is added in dist, and
 //! confirmed after that. To remove one: record this, remove the route, confirm.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Subscriptions`.
+//! The rules are in `dataplane/protocols/messages.md, Subscriptions`.
 
 use tessera_shard::RowError;
 

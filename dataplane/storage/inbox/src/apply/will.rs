@@ -1,6 +1,6 @@
 //! Wills are stored, started, cancelled and removed.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Wills`.
+//! The rules are in `dataplane/protocols/messages.md, Wills`.
 
 use tessera_shard::RowError;
 

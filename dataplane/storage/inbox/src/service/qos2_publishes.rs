@@ -1,4 +1,4 @@
-//! QoS 2 messages from the owner of a persistent session. The rules are in `dataplane/PROTOCOLS.md, Exactly once`.
+//! QoS 2 messages from the owner of a persistent session. The rules are in `dataplane/protocols/messages.md, Exactly once`.
 
 use tessera_mqtt::{ClientId, Message, PacketId};
 use tessera_shard::ReadError;

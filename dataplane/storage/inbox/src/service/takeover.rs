@@ -1,7 +1,7 @@
 //! A client moves from one node to another: its old connection is closed before the new one gets the
 //! session.
 //!
-//! The rules are in `dataplane/PROTOCOLS.md, Taking a session over`.
+//! The rules are in `dataplane/protocols/devices.md, Taking a session over`.
 
 use std::time::Duration;
 
