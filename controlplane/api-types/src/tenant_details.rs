@@ -116,7 +116,7 @@ pub struct NewTenant {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
     /// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot be
-    /// changed later.
+    /// undone.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub spread: bool,
 }
@@ -147,7 +147,7 @@ pub struct TenantDefinition {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
     /// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot be
-    /// changed later.
+    /// undone.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub spread: bool,
 }

@@ -79,6 +79,8 @@ export const TENANT_OPERATIONS: Operations = {
   back_up_configuration: ["Backed up", "the configuration"],
   begin_restore: ["Started restoring", "backup"],
   finish_restore: ["Restored", "backup"],
+  begin_spread: ["Started spreading", "tenant"],
+  finish_spread: ["Spread", "tenant"],
 };
 
 export const ORGANIZATION_OPERATIONS: Operations = {

@@ -69,7 +69,7 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
       {organization === undefined && (
         <Checkbox
           label="Spread across all nodes"
-          hint="For a tenant that is too large for three nodes. Its stored messages cost more. This cannot be changed later."
+          hint="For a tenant that is too large for three nodes. Its stored messages cost more. This cannot be undone."
           {...bind("spread")}
         />
       )}
