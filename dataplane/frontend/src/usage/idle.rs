@@ -29,9 +29,18 @@ pub(super) struct IdleTenants {
     reported: HashMap<TenantId, u64>,
     /// The shards of the inbox that this node led in the last round.
     led: BTreeSet<ShardId>,
-    /// Whether a whole sweep has ended since it became the leader of one. Until then, the control plane may have outdated
-    /// usage from the former leader, so unchanged usage is reported too.
-    has_reported_all: bool,
+    takeover: Takeover,
+}
+
+/// The control plane may have outdated usage from a former leader. So a new one also reports unchanged usage, until it has
+/// swept all tenants once.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Takeover {
+    /// The present sweep had begun before.
+    RestOfSweep,
+    #[default]
+    WholeSweep,
+    Done,
 }
 
 impl UsageMeter {
@@ -55,8 +64,13 @@ impl UsageMeter {
         let Ok(tenants) = self.idle.sweep.next_configured(&self.state) else {
             return;
         };
-        let is_due = !self.idle.has_reported_all;
-        self.idle.has_reported_all |= self.idle.sweep.is_at_start();
+        let is_due = self.idle.takeover != Takeover::Done;
+        if self.idle.sweep.is_at_start() {
+            self.idle.takeover = match self.idle.takeover {
+                Takeover::RestOfSweep => Takeover::WholeSweep,
+                Takeover::WholeSweep | Takeover::Done => Takeover::Done,
+            };
+        }
         for some in tenants.chunks(TENANTS_PER_TURN) {
             for &tenant in some {
                 if self.measure_unloaded(tenant, is_due).is_err() {
@@ -142,7 +156,10 @@ impl UsageMeter {
 impl IdleTenants {
     fn note_led(&mut self, led: BTreeSet<ShardId>) {
         if !led.is_subset(&self.led) {
-            *self = Self::default();
+            self.takeover = match self.sweep.is_at_start() {
+                true => Takeover::WholeSweep,
+                false => Takeover::RestOfSweep,
+            };
         }
         self.led = led;
     }
