@@ -1,6 +1,16 @@
 //! Access to files, on the real disk or on a simulated one.
 
+pub(crate) mod bulk_write;
+pub(crate) mod checksum;
+pub(crate) mod database;
 mod direct;
+pub(crate) mod folder;
+pub(crate) mod identity;
+pub(crate) mod local;
+pub(crate) mod measure;
+pub(crate) mod reserve;
+pub(crate) mod space;
+pub(crate) mod writeback;
 
 use std::fmt;
 use std::fs::{self, File};
@@ -15,9 +25,9 @@ use redb::{Builder, Database, DatabaseError, StorageBackend};
 
 pub(crate) use self::direct::BLOCK_BYTES_MIN;
 use self::direct::DirectFile;
-use crate::folder::{Format, sync_names, write_format};
-use crate::reserve::{Reserve, ReservedFile};
-use crate::writeback::Writeback;
+use self::folder::{Format, sync_names, write_format};
+use self::reserve::{Reserve, ReservedFile};
+use self::writeback::Writeback;
 
 /// The unit in which stat(2) counts blocks, on all file systems.
 const STAT_BLOCK_BYTES: u64 = 512;

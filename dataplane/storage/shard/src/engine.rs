@@ -1,5 +1,8 @@
 //! The engine of one node.
 
+pub(crate) mod local_network;
+pub(crate) mod recover;
+
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,36 +15,36 @@ use parking_lot::Mutex;
 use tessera_tenancy::{Incarnation, NodeId};
 use tokio::sync::{Semaphore, watch};
 
-use crate::damage::DamageMonitor;
+use crate::background::placement::{hand_over_all, keep_placed};
+use crate::background::rebalance::Rebalancer;
+use crate::background::scrub;
+use crate::background::timekeeper::{TIME_REQUEST, keep_time, tell_time};
 use crate::disk::Storage;
+use crate::disk::folder::Folder;
+use crate::disk::local::{LocalStore, LocalStoreError};
+use crate::disk::reserve::{Reserve, release_reserve};
+use crate::disk::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
+use crate::error::damage::DamageMonitor;
+use crate::error::fence::{Fence, FenceCause};
 use crate::error::{ChangeError, OpenError};
-use crate::fence::{Fence, FenceCause};
 use crate::figures::{Figures, StoreFigures};
-use crate::folder::Folder;
 use crate::layout::{Layout, Reassignments};
-use crate::level::KnownLevel;
-use crate::link::{Loopback, NodeLink};
-use crate::local::{LocalStore, LocalStoreError};
 use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
-use crate::notices::Watcher;
-use crate::open_engine::{OpenEngine, keep_measuring};
-use crate::open_store::{OpenStore, recorded};
+use crate::machine::notices::Watcher;
+use crate::network::link::{Loopback, NodeLink};
+use crate::network::snapshot::TRANSFERS_MAX;
 use crate::options::EngineOptions;
-use crate::placement::{hand_over_all, keep_placed};
+use crate::options::level::KnownLevel;
 use crate::range::{ShardId, StoreKind};
-use crate::rebalance::Rebalancer;
 use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
-use crate::reserve::{Reserve, release_reserve};
-use crate::scrub;
-use crate::snapshot::TRANSFERS_MAX;
-use crate::space::{Capacity, DiskState, KeptFree, SharedDiskGauge};
-use crate::status::ShardStatus;
+use crate::replica::status::ShardStatus;
+use crate::running::open_engine::{OpenEngine, keep_measuring};
+use crate::running::open_store::{OpenStore, recorded};
+use crate::runtime::walks::Walks;
 use crate::store::{Machines, Store};
-use crate::timekeeper::{TIME_REQUEST, keep_time, tell_time};
 use crate::transport::{MESSAGE_BYTES_MAX, Transport};
-use crate::walks::Walks;
 use crate::wire::{Refusal, refuse};
 
 /// The engine that stores the data of one node. Cheap to clone.

@@ -1,5 +1,8 @@
 //! Errors. Each operation has its own enum.
 
+pub(crate) mod damage;
+pub(crate) mod fence;
+
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -7,7 +10,7 @@ use std::sync::Arc;
 
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 
-use crate::damage::DamageMonitor;
+use self::damage::DamageMonitor;
 use crate::range::{ShardId, StoreKind};
 
 /// Why rows could not be read or written. During `apply` such an error fences the node.

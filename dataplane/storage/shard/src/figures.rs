@@ -1,10 +1,13 @@
 //! What the replicas of a store count on this node, for its metrics.
 
+pub(crate) mod times;
+pub(crate) mod work;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use self::times::Times;
 use crate::range::StoreKind;
-use crate::times::Times;
 
 /// The figures of one store since the process started.
 #[derive(Debug, Default)]

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use tessera_tenancy::TenantId;
 
 use crate::error::{ReadError, RowError};
-use crate::extract::{Extract, Query};
 use crate::machine::Rows;
+use crate::machine::extract::{Extract, Query};
 use crate::remote::RemoteView;
+use crate::runtime::walks::{StepBudget, Walks};
 use crate::state::View;
-use crate::walks::{StepBudget, Walks};
 
 /// The rows of a tenant as they were when [`Store::freeze`](crate::Store::freeze) returned.
 ///

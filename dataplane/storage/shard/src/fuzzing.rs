@@ -12,10 +12,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
-use crate::batch::{BatchHeader, EncodedBatch, ProposerId};
+use crate::commands::batch::{BatchHeader, EncodedBatch, ProposerId};
+use crate::log::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
+use crate::log::raft_types::{BatchReply, Entry, Membership, SnapshotMeta, Types, Vote, log_id};
 use crate::machine::Scope;
-use crate::raft_formats::{WireAppendResponse, WireTransferResponse, WireVoteResponse};
-use crate::raft_types::{BatchReply, Entry, Membership, SnapshotMeta, Types, Vote, log_id};
 use crate::range::{KeyRange, RangeRecord, ShardId, StoreKind};
 use crate::wire::{
     Envelope, ForwardOutcome, Request, SnapshotEnd, SnapshotPart, answer, read_answer,

@@ -13,6 +13,7 @@ mod groups;
 mod node;
 mod ranking;
 mod reassignment;
+pub(crate) mod spread;
 mod substitutes;
 
 use std::collections::BTreeMap;
@@ -25,7 +26,7 @@ pub use self::ranking::NODES_PER_SLICE;
 use self::ranking::{rank, spread};
 pub use self::reassignment::Reassignments;
 use self::substitutes::first_three;
-use crate::slots::{SLOTS, Slot, Slots};
+use crate::range::slots::{SLOTS, Slot, Slots};
 
 /// For each role, all nodes that take it, the most wanted first.
 type Rankings = [Vec<NodeId>; Role::ALL.len()];

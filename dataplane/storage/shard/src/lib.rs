@@ -12,39 +12,29 @@
 //! ```
 //!
 //! # Contents
-//! - [`Engine`], [`Store`], [`Shard`], [`Proposal`]: the interface for the service of a store.
-//! - [`StateMachine`], [`Rows`], [`RowsMut`]: the interface for a store's `apply` and its queries.
-//! - `proposer`, `fair`, `batch`, `dedupe`: turn commands into log entries that are applied once
-//!   and in order, also when the leader changes. `rerouting` does the same when a range is split.
-//!   `failing` lets callers keep their order when commands fail.
-//! - `log`: the journal, the archive and the one writer for the logs of all groups of the node.
+//! The interface:
+//! - `engine`, `store`: [`Engine`], [`Store`] and [`Shard`], for the service of a store. [`recover_alone`] lets one node go
+//!   on when most others are lost for ever.
+//! - `machine`: [`StateMachine`], [`Rows`] and [`RowsMut`], for a store's `apply` and its reads. A node without a replica
+//!   reads with a [`Query`], and learns of commits as a [`Watcher`]. `frozen` has the rows of one moment ([`Frozen`]).
+//! - `range`: key ranges and slots. `options`: what can be set. `figures`: what is counted for metrics.
+//! - `error`: what can fail, the fence that stops a node, and the [`DamageMonitor`].
+//!
+//! From a command to the disk:
+//! - `commands`, `proposer`: turn commands into log entries that are applied once and in order, also when the leader changes
+//!   or a range is split. `clock` has their time ([`ClusterClock`]).
+//! - `log`: the journal, the archive and the one writer for the logs of all groups, and the formats of Raft's values.
 //! - `state`: the state files ("stripes") with their changes in memory; checkpoints and snapshots.
-//! - `purge`: how much of the log is kept for other replicas. `writeback`: syncing a large write in steps.
-//!   `bulk_write`: writing many rows to a table.
-//! - `replica`, `replicas`: one group on this node; all groups of a store. `open_store`: their files and
-//!   background tasks.
-//! - `members`, `split`, `growth`, `snapshot`: changing the members of a group; splitting a range;
-//!   finding ranges that are too large; sending snapshots to replicas that are far behind.
-//! - [`Engine::keep_placed`], `layout`, `placement`: which nodes have replicas, vote and lead.
-//!   [`Engine::rebalance`], `rebalance`, `work`: how ranges follow their load and size.
-//! - [`Engine::open_remote_store`], `remote`, `remote_range`: using a store without a replica. [`Query`], [`Extract`]: how
-//!   such a node reads rows. [`Watcher`], `notices`, `interests`: how it learns of commits.
-//! - [`Transport`], `link`, `wire`, `peer`, `serve`, [`LocalNetwork`]: how nodes send requests to
-//!   each other, the format of the messages, both ends, and a transport for engines in one process.
-//! - `followers`, [`WaitingNodes`]: which followers need a commit at once. The others get several in one request.
-//! - `raft_formats`: the formats in which Raft's values are sent and stored. [`Lag`]: whether a replica
-//!   keeps up with its leader.
-//! - [`ClusterClock`], `timekeeper`: the time of batches, and how the members agree on it.
-//! - [`recover_alone`]: lets one node go on when most others are lost for ever.
-//! - [`DamageMonitor`]: tells of damaged data. `scrub` looks for it in the background, `divergence` notices a leader that lacks
-//!   committed entries, and [`salvage_journal`] and [`StateSalvage`] let a node go on without what its files have lost.
-//! - [`Walks`], [`Store::walk`]: reading very many rows of a tenant in small steps. [`Frozen`]: the
-//!   same for the rows of one moment.
-//! - `space`, `digest`, `status`: how full the disk is; whether replicas are equal; the state of a
-//!   replica. [`StoreFigures`], [`Times`]: what is counted for metrics.
-//! - [`Environment`], [`Disk`], [`Workers`], `runtime`, `watched`: what a simulation replaces to make
-//!   every run repeatable from a seed.
-//! - [`LocalStore`], [`NodeIdentity`]: other files of a node.
+//! - `disk`: files, checksums, and how full the disk is. [`LocalStore`] and [`NodeIdentity`] are other files of a node.
+//!
+//! Groups and nodes:
+//! - `replica`, `raft`: one group on this node, with its members, splits and [`Lag`]. `running`: all groups and stores.
+//! - `transport`, `wire`, `network`: what carries requests between nodes, their format, and their senders.
+//!   Followers that are not among the [`WaitingNodes`] get several commits in one request.
+//! - `remote`: using a store without a replica ([`Engine::open_remote_store`]).
+//! - `layout`: which nodes have replicas, vote and lead. `background` moves ranges there, and looks for damage.
+//! - `runtime`: threads, random numbers, and long reads in small steps ([`Walks`]). With an [`Environment`], a simulation
+//!   makes every run repeatable from a seed.
 //!
 //! # Invariants
 //! - A vote, an append and a proposal are acknowledged only after the fsync that covers them. The
@@ -123,133 +113,80 @@
 
 #![warn(missing_docs)]
 
-mod batch;
-mod bulk_write;
+mod background;
 mod bytes_io;
-mod checksum;
 mod clock;
-mod damage;
-mod database;
-mod dedupe;
-mod digest;
+mod commands;
 mod disk;
-mod divergence;
 mod engine;
 mod error;
-mod extract;
-mod failing;
-mod fair;
-mod fence;
 mod figures;
-mod folder;
-mod followers;
 mod frozen;
-mod frozen_views;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
-mod growth;
-mod handle;
-mod identity;
-mod interests;
-mod lag;
 mod layout;
-mod level;
-mod link;
-mod local;
-mod local_network;
 mod log;
 mod machine;
-mod measure;
-mod members;
-mod notices;
-mod open_engine;
-mod open_store;
+mod network;
 mod options;
-mod peer;
-mod placement;
-mod proposal;
 mod proposer;
-mod purge;
 mod raft;
-mod raft_formats;
-mod raft_types;
 mod range;
-mod rebalance;
-mod recover;
 mod remote;
-mod remote_range;
 mod replica;
-mod replicas;
-mod rerouting;
-mod reserve;
+mod running;
 mod runtime;
-mod scrub;
-mod serve;
-mod slots;
-mod snapshot;
-mod space;
-mod split;
-mod spread;
 mod state;
-mod status;
 mod store;
-mod submission;
-mod timekeeper;
-mod times;
 mod transport;
-mod walks;
-mod watched;
 mod wire;
-mod work;
-mod workers;
-mod writeback;
 
 pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
-pub use damage::DamageMonitor;
-pub use digest::StateDigest;
+pub use commands::proposal::Proposal;
+pub use commands::submission::{DiskUse, Submission};
+pub use disk::folder::check_log_exists;
+pub use disk::identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
+pub use disk::local::{LocalStore, LocalStoreError};
+pub use disk::reserve::release_reserve;
+pub use disk::space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
 pub use disk::{Disk, DiskFile};
+pub use engine::local_network::{Faults, LocalNetwork};
+pub use engine::recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};
 pub use engine::{Engine, WeakEngine};
+pub use error::damage::DamageMonitor;
+pub use error::fence::FenceCause;
 pub use error::{ChangeError, OpenError, ProposeError, ReadError, RowError};
-pub use extract::{Extract, Freshness, Query};
-pub use fence::FenceCause;
 pub use figures::StoreFigures;
-pub use folder::check_log_exists;
+pub use figures::times::{Times, TimesSoFar};
 pub use frozen::Frozen;
-pub use handle::Shard;
-pub use identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
-pub use interests::{Interest, Subject};
-pub use lag::{CAUGHT_UP_WITHIN, Lag};
 pub use layout::{
     Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
     Reassignments, Replication, Role,
 };
-pub use level::KnownLevel;
-pub use local::{LocalStore, LocalStoreError};
-pub use local_network::{Faults, LocalNetwork};
 pub use log::{LogChecksum, LogPosition};
 pub use log::{SalvagedJournal, salvage_journal};
+pub use machine::extract::{Extract, Freshness, Query};
+pub use machine::interests::{Interest, Subject};
+pub use machine::notices::{NewNotices, Watcher};
 pub use machine::{ApplyContext, Rows, RowsMut, Scope, StateMachine, Visit, WaitingNodes};
-pub use members::Members;
-pub use notices::{NewNotices, Watcher};
+pub use options::level::KnownLevel;
 pub use options::{
     COMMAND_BYTES_MAX, EngineOptions, Environment, KEY_BYTES_MAX, RaftTiming, Rebalancing,
     VALUE_BYTES_MAX,
 };
-pub use proposal::Proposal;
+pub use range::slots::{Slot, Slots};
 pub use range::{KeyRange, ShardId, StoreKind};
-pub use recover::{Lost, Missing, RecoverError, Recovered, RecoveredRange, recover_alone};
-pub use reserve::release_reserve;
+pub use replica::lag::{CAUGHT_UP_WITHIN, Lag};
+pub use replica::members::Members;
+pub use replica::status::{RangeStatus, ShardStatus};
 pub use runtime::Random;
-pub use slots::{Slot, Slots};
-pub use space::{Capacity, DISK_FULL_PERCENT, DISK_HIGH_PERCENT, DiskState};
+pub use runtime::walks::{StepBudget, Walks};
+pub use runtime::workers::Workers;
+pub use state::digest::StateDigest;
 pub use state::{DamagedFile, LostTenants, StateSalvage};
-pub use status::{RangeStatus, ShardStatus};
+pub use store::handle::Shard;
 pub use store::{SteppedRead, Store};
-pub use submission::{DiskUse, Submission};
-pub use times::{Times, TimesSoFar};
 pub use transport::{Lane, MESSAGE_BYTES_MAX, Transport, TransportError};
-pub use walks::{StepBudget, Walks};
-pub use workers::Workers;
 
 #[cfg(test)]
 mod tests;

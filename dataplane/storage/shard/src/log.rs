@@ -22,6 +22,8 @@ mod memory;
 mod node_log;
 mod op;
 mod position;
+pub(crate) mod raft_formats;
+pub(crate) mod raft_types;
 mod rows;
 mod salvage;
 mod sizes;

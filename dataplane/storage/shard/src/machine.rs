@@ -1,12 +1,16 @@
 //! What a store implements: a deterministic state machine over ordered rows.
 
+pub(crate) mod extract;
+pub(crate) mod interests;
+pub(crate) mod notices;
+
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use tessera_tenancy::{NodeId, TenantId};
 
+use self::notices::NewNotices;
 use crate::error::RowError;
-use crate::notices::NewNotices;
 use crate::range::ShardId;
 
 /// Length of the tenant id at the beginning of every key.

@@ -1,5 +1,7 @@
 //! The options of the engine, and its limits.
 
+pub(crate) mod level;
+
 use std::fmt;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -8,16 +10,16 @@ use std::time::Duration;
 
 use tessera_tenancy::{ClusterId, ClusterLevel, Incarnation, NodeId};
 
+use self::level::KnownLevel;
 use crate::clock::{Clock, ClusterClock};
-use crate::damage::DamageMonitor;
+use crate::disk::space::Capacity;
 use crate::disk::{Disk, Storage};
-use crate::level::KnownLevel;
-use crate::notices::KEPT_BYTES_MAX;
+use crate::error::damage::DamageMonitor;
+use crate::machine::notices::KEPT_BYTES_MAX;
 use crate::range::STRIPES_MAX;
 use crate::runtime::Random;
-use crate::space::Capacity;
+use crate::runtime::workers::Workers;
 use crate::transport::Transport;
-use crate::workers::Workers;
 
 /// The options of an engine. [`EngineOptions::new`] sets defaults for all fields that it does not
 /// take.

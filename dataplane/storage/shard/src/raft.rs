@@ -15,7 +15,7 @@ use openraft::metrics::{RaftDataMetrics, RaftServerMetrics, Wait};
 use tessera_tenancy::NodeId;
 use tokio::runtime::Handle;
 
-use crate::raft_types::{Metrics, Types};
+use crate::log::raft_types::{Metrics, Types};
 use crate::state::StateHandle;
 
 /// The handle of openraft.

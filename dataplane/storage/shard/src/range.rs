@@ -1,5 +1,7 @@
 //! Key ranges: how the keys of a store are divided into shards.
 
+pub(crate) mod slots;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};

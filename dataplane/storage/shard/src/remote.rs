@@ -27,18 +27,18 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-use crate::dedupe::second_sender;
+use crate::commands::dedupe::second_sender;
+use crate::commands::rerouting::Rerouting;
+use crate::disk::space::DiskState;
 use crate::error::ProposeError;
-use crate::interests::Interests;
-use crate::notices::Watcher;
+use crate::layout::spread::Layouts;
+use crate::machine::interests::Interests;
+use crate::machine::notices::Watcher;
+use crate::network::remote_range::{RemoteRange, StoreLink};
 use crate::proposer::{Proposer, ProposerContext};
 use crate::range::{KeyRange, ShardId, StoreKind};
-use crate::remote_range::{RemoteRange, StoreLink};
 use crate::replica::ReplicaSetup;
-use crate::rerouting::Rerouting;
-use crate::space::DiskState;
-use crate::spread::Layouts;
-use crate::status::RangeStatus;
+use crate::replica::status::RangeStatus;
 
 pub(crate) use frozen::RemoteView;
 use own_replicas::OwnReplicas;

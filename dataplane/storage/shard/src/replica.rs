@@ -1,5 +1,13 @@
 //! This node's replica of one shard: Raft, its log and its state.
 
+pub(crate) mod divergence;
+pub(crate) mod growth;
+pub(crate) mod lag;
+pub(crate) mod members;
+pub(crate) mod purge;
+pub(crate) mod split;
+pub(crate) mod status;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,30 +21,30 @@ use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 use tokio::time::Instant;
 
-use crate::batch::{EncodedBatch, ProposerId};
-use crate::digest::{StateDigest, digest};
+use self::lag::LagTracker;
+use crate::commands::batch::{EncodedBatch, ProposerId};
+use crate::commands::rerouting::Rerouting;
 use crate::disk::Storage;
+use crate::disk::space::SharedDiskGauge;
+use crate::error::fence::Fence;
 use crate::error::{OpenError, ReadError, RowError};
-use crate::fence::Fence;
 use crate::figures::Figures;
-use crate::lag::LagTracker;
-use crate::level::KnownLevel;
-use crate::link::{CallError, GroupLink, NodeLink};
+use crate::layout::spread::SpreadTenants;
+use crate::log::raft_types::Types;
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
+use crate::network::link::{CallError, GroupLink, NodeLink};
+use crate::network::snapshot::Receiver;
+use crate::options::level::KnownLevel;
 use crate::options::{EngineOptions, RaftTiming};
 use crate::proposer::{Proposer, ProposerSetup, forward};
 use crate::raft::{Inner, Raft};
-use crate::raft_types::Types;
 use crate::range::{RangeRecord, ShardId, StoreKind};
-use crate::rerouting::Rerouting;
 use crate::runtime::with_random;
-use crate::snapshot::Receiver;
-use crate::space::SharedDiskGauge;
-use crate::spread::SpreadTenants;
+use crate::runtime::workers::Workers;
+use crate::state::digest::{StateDigest, digest};
 use crate::state::{Extent, StateHandle, Stripe, View};
 use crate::wire::{ForwardOutcome, Request};
-use crate::workers::Workers;
 
 /// How long opening a store waits until this node leads a shard that has no other members.
 const LEADER_WAIT: Duration = Duration::from_secs(30);

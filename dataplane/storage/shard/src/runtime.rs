@@ -1,5 +1,9 @@
 //! Raft's runtime: tokio, but with random numbers that a simulation can provide.
 
+pub(crate) mod walks;
+pub(crate) mod watched;
+pub(crate) mod workers;
+
 use std::convert::Infallible;
 use std::future::Future;
 use std::io;
@@ -10,7 +14,7 @@ use openraft::async_runtime::AsyncRuntime;
 use openraft::{OptionalSend, TokioRuntime};
 use rand::TryRng;
 
-use crate::watched::Watched;
+use self::watched::Watched;
 
 /// Returns random numbers, which are used for election timeouts.
 pub type Random = Arc<dyn Fn() -> u64 + Send + Sync>;

@@ -7,9 +7,12 @@
 mod applier;
 mod changes;
 mod checkpoint;
+pub(crate) mod digest;
 mod extent;
 mod extents;
 mod file;
+pub(crate) mod followers;
+pub(crate) mod frozen_views;
 mod group;
 mod install;
 mod jobs;

@@ -1,6 +1,7 @@
 //! A store on this node: where its shards are, and how commands reach them. `read` has the ways to read it, and `ranges`
 //! what concerns a whole range.
 
+pub(crate) mod handle;
 mod ranges;
 mod read;
 
@@ -13,26 +14,26 @@ use parking_lot::{Mutex, RwLock};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
+use self::handle::{Shard, ShardInner};
+use crate::commands::proposal::{Proposal, Responder};
 use crate::error::ProposeError;
-use crate::handle::{Shard, ShardInner};
-use crate::interests::{Interest, Interests, Subject};
-use crate::level::KnownLevel;
+use crate::machine::interests::{Interest, Interests, Subject};
+use crate::machine::notices::Watcher;
 use crate::machine::{Scope, StateMachine};
-use crate::notices::Watcher;
-use crate::open_engine::OpenEngine;
-use crate::open_store::MakeMachine;
-use crate::proposal::{Proposal, Responder};
+use crate::options::level::KnownLevel;
 use crate::proposer::Proposer;
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::Replica;
-use crate::replicas::Replicas;
+use crate::running::open_engine::OpenEngine;
+use crate::running::open_store::MakeMachine;
+use crate::running::replicas::Replicas;
 
+use crate::commands::submission::{DiskUse, Submission};
+use crate::disk::space::DiskState;
 use crate::layout::{Layout, PlacementGroups};
-use crate::space::DiskState;
+use crate::runtime::walks::Walks;
 use crate::state::Extent;
-use crate::submission::{DiskUse, Submission};
-use crate::walks::Walks;
 
 pub use read::SteppedRead;
 

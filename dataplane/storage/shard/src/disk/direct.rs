@@ -10,7 +10,7 @@ use std::os::unix::fs::FileExt as _;
 use parking_lot::Mutex;
 
 use crate::disk::DiskFile;
-use crate::reserve::Reserve;
+use crate::disk::reserve::Reserve;
 
 /// The smallest block of any disk.
 pub(crate) const BLOCK_BYTES_MIN: usize = 512;

@@ -4,7 +4,7 @@ use std::ops::{BitAnd, BitOr};
 
 use tessera_tenancy::TenantId;
 
-use crate::slots::{Slot, Slots};
+use crate::range::slots::{Slot, Slots};
 
 /// Tenants that move between nodes together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

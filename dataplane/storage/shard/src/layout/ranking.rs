@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 use tessera_tenancy::{NodeId, Zone};
 
 use crate::range::mix;
-use crate::slots::SLOTS;
+use crate::range::slots::SLOTS;
 
 /// How many nodes have each role for a slice. While fewer nodes can vote, only one does: two voters would both be needed
 /// for every command.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::NodeId;
 
-use crate::slots::Slot;
+use crate::range::slots::Slot;
 
 /// The substitutes that one node has named. Each entry has a first slot, a last slot, and their substitute.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tessera_tenancy::NodeId;
 
 use super::{Layout, NODES_PER_SLICE, NodePlacement, Rankings, Role};
-use crate::slots::Slot;
+use crate::range::slots::Slot;
 
 impl Layout {
     /// How many slots have a substitute.

@@ -6,7 +6,7 @@ use std::collections::btree_map::Entry as MapEntry;
 use redb::{Database, WriteTransaction};
 
 use crate::bytes_io::Reader;
-use crate::checksum::{SealedTable, Tag, insert_sealed};
+use crate::disk::checksum::{SealedTable, Tag, insert_sealed};
 use crate::error::RowError;
 use crate::log::journal::{Contents, JournalStart};
 use crate::log::op::Op;

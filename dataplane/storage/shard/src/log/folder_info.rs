@@ -6,13 +6,13 @@ use redb::{Database, ReadableDatabase as _};
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 
 use crate::bytes_io::Reader;
-use crate::checksum::{Tag, insert_sealed, unseal};
+use crate::disk::checksum::{Tag, insert_sealed, unseal};
 use crate::error::RowError;
 use crate::log::node_log::NodeLog;
+use crate::log::raft_types::{LogId, log_id};
 use crate::log::rows::{
     META, NODE_KEY, RangeList, range_key, range_prefix, read_meta, removal_key,
 };
-use crate::raft_types::{LogId, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 
 /// The owner of the folder and its last incarnation; `None` for a new folder.

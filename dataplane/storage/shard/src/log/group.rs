@@ -20,13 +20,13 @@ use crate::error::{RowError, catch_damage};
 use crate::log::memory::{LogMemory, State, payload_bytes};
 use crate::log::node_log::NodeLog;
 use crate::log::op::Op;
+use crate::log::raft_types::{Entry, LogId, Types, Vote};
 use crate::log::rows::{
     ENTRIES, META, MetaKind, committed_key, decode_entry, entry_key, meta_key, read_log_id,
     read_meta, read_vote,
 };
 use crate::log::sizes::Sizes;
 use crate::log::written::WrittenBatches;
-use crate::raft_types::{Entry, LogId, Types, Vote};
 use crate::range::ShardId;
 
 pub(crate) use self::alone::{LogEnd, write_alone};

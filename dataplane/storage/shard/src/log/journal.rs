@@ -22,8 +22,8 @@ use std::path::{Path, PathBuf};
 
 pub(super) use self::read::{Contents, read_file};
 use crate::bytes_io::Reader;
+use crate::disk::folder::{Format, folder_of};
 use crate::disk::{BLOCK_BYTES_MIN, DiskFile, Storage};
-use crate::folder::{Format, folder_of};
 
 const CHECKSUM_LEN: usize = 4;
 const HEADER_LEN: usize = CHECKSUM_LEN + 8 + 4 + 4;

@@ -8,9 +8,9 @@ use std::sync::{Arc, OnceLock};
 use openraft::EntryPayload;
 use parking_lot::{Mutex, MutexGuard};
 
+use crate::log::raft_types::{Entry, LogId, Vote};
 use crate::log::sizes::Sizes;
 use crate::log::written::WrittenBatches;
-use crate::raft_types::{Entry, LogId, Vote};
 
 /// The part of a group's log that is in memory.
 #[derive(Debug)]

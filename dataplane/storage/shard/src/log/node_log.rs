@@ -9,23 +9,23 @@ use std::time::Duration;
 use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 
-use crate::damage::DamageMonitor;
-use crate::database::SharedDatabase;
+use crate::disk::database::SharedDatabase;
+use crate::disk::folder::{ARCHIVE_FILE, JOURNAL_FILE};
+use crate::disk::space::{Capacity, JOURNAL_CHECKPOINTS};
+use crate::disk::writeback::Writeback;
 use crate::disk::{BLOCK_BYTES_MIN, Storage};
+use crate::error::damage::DamageMonitor;
+use crate::error::fence::Fence;
 use crate::error::{OpenError, RowError};
-use crate::fence::Fence;
-use crate::folder::{ARCHIVE_FILE, JOURNAL_FILE};
-use crate::level::KnownLevel;
 use crate::log::archive::take_over_journal;
 use crate::log::journal::{self, Contents, Journal, JournalStart, SECTOR_BYTES};
 use crate::log::op::{MetaChange, Op};
 use crate::log::writer::{Writer, WritingSince};
 use crate::options::EngineOptions;
+use crate::options::level::KnownLevel;
 use crate::range::ShardId;
 use crate::runtime::Random;
-use crate::space::{Capacity, JOURNAL_CHECKPOINTS};
-use crate::workers::{WorkQueue, Worker, Workers};
-use crate::writeback::Writeback;
+use crate::runtime::workers::{WorkQueue, Worker, Workers};
 
 /// The journal takes at most one part in this many of [`Capacity::Bytes`].
 const CAPACITY_PART: u64 = 16;

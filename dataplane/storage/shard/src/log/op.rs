@@ -7,7 +7,7 @@ use openraft::storage::IOFlushed;
 use tokio::sync::oneshot;
 
 use crate::log::memory::LogMemory;
-use crate::raft_types::{Entry, LogId, Types, Vote};
+use crate::log::raft_types::{Entry, LogId, Types, Vote};
 use crate::range::ShardId;
 
 /// The key of a row in the meta table, and its new value.

@@ -1,6 +1,6 @@
 //! The position and the checksum of a log entry.
 
-use crate::raft_types::LogId;
+use crate::log::raft_types::LogId;
 
 /// The position of an entry in a group's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -10,12 +10,12 @@
 use bytes::Bytes;
 use openraft::EntryPayload;
 
-use crate::batch::EncodedBatch;
 use crate::bytes_io::Reader;
-use crate::checksum::{Definition, Tag, insert_sealed, unseal};
+use crate::commands::batch::EncodedBatch;
+use crate::disk::checksum::{Definition, Tag, insert_sealed, unseal};
 use crate::error::RowError;
-use crate::raft_formats;
-use crate::raft_types::{Entry, LogId, Membership, Vote, log_id};
+use crate::log::raft_formats;
+use crate::log::raft_types::{Entry, LogId, Membership, Vote, log_id};
 use crate::range::{ShardId, StoreKind};
 
 pub(crate) const ENTRIES: Definition = Definition::new("entries");
@@ -105,7 +105,7 @@ fn keyed(kind: u8, number: u64) -> [u8; 9] {
 }
 
 pub(crate) fn insert_entry(
-    table: &mut crate::checksum::SealedTable<'_>,
+    table: &mut crate::disk::checksum::SealedTable<'_>,
     shard: ShardId,
     entry: &Entry,
 ) -> Result<(), RowError> {

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::database::SharedDatabase;
 use crate::disk::Storage;
+use crate::disk::database::SharedDatabase;
+use crate::disk::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE, check_log_exists, write_durably};
+use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError};
-use crate::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE, check_log_exists, write_durably};
 use crate::log::archive::take_over_journal;
 use crate::log::journal::{Contents, read_file};
-use crate::writeback::Writeback;
 
 const CACHE_BYTES: usize = 32 << 20;
 

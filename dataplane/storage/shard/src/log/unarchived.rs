@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::checksum::{SealedTable, Tag, insert_sealed};
+use crate::disk::checksum::{SealedTable, Tag, insert_sealed};
 use crate::error::RowError;
 use crate::log::memory::LogMemory;
+use crate::log::raft_types::{Entry, LogId};
 use crate::log::rows::{committed_key, encode_log_id, insert_entry};
-use crate::raft_types::{Entry, LogId};
 use crate::range::ShardId;
 
 /// Bounded by the size of the journal.

@@ -9,19 +9,19 @@ use redb::Durability;
 use tessera_tenancy::ClusterLevel;
 use tokio::time::Instant;
 
-use crate::checksum::SealedTable;
-use crate::database::SharedDatabase;
+use crate::disk::checksum::SealedTable;
+use crate::disk::database::SharedDatabase;
 use crate::error::RowError;
-use crate::fence::Fence;
-use crate::level::KnownLevel;
+use crate::error::fence::Fence;
 use crate::log::archive::{remove_entries, write_meta, write_start};
 use crate::log::journal::{Journal, JournalStart, Record};
 use crate::log::memory::payload_bytes;
 use crate::log::op::Op;
 use crate::log::rows::{ENTRIES, committed_key, encode_entry, encode_log_id, entry_key};
 use crate::log::unarchived::{Archived, Unarchived};
+use crate::options::level::KnownLevel;
 use crate::range::ShardId;
-use crate::workers::Work;
+use crate::runtime::workers::Work;
 
 /// How many purged entries are deleted in one transaction. Deleting costs as much as inserting, so
 /// a large purge is divided, to keep appends fast.

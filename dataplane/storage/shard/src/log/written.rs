@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use openraft::EntryPayload;
 use tokio::sync::Notify;
 
-use crate::batch::ProposerId;
-use crate::raft_types::Entry;
+use crate::commands::batch::ProposerId;
+use crate::log::raft_types::Entry;
 
 /// The progress of the log's writer, for one proposer.
 #[derive(Debug)]
@@ -67,8 +67,8 @@ mod tests {
     use tessera_tenancy::{Incarnation, NodeId};
 
     use super::*;
-    use crate::batch::{BatchHeader, EncodedBatch};
-    use crate::raft_types::log_id;
+    use crate::commands::batch::{BatchHeader, EncodedBatch};
+    use crate::log::raft_types::log_id;
 
     fn proposer(node: u64) -> ProposerId {
         ProposerId {

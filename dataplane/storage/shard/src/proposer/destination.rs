@@ -6,15 +6,15 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use tessera_tenancy::NodeId;
 
-use crate::batch::EncodedBatch;
-use crate::link::GroupLink;
+use crate::commands::batch::EncodedBatch;
+use crate::commands::submission::DiskUse;
+use crate::disk::space::SharedDiskGauge;
 use crate::log::WrittenBatches;
+use crate::network::link::GroupLink;
+use crate::network::remote_range::RemoteRange;
 use crate::raft::{NewLeaders, Raft};
-use crate::remote_range::RemoteRange;
-use crate::space::SharedDiskGauge;
+use crate::runtime::watched;
 use crate::state::Extent;
-use crate::submission::DiskUse;
-use crate::watched;
 use crate::wire::{ForwardOutcome, Request};
 
 /// How a proposer reaches its group, and what it knows of it.

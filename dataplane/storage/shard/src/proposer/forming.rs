@@ -2,8 +2,8 @@
 
 use tokio::time::Instant;
 
-use crate::batch::{BatchHeader, EncodedBatch};
 use crate::clock::Clock;
+use crate::commands::batch::{BatchHeader, EncodedBatch};
 use crate::machine::Scope;
 use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::{BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Proposer, Queue};

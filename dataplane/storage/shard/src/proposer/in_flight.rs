@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 
 use tokio::time::Instant;
 
-use crate::batch::EncodedBatch;
+use crate::commands::batch::EncodedBatch;
+use crate::commands::proposal::Responder;
 use crate::machine::Scope;
-use crate::proposal::Responder;
 
 /// A batch whose outcome is not known yet.
 #[derive(Debug)]
@@ -163,8 +163,8 @@ mod tests {
     use tessera_tenancy::{Incarnation, NodeId, TenantId};
 
     use super::*;
-    use crate::batch::{BatchHeader, ProposerId};
-    use crate::fence::Fence;
+    use crate::commands::batch::{BatchHeader, ProposerId};
+    use crate::error::fence::Fence;
 
     fn add(in_flight: &mut BatchesInFlight, bytes: usize) {
         let batch = EncodedBatch::from_stored(Bytes::new());

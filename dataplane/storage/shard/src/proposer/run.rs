@@ -10,16 +10,16 @@ use tessera_tenancy::NodeId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::batch::EncodedBatch;
 use crate::clock::{Clock, ClusterClock};
+use crate::commands::batch::EncodedBatch;
 use crate::error::ProposeError;
+use crate::log::raft_types::{BatchReply, OnComplete, WriteResult};
 use crate::machine::Scope;
 use crate::options::EngineOptions;
 use crate::proposer::destination::Leaders;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{Phase, Proposer, Redirect, respond_all};
 use crate::raft::{Inner, Raft};
-use crate::raft_types::{BatchReply, OnComplete, WriteResult};
 use crate::wire::ForwardOutcome;
 
 /// What a proposer needs to run.

@@ -8,10 +8,10 @@ use tokio::time::sleep;
 
 use super::RemoteStore;
 use crate::error::ReadError;
-use crate::extract::{Extract, Freshness, Query};
-use crate::frozen_views::KEPT_FOR;
+use crate::machine::extract::{Extract, Freshness, Query};
+use crate::network::remote_range::StoreLink;
 use crate::range::ShardId;
-use crate::remote_range::StoreLink;
+use crate::state::frozen_views::KEPT_FOR;
 use crate::wire::{FrozenView, RemoteRequest};
 
 /// How long a call may take.

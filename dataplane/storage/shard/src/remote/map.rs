@@ -14,12 +14,12 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{sleep, timeout};
 
 use super::{RemoteStore, UsedRange};
+use crate::disk::space::{DiskRoom, DiskState};
 use crate::layout::Layout;
+use crate::layout::spread::Layouts;
+use crate::network::remote_range::StoreLink;
+use crate::range::slots::Slots;
 use crate::range::{KeyRange, ShardId};
-use crate::remote_range::StoreLink;
-use crate::slots::Slots;
-use crate::space::{DiskRoom, DiskState};
-use crate::spread::Layouts;
 use crate::state::Extent;
 use crate::wire::{RangeReport, RangeReports, RemoteRequest};
 

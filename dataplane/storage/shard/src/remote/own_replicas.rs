@@ -11,8 +11,8 @@ use serde::de::DeserializeOwned;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use crate::network::remote_range::RemoteRange;
 use crate::range::ShardId;
-use crate::remote_range::RemoteRange;
 use crate::state::Group;
 use crate::wire::RemoteRequest;
 

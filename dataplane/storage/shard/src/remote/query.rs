@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep};
 
 use super::{RemoteStore, UsedRange};
 use crate::error::ReadError;
-use crate::extract::{Extract, Freshness, Query};
-use crate::remote_range::RemoteRange;
+use crate::machine::extract::{Extract, Freshness, Query};
+use crate::network::remote_range::RemoteRange;
 use crate::wire::{Extracted, RemoteRequest};
 
 /// Open queries of one tenant. Further ones wait, so that they take neither the connection of others nor much memory.

@@ -11,10 +11,10 @@ use super::RemoteStore;
 use super::own_replicas::{LagCheck, OwnReplicas};
 use super::watch_positions::{WatchPosition, WatchPositions};
 use crate::error::ReadError;
-use crate::interests::{Interest, Interests};
-use crate::notices::Watcher;
+use crate::machine::interests::{Interest, Interests};
+use crate::machine::notices::Watcher;
+use crate::network::remote_range::RemoteRange;
 use crate::range::KeyRange;
-use crate::remote_range::RemoteRange;
 use crate::wire::{NoticesAfter, RemoteRequest, WatchOptions, Watched};
 
 /// How long a call may take. A leader answers after half of this time at the latest.

@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::RwLock;
 use tokio::sync::Notify;
 
+use crate::network::remote_range::RemoteRange;
 use crate::range::KeyRange;
-use crate::remote_range::RemoteRange;
 
 /// The watcher has had all notices about these keys up to a log index, or was told that they are lost.
 #[derive(Debug, Clone)]

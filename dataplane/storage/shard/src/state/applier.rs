@@ -11,14 +11,14 @@ use openraft::storage::EntryResponder;
 use tokio::time::Instant;
 
 use crate::error::RowError;
+use crate::log::raft_types::Types;
 use crate::machine::WaitingNodes;
-use crate::raft_types::Types;
+use crate::runtime::workers::Work;
 use crate::state::file::ChangeLock;
 use crate::state::group::Group;
 use crate::state::install::{Installing, clear};
 use crate::state::jobs::{Job, ResultSender, StripeState, send_result};
 use crate::state::rows::View;
-use crate::workers::Work;
 
 /// Commands that Raft's task applies itself, at most.
 const LIGHT_COMMANDS_MAX: usize = 32;

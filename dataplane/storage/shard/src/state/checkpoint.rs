@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
+use crate::runtime::workers::Work;
 use crate::state::file::StateFile;
-use crate::workers::Work;
 
 /// Makes each checkpoint when it is due.
 pub(super) struct CheckpointWriter(pub(super) Arc<StateFile>);

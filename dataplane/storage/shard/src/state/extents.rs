@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::bytes_io::Reader;
-use crate::checksum::Tag;
+use crate::disk::checksum::Tag;
 use crate::error::RowError;
 use crate::machine::Visit;
 use crate::range::{RangeRecord, ShardId};

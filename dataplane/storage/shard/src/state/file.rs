@@ -15,14 +15,14 @@ use redb::{Database, Durability, ReadableDatabase as _, WriteTransaction};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::database::SharedDatabase;
+use crate::disk::database::SharedDatabase;
+use crate::disk::writeback::PauseBudget;
 use crate::error::RowError;
-use crate::fence::Fence;
+use crate::error::fence::Fence;
+use crate::runtime::workers::WorkQueue;
 use crate::state::group::{Group, Progress};
 use crate::state::rows::Tables;
 use crate::state::table::{LOCAL, ROWS, Version};
-use crate::workers::WorkQueue;
-use crate::writeback::PauseBudget;
 
 /// Replaying a change of a row takes about as long as replaying this many bytes of the log.
 const BYTES_PER_CHANGE: usize = 64;

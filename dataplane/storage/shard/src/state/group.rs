@@ -11,23 +11,23 @@ use parking_lot::{Mutex, RwLock};
 use tessera_tenancy::NodeId;
 use tokio::time::Instant;
 
-use crate::batch::{Commands, EncodedBatch};
-use crate::dedupe::{BatchCheck, ForgetNode, PastOutcome};
+use crate::commands::batch::{Commands, EncodedBatch};
+use crate::commands::dedupe::{BatchCheck, ForgetNode, PastOutcome};
 use crate::error::{ReadError, RowError};
-use crate::followers::Followers;
+use crate::figures::work::WorkCounters;
 use crate::log::payload_bytes;
+use crate::log::raft_types::{BatchReply, Entry, LogId, StoredMembership};
+use crate::machine::notices::Notices;
 use crate::machine::{ApplyContext, Scope, StateMachine};
-use crate::notices::Notices;
-use crate::raft_types::{BatchReply, Entry, LogId, StoredMembership};
+use crate::range::slots::Slot;
 use crate::range::{FIRST_EPOCH, ShardId};
-use crate::slots::Slot;
 use crate::state::extent::Extent;
+use crate::state::followers::Followers;
 use crate::state::meta::GroupMeta;
 use crate::state::pinned::{PIN_COMMAND, PinnedView};
 use crate::state::rows::{Tables, View};
 use crate::state::split_command::SplitCommand;
 use crate::state::table::Version;
-use crate::work::WorkCounters;
 
 /// The state of this node's replica of a group.
 pub(crate) struct Group {

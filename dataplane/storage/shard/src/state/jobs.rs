@@ -10,13 +10,13 @@ use tokio::sync::oneshot;
 
 use crate::disk::Storage;
 use crate::error::RowError;
-use crate::raft_types::{SnapshotMeta, Types};
+use crate::log::raft_types::{SnapshotMeta, Types};
 use crate::range::{KeyRange, ShardId};
+use crate::runtime::workers::Workers;
 use crate::state::extent::{Extent, SplitChild};
 use crate::state::file::StateFile;
 use crate::state::group::Group;
 use crate::state::snapshot_file::SnapshotFile;
-use crate::workers::Workers;
 
 /// Sends the result of a job back to its caller.
 pub(super) type ResultSender = oneshot::Sender<io::Result<()>>;

@@ -10,7 +10,7 @@ use openraft::{OptionalSend, alias};
 
 use crate::error::ReadError;
 use crate::log::GroupLog;
-use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Types};
+use crate::log::raft_types::{LogId, SnapshotMeta, StoredMembership, Types};
 use crate::state::extent::Extent;
 use crate::state::group::{Checkpoint, Group};
 use crate::state::jobs::Job;

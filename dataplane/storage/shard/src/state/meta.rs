@@ -7,12 +7,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tessera_tenancy::NodeId;
 
-use crate::batch::BatchHeader;
 use crate::bytes_io::Reader;
-use crate::dedupe::{OutcomeRow, Proposers};
+use crate::commands::batch::BatchHeader;
+use crate::commands::dedupe::{OutcomeRow, Proposers};
 use crate::error::RowError;
-use crate::raft_formats::{decode_membership, encode_membership};
-use crate::raft_types::{BatchReply, LogId, StoredMembership, log_id};
+use crate::log::raft_formats::{decode_membership, encode_membership};
+use crate::log::raft_types::{BatchReply, LogId, StoredMembership, log_id};
 use crate::range::{RangeRecord, ShardId};
 use crate::state::extent::{Area, Extent, SplitChild};
 use crate::state::position::Position;

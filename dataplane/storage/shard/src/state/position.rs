@@ -1,7 +1,7 @@
 //! How far a group has applied its log, and the size of its rows at that point.
 
 use crate::bytes_io::Reader;
-use crate::raft_types::{LogId, log_id};
+use crate::log::raft_types::{LogId, log_id};
 
 /// The value of the row `KEY_APPLIED`: `term u64 | index u64 | group time u64 | live bytes u64?`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

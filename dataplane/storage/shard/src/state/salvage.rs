@@ -17,13 +17,13 @@ use super::extent::LOCAL_PREFIX_LEN;
 use super::meta::KEY_APPLIED;
 use super::position::Position;
 use super::table::{LOCAL, ROWS};
-use crate::checksum::{Tag, insert_sealed};
-use crate::database::open_file;
 use crate::disk::Storage;
+use crate::disk::checksum::{Tag, insert_sealed};
+use crate::disk::database::open_file;
+use crate::disk::folder::{Folder, folder_of, stripe_path, sync_names};
+use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError};
-use crate::folder::{Folder, folder_of, stripe_path, sync_names};
 use crate::range::StoreKind;
-use crate::writeback::Writeback;
 
 const CACHE_BYTES: usize = 32 << 20;
 

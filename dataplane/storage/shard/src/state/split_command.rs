@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 
-use crate::batch::EncodedBatch;
 use crate::bytes_io::{Reader, put_part};
-use crate::raft_types::{LogId, log_id};
+use crate::commands::batch::EncodedBatch;
+use crate::log::raft_types::{LogId, log_id};
 
 /// The first byte of the encoded command. Batches have other values.
 const FORM: u8 = 128;

@@ -8,13 +8,15 @@ use openraft::storage::EntryResponder;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
 
-use crate::database::SharedDatabase;
 use crate::disk::Storage;
+use crate::disk::database::SharedDatabase;
+use crate::disk::writeback::{PauseBudget, Writeback};
+use crate::error::fence::Fence;
 use crate::error::{OpenError, RowError};
-use crate::fence::Fence;
+use crate::log::raft_types::Types;
 use crate::machine::StateMachine;
-use crate::raft_types::Types;
 use crate::range::ShardId;
+use crate::runtime::workers::{WorkQueue, Worker, Workers};
 use crate::state::applier::{Applier, apply, is_light};
 use crate::state::checkpoint::CheckpointWriter;
 use crate::state::extent::{Extent, SplitChild};
@@ -26,8 +28,6 @@ use crate::state::jobs::{Job, ResultSender, StripeState};
 use crate::state::rows::View;
 use crate::state::snapshot_file::{SnapshotFile, SnapshotWriter};
 use crate::state::table::Version;
-use crate::workers::{WorkQueue, Worker, Workers};
-use crate::writeback::{PauseBudget, Writeback};
 
 /// A state file. Cheap to clone.
 #[derive(Clone)]

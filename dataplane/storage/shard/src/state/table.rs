@@ -17,10 +17,10 @@ use redb::{ReadOnlyTable, ReadTransaction, WriteTransaction};
 use tessera_tenancy::TenantId;
 use tokio::time::Instant;
 
-use crate::bulk_write::write_rows;
-use crate::checksum::{Definition, Tag, unseal, value_len};
-use crate::damage::DamageMonitor;
+use crate::disk::bulk_write::write_rows;
+use crate::disk::checksum::{Definition, Tag, unseal, value_len};
 use crate::error::RowError;
+use crate::error::damage::DamageMonitor;
 use crate::machine::Visit;
 use crate::state::changes::{Change, ChangeKind, Changes, Range};
 

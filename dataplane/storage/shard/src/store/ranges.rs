@@ -6,12 +6,12 @@ use std::sync::Arc;
 use tessera_tenancy::{NodeId, TenantId};
 
 use super::Store;
+use crate::commands::proposal::Proposal;
+use crate::commands::submission::Submission;
 use crate::error::{ProposeError, ReadError};
 use crate::machine::{Scope, StateMachine};
-use crate::proposal::Proposal;
 use crate::range::{KeyRange, ShardId};
-use crate::status::RangeStatus;
-use crate::submission::Submission;
+use crate::replica::status::RangeStatus;
 
 impl<M: StateMachine> Store<M> {
     /// The ranges that this node uses, in key order: its replicas, or all that it knows of a remote store.

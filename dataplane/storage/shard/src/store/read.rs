@@ -11,12 +11,12 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::Store;
 use crate::error::{ReadError, RowError};
-use crate::extract::{Extract, Freshness, Query};
 use crate::frozen::{Frozen, Source};
-use crate::handle::Shard;
+use crate::machine::extract::{Extract, Freshness, Query};
 use crate::machine::{Rows, StateMachine};
+use crate::runtime::walks::StepBudget;
 use crate::state::View;
-use crate::walks::StepBudget;
+use crate::store::handle::Shard;
 
 /// How long a read waits for its shard to have a leader: the time of a split or a hand-over, not that of an election.
 const LEADER_WAIT: Duration = Duration::from_secs(1);

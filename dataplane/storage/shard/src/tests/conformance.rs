@@ -10,12 +10,12 @@ use tokio::sync::Notify;
 
 use super::kit::Counters;
 use crate::disk::Storage;
-use crate::fence::Fence;
+use crate::error::fence::Fence;
+use crate::log::raft_types::Types;
 use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
-use crate::raft_types::Types;
 use crate::range::{StoreKind, initial_ranges};
+use crate::runtime::workers::Workers;
 use crate::state::{CheckpointPolicy, Extent, StateHandle, Stripe};
-use crate::workers::Workers;
 
 struct Builder;
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::kit::{Counters, ECHO, add, copy_folder, key_of, open, options, tenant};
 use crate::disk::Storage;
-use crate::fence::Fence;
+use crate::error::fence::Fence;
 use crate::log::{LogOptions, NodeLog};
 use crate::{Engine, OpenError, ReadError, RowError, Scope, StoreKind, Workers, salvage_journal};
 

@@ -15,9 +15,9 @@ use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 use super::kit::{
     Counters, ECHO, add, copy_folder, count, key_of, open, open_store, options, tenant,
 };
-use crate::batch::{BatchHeader, EncodedBatch, ProposerId};
-use crate::dedupe::ANSWERS_BYTES_MAX;
-use crate::raft_types::BatchReply;
+use crate::commands::batch::{BatchHeader, EncodedBatch, ProposerId};
+use crate::commands::dedupe::ANSWERS_BYTES_MAX;
+use crate::log::raft_types::BatchReply;
 use crate::{COMMAND_BYTES_MAX, Engine, OpenError, ProposeError, Scope, Shard, Store, StoreKind};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -13,10 +13,10 @@ use openraft::type_config::TypeConfigExt as _;
 use super::disk::TestDisk;
 use super::kit::{Counters, FOREIGN, PANIC, add, count, open_on, open_store, options, tenant};
 use crate::disk::Storage;
-use crate::fence::Fence;
-use crate::folder::JOURNAL_FILE;
+use crate::disk::folder::JOURNAL_FILE;
+use crate::error::fence::Fence;
+use crate::log::raft_types::{Types, Vote};
 use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
-use crate::raft_types::{Types, Vote};
 use crate::{Engine, ProposeError, ReadError, Scope, ShardId, Store, Workers};
 
 async fn open_in(disk: &TestDisk, folder: &std::path::Path) -> (Engine, Store<Counters>) {

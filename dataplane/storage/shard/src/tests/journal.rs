@@ -13,12 +13,12 @@ use tessera_tenancy::ClusterLevel;
 
 use super::disk::TestDisk;
 use super::kit::{add, count, open, open_store, options, tenant};
-use crate::batch::EncodedBatch;
+use crate::commands::batch::EncodedBatch;
 use crate::disk::Storage;
-use crate::fence::Fence;
-use crate::folder::{ARCHIVE_FILE, JOURNAL_FILE};
+use crate::disk::folder::{ARCHIVE_FILE, JOURNAL_FILE};
+use crate::error::fence::Fence;
+use crate::log::raft_types::{Entry, Types, log_id};
 use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
-use crate::raft_types::{Entry, Types, log_id};
 use crate::{Engine, KnownLevel, ShardId, Workers};
 
 const JOURNAL_BYTES: usize = 32 * 1024;

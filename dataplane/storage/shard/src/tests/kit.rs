@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, TenantId};
 
 use super::disk::TestDisk;
-use crate::notices::KEPT_BYTES_MAX;
+use crate::machine::notices::KEPT_BYTES_MAX;
 use crate::{
     ApplyContext, Engine, EngineOptions, NewNotices, OpenError, RowError, Rows, RowsMut, Scope,
     ShardId, StateMachine, Store, StoreKind, Subject,

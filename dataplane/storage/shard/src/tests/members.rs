@@ -13,9 +13,9 @@ use tessera_tenancy::NodeId;
 use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::{Counters, ECHO, ERASE, FILL, count, key_of, tenant};
+use crate::log::raft_formats::WireVoteResponse;
+use crate::log::raft_types::{Types, log_id};
 use crate::raft::Inner;
-use crate::raft_formats::WireVoteResponse;
-use crate::raft_types::{Types, log_id};
 use crate::state::View;
 use crate::{ChangeError, Faults, Members, ProposeError, ReadError, Scope, Shard};
 
@@ -312,7 +312,7 @@ fn a_learner_without_all_committed_entries_does_not_become_a_voter() {
 async fn begin_to_remove(shard: &Shard<Counters>, voter: u64) {
     let before = BTreeSet::from_iter(shard.members().voters.iter().map(|node| node.0));
     let after = &before - &BTreeSet::from([voter]);
-    let joint = crate::raft_types::Membership::new_with_defaults(vec![before, after], []);
+    let joint = crate::log::raft_types::Membership::new_with_defaults(vec![before, after], []);
     let begin =
         |raft: Inner| async move { raft.append_membership(joint, EntryPayload::Blank, []).await };
     shard.replica().raft.call(begin).await.unwrap();

@@ -10,8 +10,8 @@ use super::cluster::{Cluster, until};
 use super::determinism::simulate;
 use super::kit::{Blind, add, count, open, options, tenant};
 use crate::disk::Storage;
-use crate::fence::Fence;
-use crate::recover::ClosedEngine;
+use crate::engine::recover::ClosedEngine;
+use crate::error::fence::Fence;
 use crate::{
     Engine, Lost, Missing, OpenError, RecoverError, Recovered, StoreKind, Workers, recover_alone,
 };

@@ -5,7 +5,7 @@ use std::fs;
 use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
 use super::kit::{open, tenant};
-use crate::checksum::{Definition, Tag, insert_sealed, unseal};
+use crate::disk::checksum::{Definition, Tag, insert_sealed, unseal};
 use crate::{LostTenants, StateSalvage, StoreKind};
 
 const ROWS: Definition = Definition::new("rows");

@@ -14,7 +14,7 @@ use super::cluster::{Cluster, until};
 use super::delayed::LOST;
 use super::determinism::simulate;
 use super::kit::{FILL, tenant};
-use crate::snapshot::{STALL_MAX, TRANSFERS_MAX};
+use crate::network::snapshot::{STALL_MAX, TRANSFERS_MAX};
 use crate::wire::{Request, SnapshotPart};
 use crate::{Disk as _, RaftTiming, Scope};
 

@@ -12,8 +12,8 @@ use super::cluster::{Cluster, until};
 use super::delayed::LOST;
 use super::determinism::simulate;
 use super::kit::{Counters, ECHO, count, key_of, tenant};
-use crate::batch::{BatchHeader, EncodedBatch, ProposerId};
-use crate::raft_types::BatchReply;
+use crate::commands::batch::{BatchHeader, EncodedBatch, ProposerId};
+use crate::log::raft_types::BatchReply;
 use crate::wire::Request;
 use crate::{ChangeError, ProposeError, Scope, Shard};
 
@@ -389,7 +389,7 @@ fn a_new_shard_that_is_started_only_after_a_restart_gets_its_record() {
         cluster.set_disk(1, cut);
         cluster.start(1).await;
         let setup = &cluster.nodes[&1].engine.0.setup;
-        let records = crate::open_store::recorded(setup, crate::StoreKind::Inbox).unwrap();
+        let records = crate::running::open_store::recorded(setup, crate::StoreKind::Inbox).unwrap();
         assert_eq!(records.len(), 2);
         assert_count(&cluster, 1, b"z", 1).await;
         cluster.end().await;

@@ -5,11 +5,11 @@ use bytes::Bytes;
 use openraft::EntryPayload;
 use openraft::raft::AppendEntriesRequest;
 
-use crate::batch::EncodedBatch;
 use crate::bytes_io::{Reader, put_part};
+use crate::commands::batch::EncodedBatch;
+use crate::log::raft_formats::{decode_membership, encode_membership};
+use crate::log::raft_types::{Entry, LogId, Types, log_id};
 use crate::log::{encode_vote, read_vote};
-use crate::raft_formats::{decode_membership, encode_membership};
-use crate::raft_types::{Entry, LogId, Types, log_id};
 
 const KIND_BLANK: u8 = 0;
 const KIND_BATCH: u8 = 1;

@@ -19,17 +19,17 @@ use super::{
     Refusal, RemoteRequest, Request, SnapshotEnd, SnapshotPart, Watched, answer, read_answer,
     refuse,
 };
-use crate::batch::EncodedBatch;
-use crate::extract::{Extract, Query};
-use crate::interests::{Subject, SubjectFilter};
-use crate::raft_formats::{
+use crate::commands::batch::EncodedBatch;
+use crate::disk::space::DiskRoom;
+use crate::log::raft_formats::{
     AppendPositions, WireAppendResponse, WireTransferResponse, WireVote, WireVoteResponse,
 };
-use crate::raft_types::{
+use crate::log::raft_types::{
     BatchReply, Entry, Membership, SnapshotMeta, StoredMembership, Types, Vote, log_id,
 };
+use crate::machine::extract::{Extract, Query};
+use crate::machine::interests::{Subject, SubjectFilter};
 use crate::range::{KeyRange, RangeRecord, ShardId, StoreKind};
-use crate::space::DiskRoom;
 use crate::wire::WatchOptions;
 
 const ENVELOPE: Envelope = Envelope {

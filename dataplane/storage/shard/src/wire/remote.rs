@@ -4,9 +4,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::ForwardOutcome;
-use crate::extract::{Extract, Query};
-use crate::interests::SubjectFilter;
-use crate::space::DiskRoom;
+use crate::disk::space::DiskRoom;
+use crate::machine::extract::{Extract, Query};
+use crate::machine::interests::SubjectFilter;
 
 /// A request for which its sender needs no replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,7 +110,7 @@ pub(crate) struct WeightReport {
     pub(crate) incarnation: u64,
     /// Whether its disk has room for more ranges.
     pub(crate) has_room: bool,
-    /// The [work](crate::work) so far, in the order of the slots.
+    /// The [work](crate::figures::work) so far, in the order of the slots.
     pub(crate) work: Vec<u64>,
     /// The bytes of keys and values, in the same order.
     pub(crate) bytes: Vec<u64>,

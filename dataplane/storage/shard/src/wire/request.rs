@@ -6,11 +6,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::ClusterId;
 
-use crate::batch::EncodedBatch;
 use crate::bytes_io::{Reader, put_part};
+use crate::commands::batch::EncodedBatch;
+use crate::log::raft_formats::{WireSnapshotMeta, WireTransferRequest, WireVoteRequest};
+use crate::log::raft_types::{BatchReply, LogId, Types, Vote, log_id};
 use crate::log::{encode_vote, read_vote};
-use crate::raft_formats::{WireSnapshotMeta, WireTransferRequest, WireVoteRequest};
-use crate::raft_types::{BatchReply, LogId, Types, Vote, log_id};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::transport::Lane;
 use crate::wire::append::{VOTE_LEN, put_append, read_append};

@@ -7,14 +7,14 @@ use openraft::EntryPayload;
 use redb::Database;
 use tessera_tenancy::NodeId;
 
-use crate::checksum::{Tag, insert_sealed};
+use crate::disk::checksum::{Tag, insert_sealed};
 use crate::error::RowError;
 use crate::log::archive::remove_entries;
 use crate::log::group::{GroupLog, REPLAY_ENTRIES};
+use crate::log::raft_types::{Entry, LogId, Membership, Vote, log_id};
 use crate::log::rows::{
     ENTRIES, META, MetaKind, encode_log_id, encode_vote, insert_entry, meta_key,
 };
-use crate::raft_types::{Entry, LogId, Membership, Vote, log_id};
 use crate::range::ShardId;
 
 /// The new term is the next multiple of this. The lost nodes may have reached later terms than this

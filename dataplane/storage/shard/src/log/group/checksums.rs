@@ -5,8 +5,8 @@ use redb::ReadableDatabase as _;
 use crate::error::{ReadError, RowError};
 use crate::log::group::GroupLog;
 use crate::log::position::{LogChecksum, LogPosition};
+use crate::log::raft_types::Entry;
 use crate::log::rows::encode_entry;
-use crate::raft_types::Entry;
 
 /// How many entries one call reads at most.
 pub(crate) const CHECKSUMS_MAX: u64 = 4096;
@@ -60,12 +60,12 @@ mod tests {
 
     use super::*;
     use crate::Workers;
-    use crate::batch::EncodedBatch;
+    use crate::commands::batch::EncodedBatch;
     use crate::disk::Storage;
-    use crate::fence::Fence;
+    use crate::error::fence::Fence;
+    use crate::log::raft_types::{Types, log_id};
     use crate::log::rows::{ENTRIES, entry_key};
     use crate::log::{LogHandle, LogOptions, NodeLog};
-    use crate::raft_types::{Types, log_id};
     use crate::range::{ShardId, StoreKind};
 
     const MISSING: RowError = RowError::undecodable("log: an entry is missing");

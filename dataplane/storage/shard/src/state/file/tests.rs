@@ -2,8 +2,8 @@ use std::path::Path;
 
 use super::*;
 use crate::disk::Storage;
-use crate::workers::Workers;
-use crate::writeback::Writeback;
+use crate::disk::writeback::Writeback;
+use crate::runtime::workers::Workers;
 
 const POLICY: CheckpointPolicy = CheckpointPolicy {
     interval: Duration::from_hours(1),

@@ -9,13 +9,13 @@ use bytes::Bytes;
 use tessera_tenancy::encode_hex;
 
 use super::*;
-use crate::fence::Fence;
+use crate::error::fence::Fence;
+use crate::log::raft_types::{Membership, StoredMembership, log_id};
 use crate::machine::{ApplyContext, Rows as _, RowsMut, StateMachine};
-use crate::raft_types::{Membership, StoredMembership, log_id};
+use crate::runtime::workers::Workers;
 use crate::state::snapshot_file::SnapshotRecords;
 use crate::state::{CheckpointPolicy, Stripe};
 use crate::tests::kit::Counters;
-use crate::workers::Workers;
 
 fn snapshot_meta() -> SnapshotMeta {
     let members = Membership::new_with_defaults(vec![BTreeSet::from([5])], [6]);

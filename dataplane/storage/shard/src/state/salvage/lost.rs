@@ -6,7 +6,7 @@ use std::{fs, io};
 use tessera_tenancy::TenantId;
 
 use super::scan::{TenantSpan, tenant_of};
-use crate::folder::{sync_names, write_durably};
+use crate::disk::folder::{sync_names, write_durably};
 use crate::range::StoreKind;
 
 const FILE: &str = "lost-tenants";

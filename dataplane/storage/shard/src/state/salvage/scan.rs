@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTableMetadata as _};
 use tessera_tenancy::TenantId;
 
-use crate::checksum::{Definition, Tag, correct_one_bit, unseal};
+use crate::disk::checksum::{Definition, Tag, correct_one_bit, unseal};
 use crate::error::RowError;
 
 pub(super) type TenantSpan = RangeInclusive<TenantId>;

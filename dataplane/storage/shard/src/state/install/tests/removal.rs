@@ -5,11 +5,11 @@ use tokio::sync::oneshot;
 
 use super::*;
 use crate::error::ReadError;
-use crate::raft_types::Entry;
+use crate::log::raft_types::Entry;
+use crate::runtime::workers::Work as _;
 use crate::state::SplitCommand;
 use crate::state::applier::Applier;
 use crate::state::jobs::Job;
-use crate::workers::Work as _;
 
 fn has(stripe: &Stripe, key: &[u8]) -> bool {
     let view = View::new(stripe.current().unwrap(), extent(1, 1, b"", None));

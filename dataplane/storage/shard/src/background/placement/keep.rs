@@ -1,0 +1,177 @@
+//! Takes the steps for all ranges that this node leads.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tessera_tenancy::{ClusterLevel, NodeId, SPREAD_IDS_START};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+use super::forget::MissingNodes;
+use super::{Layout, PlacementState, Step, next_step, spread_split};
+use crate::commands::dedupe::ForgetNode;
+use crate::commands::submission::{DiskUse, Submission};
+use crate::error::ChangeError;
+use crate::machine::Scope;
+use crate::machine::notices::Audience;
+use crate::range::{ShardId, StoreKind};
+use crate::replica::Replica;
+use crate::replica::status::ShardStatus;
+use crate::running::open_engine::OpenEngine;
+
+/// How often a range gets its next step.
+const STEP_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Takes steps until the engine is closed or fenced.
+pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiver<Arc<Layout>>) {
+    // Each range takes its steps by itself, so that a slow one does not delay the others.
+    let mut steps = BTreeMap::new();
+    let mut missing = MissingNodes::default();
+    for round in 0.. {
+        tokio::time::sleep(STEP_INTERVAL).await;
+        let Some(engine) = engine.upgrade() else {
+            return;
+        };
+        if engine.stores.lock().is_stopping || engine.setup.fence.is_tripped() {
+            return;
+        }
+        let layout = Arc::clone(&layouts.borrow());
+        steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
+        let replicas = engine.replicas();
+        let level = &engine.setup.options.level;
+        let has_spread_tenants =
+            engine.setup.spread.exist() && level.allows(ClusterLevel::SPREAD_TENANTS);
+        let notice_bytes_max = engine.setup.options.notice_bytes_max;
+        keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
+        let missing = level
+            .allows(ClusterLevel::EPHEMERAL_NODES)
+            .then_some(&mut missing);
+        begin_steps(
+            &replicas,
+            (&layout, has_spread_tenants),
+            round,
+            &mut steps,
+            missing,
+        );
+    }
+}
+
+/// Makes all replicas keep notices while any node may watch them, so that a new leader has those that the nodes have not got.
+fn keep_notices(
+    replicas: &[Arc<Replica>],
+    (layout, has_spread_tenants): (&Layout, bool),
+    bytes_max: usize,
+) {
+    let of_routes = audience(layout, StoreKind::Dist, false);
+    let of_others = audience(layout, StoreKind::Inbox, has_spread_tenants);
+    for replica in replicas {
+        let audience = match replica.link.kind {
+            StoreKind::Dist => &of_routes,
+            StoreKind::Inbox | StoreKind::Retain => &of_others,
+        };
+        let notices = &replica.state.group.notices;
+        notices.keep_for(audience.clone(), bytes_max);
+    }
+}
+
+/// `None`: every node has replicas of the store, and no tenant has partitions in it.
+fn audience(layout: &Layout, kind: StoreKind, has_partitions: bool) -> Option<Audience> {
+    let placements = layout.placements().iter();
+    let members = placements.filter(|one| one.state != PlacementState::Removed);
+    let (with_replicas, others): (Vec<_>, Vec<_>) = members.partition(|one| one.keeps(kind));
+    let has_others = !others.is_empty();
+    (has_others || has_partitions).then(|| Audience {
+        with_replicas: Arc::new(with_replicas.iter().map(|one| one.node).collect()),
+        has_others,
+    })
+}
+
+/// Begins a step for each range that has none in progress. It hands over at most one range, unless this node may not lead.
+fn begin_steps(
+    replicas: &[Arc<Replica>],
+    (layout, has_spread_tenants): (&Layout, bool),
+    round: usize,
+    steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
+    mut missing: Option<&mut MissingNodes>,
+) {
+    let all: Vec<_> = replicas.iter().map(|replica| replica.status()).collect();
+    let mut can_hand_over = true;
+    for (replica, status) in replicas.iter().zip(&all) {
+        let shard = replica.shard();
+        if steps.contains_key(&shard) || replica.is_in_joint_config() {
+            continue;
+        }
+        let forgets = || {
+            let missing = missing.as_deref_mut().filter(|_| status.is_leader)?;
+            let proposers = replica.state.group.proposing_nodes();
+            missing.next_step(status, &proposers, layout, Instant::now())
+        };
+        let step = spread_split(status).filter(|_| has_spread_tenants);
+        let step = step.or_else(|| next_step(status, &all, layout));
+        let Some(step) = step.or_else(forgets) else {
+            // A node that was down when it was removed from the group still has its replica.
+            if let Some(node) = outsider(status, layout, round) {
+                let replica = Arc::clone(replica);
+                steps.insert(
+                    shard,
+                    tokio::spawn(async move { replica.notify_removed(node).await }),
+                );
+            }
+            continue;
+        };
+        let leader = status.leader.and_then(|leader| layout.placement(leader));
+        let can_wait =
+            matches!(step, Step::HandOver(_)) && leader.is_none_or(|leader| leader.may_lead);
+        if can_wait && !std::mem::take(&mut can_hand_over) {
+            continue;
+        }
+        steps.insert(shard, tokio::spawn(take(Arc::clone(replica), step)));
+    }
+}
+
+/// A node that is no member of a range that this node leads. All such nodes take turns.
+fn outsider(shard: &ShardStatus, layout: &Layout, round: usize) -> Option<NodeId> {
+    let placements = layout.placements();
+    let placement = placements.get(round.checked_rem(placements.len())?)?;
+    let is_outside = placement.is_reachable && !shard.members.contains(placement.node);
+    (shard.is_leader && is_outside).then_some(placement.node)
+}
+
+async fn take(replica: Arc<Replica>, step: Step) {
+    let shard = replica.shard();
+    match take_step(&replica, &step).await {
+        Ok(()) => {
+            tracing::info!(%shard, ?step, "the members or the leader of a range were changed");
+        }
+        Err(error) => {
+            tracing::info!(%shard, ?step, %error, "a range keeps its members and its leader for now");
+        }
+    }
+}
+
+async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
+    match step {
+        Step::Split(slot) => replica.split_at(&[slot.0]).await.map(drop),
+        Step::SplitOffSpread => replica.split_at(&SPREAD_IDS_START).await.map(drop),
+        Step::Separate(key) => replica.split_at(key).await.map(drop),
+        Step::AddLearner(node) => {
+            // After a recovery, a former replica may have entries that the group has lost.
+            replica.notify_removed(*node).await;
+            replica.add_learner(*node).await
+        }
+        Step::SetVoters(voters) => replica.set_voters(voters).await,
+        Step::Remove(node) => replica.remove(*node).await,
+        Step::HandOver(node) => replica.transfer_leader(*node).await,
+        Step::Forget(node) => {
+            let (proposer, command) = (&replica.proposer, ForgetNode(*node).encode());
+            let command = Submission::new(command, DiskUse::Frees);
+            // If it fails, the group still remembers the node, so the step is taken again.
+            if let Ok(proposal) = proposer.submit(proposer.extent().epoch, Scope::Group, &command) {
+                drop(proposal.await);
+            }
+            Ok(())
+        }
+    }
+}
