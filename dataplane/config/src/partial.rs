@@ -110,7 +110,13 @@ impl Config {
         let writes = self.draft(&mut writer, self.draft_in_force(), &changes)?;
         self.write(&mut writer, writes)?;
         writer.unknown_names.warn_of(&changes);
-        self.memory().write().coverage.note_page(tenant, next);
+        {
+            let mut memory = self.memory().write();
+            // The page may have any change that this node has skipped. A node that lacks one must not drop what it allows.
+            let applied = memory.revision();
+            memory.tenants.note_change(tenant, applied);
+            memory.coverage.note_page(tenant, next);
+        }
         if let Some(record) = self.tenant(tenant) {
             writer.notify_update(
                 tenant,

@@ -176,6 +176,17 @@ fn a_node_has_the_rows_of_the_named_tenant_and_none_of_others() {
 }
 
 #[test]
+fn a_node_that_lacks_a_change_in_a_copy_learns_that_it_is_behind() {
+    let (whole, partial) = Node::whole_and_partial();
+    for node in [&whole, &partial] {
+        node.push(vec![set_credential(ACME, 3, "new", &[3])]);
+    }
+    partial.copy(slug("acme"), &whole).unwrap();
+    let last = partial.config.last_change(ACME).unwrap();
+    assert!(whole.config.includes(last) && !Node::whole().config.includes(last));
+}
+
+#[test]
 fn a_page_that_a_revocation_has_overtaken_is_refused() {
     let (whole, partial) = Node::whole_and_partial();
     let page = partial.next_page(ACME, &whole).unwrap();
