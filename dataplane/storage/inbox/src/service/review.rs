@@ -41,7 +41,11 @@ impl Inbox {
         partition: TenantId,
         now_ms: u64,
     ) -> Result<bool, SessionError> {
-        let read = |rows: &dyn Rows| due_reviews(rows, partition, now_ms, REVIEWS_PER_TURN);
+        let read = |rows: &dyn Rows| match query::expiry_clock(rows, partition)? {
+            Some(_) => due_reviews(rows, partition, now_ms, REVIEWS_PER_TURN),
+            // While a backup is loaded, the routes do not show the members yet.
+            None => Ok(Vec::new()),
+        };
         let due = self.inner.store.read_replica(partition, read)?;
         let findings = due.iter().map(async |due| {
             let found = timeout(WAIT_MAX, self.find_unneeded(partition, due.key())).await;
