@@ -69,8 +69,9 @@ impl Tx {
         &mut self,
         now: u64,
     ) -> Result<Option<EndedOverrides>, StoreError> {
+        // Without the order, PostgreSQL expects an early match, and reads all tenants instead of the index.
         let found = sqlx::query_scalar!(
-            "select tenant_id from tenants where override_ends_at <= $1 limit 1 for no key update skip locked",
+            "select tenant_id from tenants where override_ends_at <= $1 order by override_ends_at limit 1 for no key update skip locked",
             signed(now)?
         );
         let Some(id) = found.fetch_optional(&mut *self.sql).await? else {

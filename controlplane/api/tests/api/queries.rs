@@ -109,3 +109,34 @@ async fn no_statement_without_a_limit_reads_all_credentials_of_a_tenant() {
     }
     assert!(indexed > 5, "only {indexed} scans were looked at");
 }
+
+/// A job runs it every second.
+#[tokio::test]
+async fn the_search_for_ended_overrides_reads_no_other_tenant() {
+    let rig = Rig::start().await;
+    let mut owner = rig.database.owner().await;
+    let idle_tenants = "set session_replication_role = replica;
+        insert into tenants (tenant_id, slug, plan)
+            select decode(md5(n::text), 'hex'), 't' || n, 'free' from generate_series(1, 1000) n;
+        analyze tenants;
+        set role tessera_app;
+        set plan_cache_mode = force_generic_plan";
+    owner.execute(idle_tenants).await.unwrap();
+    let committed = committed();
+    let mut queries = committed
+        .iter()
+        .filter_map(|(_, file)| file["query"].as_str());
+    let query = queries
+        .find(|query| query.contains("override_ends_at <="))
+        .unwrap();
+    let explain = format!("prepare asked as {query}; explain execute asked(0)");
+    let plan = sqlx::raw_sql(AssertSqlSafe(explain))
+        .fetch_all(&mut owner)
+        .await
+        .unwrap();
+    let plan: Vec<&str> = plan.iter().map(|row| row.get(0)).collect();
+    assert!(
+        plan.concat().contains("tenants_by_override_end"),
+        "{plan:#?}"
+    );
+}
