@@ -54,6 +54,7 @@ pub(crate) async fn cancel_conversion(tx: &mut Tx, tenant: TenantId) -> Result<(
         tx.set_view(View::Platform).await?;
         tx.cancel_conversion(row.conversion, operation).await?;
         tx.set_view(View::Tenant(tenant)).await?;
+        tx.announce_tenant(tenant).await?;
     }
     Ok(())
 }

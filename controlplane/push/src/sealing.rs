@@ -111,6 +111,7 @@ mod tests {
                     ..TenantSettings::default()
                 }
                 .into(),
+                is_converting: false,
             })),
             change(&ChangeBody::Credential {
                 id: CredentialId::from_bytes([255; 16]),

@@ -47,6 +47,14 @@ impl Tx {
         }))
     }
 
+    pub(crate) async fn resumes_after_conversion(
+        &mut self,
+        tenant: TenantId,
+    ) -> Result<bool, StoreError> {
+        let row = self.conversion(tenant).await?;
+        Ok(row.is_some_and(|row| row.status_after == TenantStatus::Active))
+    }
+
     /// Whether a conversion copies data to this id, and has not switched to it yet.
     pub async fn is_copy_target(&mut self, id: TenantId) -> Result<bool, StoreError> {
         let found = sqlx::query_scalar!(

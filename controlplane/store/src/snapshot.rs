@@ -96,7 +96,8 @@ impl SnapshotReader {
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
             r#"select tenant_id, slug, status, plan, plan_version, limits, settings,
-                stopped_by_own_limit or stopped_by_organization as "is_stopped!"
+                stopped_by_own_limit or stopped_by_organization as "is_stopped!",
+                tenant_id = any(array(select c.tenant_id from tenant_conversions c where status_after = 'active')) as "is_converting!"
             from tenants where tenant_id > $1 order by tenant_id limit $2"#,
             after,
             i64::from(limit)
@@ -120,6 +121,7 @@ impl SnapshotReader {
                 limits: overrides_of(row.limits)?.effective(&granted),
                 plan: parsed(&row.plan, "plan")?,
                 settings: from_json(row.settings, "settings")?,
+                is_converting: row.is_converting,
             };
             page.push(self.change(&row.tenant_id, ChangeBody::Tenant(record))?);
         }

@@ -297,15 +297,18 @@ impl Tx {
     }
 
     /// Records for the nodes what the tenant is now.
-    pub(crate) async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
+    pub async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
         let tenant = self.known_tenant(id).await?;
         let quotas = self.quotas(id).await?;
+        let is_converting =
+            tenant.status == TenantStatus::Suspended && self.resumes_after_conversion(id).await?;
         let record = TenantRecord {
             status: tenant.effective_status(),
             slug: tenant.slug,
             plan: tenant.plan,
             limits: quotas.effective(),
             settings: tenant.settings,
+            is_converting,
         };
         let number = self.record(id, &ChangeBody::Tenant(record)).await?;
         if quotas.integrations > 0 {

@@ -59,6 +59,7 @@ fn config_changed(hosts: &[&str], change: impl Fn(&mut EventWebhook)) -> Config 
             plan: "free".parse().unwrap(),
             limits: LimitValues::from_defaults(|defaults| defaults.free),
             settings: SettingValues::default(),
+            is_converting: false,
         });
         [record, object].map(|body| Change {
             revision,

@@ -157,6 +157,7 @@ mod tests {
             plan: "free".parse().unwrap(),
             limits: LimitValues::UNSET,
             settings: SettingValues::default(),
+            is_converting: false,
         };
         directory.set(id, &record);
         let limits = directory.tenant(id).unwrap();

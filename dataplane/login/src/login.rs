@@ -104,9 +104,9 @@ impl Login {
     pub async fn log_in(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
         let arrived = Instant::now();
         let failures = self.config.failed_lookups();
-        let outcome = self.decide(attempt).await.map_err(|refused| Refused {
-            tenant: refused.tenant.or_else(|| self.addressed_tenant(attempt)),
-            cause: self.unless_unreadable(refused.cause, failures),
+        let outcome = self.decide(attempt).await.map_err(|refused| {
+            let tenant = refused.tenant.or_else(|| self.addressed_tenant(attempt));
+            self.refusal(tenant, refused.cause, failures)
         });
         if let Err(refused) = &outcome
             && matches!(
@@ -186,18 +186,12 @@ impl Login {
         let failures = self.config.failed_lookups();
         let proved = login
             .finish(&self.config, message)
-            .map_err(|refused| Refused {
-                tenant: refused.tenant,
-                cause: self.unless_unreadable(refused.cause, failures),
-            })?;
+            .map_err(|refused| self.refusal(refused.tenant, refused.cause, failures))?;
         let device = self.credentials.by_scram(&proved);
         let device = device.and_then(|device| self.admit(device));
         match device {
             Ok(device) => Ok((proved.answer, device)),
-            Err(cause) => Err(Refused {
-                tenant: Some(proved.tenant),
-                cause: self.unless_unreadable(cause, failures),
-            }),
+            Err(cause) => Err(self.refusal(Some(proved.tenant), cause, failures)),
         }
     }
 
@@ -206,6 +200,20 @@ impl Login {
         let failures = self.config.failed_lookups();
         self.read_policy(identity)
             .map_err(|cause| self.unless_unreadable(cause, failures))
+    }
+
+    /// The devices of a tenant that is becoming spread must try again, also those whose credential has not moved yet.
+    fn refusal(
+        &self,
+        tenant: Option<TenantId>,
+        cause: RefusedCause,
+        failures_before: u64,
+    ) -> Refused {
+        let cause = match tenant.and_then(|tenant| self.config.tenant(tenant)) {
+            Some(record) if record.is_converting => RefusedCause::Unavailable,
+            Some(_) | None => self.unless_unreadable(cause, failures_before),
+        };
+        Refused { tenant, cause }
     }
 
     /// A lookup that fails finds nothing. So if more have failed than `failures_before`, a device must not be told that its

@@ -116,6 +116,7 @@ impl Node {
             plan: "free".parse().unwrap(),
             limits: LimitValues::from_defaults(|defaults| defaults.free),
             settings: SettingValues::default(),
+            is_converting: false,
         };
         self.change(slug, ChangeBody::Tenant(record));
     }

@@ -52,6 +52,9 @@ pub struct TenantRecord {
     /// How it behaves, as far as that was set.
     #[serde(default, skip_serializing_if = "SettingValues::is_empty")]
     pub settings: SettingValues,
+    /// It is suspended only until it has become spread. Needs [`ClusterLevel::CONVERSION`](crate::ClusterLevel::CONVERSION).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_converting: bool,
 }
 
 /// A device credential, as the data plane needs it.
@@ -251,6 +254,7 @@ mod tests {
                     .with(LimitCode::Connections, Some(100))
                     .with(LimitCode::PublishesPerSecond, Some(100)),
                 settings: SettingValues::default(),
+                is_converting: false,
             }),
         };
         PushEnvelope {
@@ -324,6 +328,7 @@ mod tests {
             plan: "free".parse().unwrap(),
             limits,
             settings: settings.into(),
+            is_converting: false,
         };
         let told = serde_json::to_string(&record).unwrap();
         let read: FirstRelease = serde_json::from_str(&told).unwrap();

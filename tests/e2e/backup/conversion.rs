@@ -1,6 +1,5 @@
 //! `tessera tenant spread`. `TESSERA_TEST_SESSIONS=10000` gives the tenant more sessions.
 
-use std::collections::BTreeSet;
 use std::process::Stdio;
 
 use futures_util::{StreamExt as _, stream};
@@ -8,7 +7,7 @@ use rumqttc::QoS;
 use rustix::process::Signal;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
-use super::operator::{Operator, retained};
+use super::operator::Operator;
 use super::{BACKUP_TENANT, RESTORE_TENANT, operator};
 use crate::clients::{Login, v311::Client};
 use crate::cluster;
@@ -45,10 +44,8 @@ async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
     .await;
     let mut worker = Client::connect(&login, "worker", false).await;
     assert_eq!(text(&worker.next().await.payload), "job");
-    assert_eq!(
-        retained(&login, "state").await,
-        BTreeSet::from(["open".to_owned()])
-    );
+    publisher.subscribe("state/#", QOS).await;
+    assert_eq!(text(&publisher.next().await.payload), "open");
 
     // A backup from before the conversion is still of use.
     operator.run(RESTORE_TENANT).await;
@@ -108,9 +105,11 @@ async fn kill_while_loading(operator: &Operator<'_>, dev: &mut Dev) {
         let line = lines.next_line().await.unwrap();
         printed += &line.unwrap_or_else(|| panic!("the command has ended: {printed}"));
     }
-    // The nodes load some pages meanwhile.
-    operator.run("tenant get acme").await;
     command.kill().await.unwrap();
+    // Even a device whose credential the node lacks gets no refusal, at which it might give up.
+    operator
+        .is_refused("pub -u acme.unknown -P any a b", "closed the connection")
+        .await;
     let [node, control, _] = dev.pids();
     kill(node, Signal::KILL);
     kill(control, Signal::KILL);

@@ -95,6 +95,7 @@ pub fn tenant_record(slug: &str, plan: &str, limits: LimitValues) -> TenantRecor
         plan: plan.parse().unwrap(),
         limits,
         settings: TenantSettings::default().into(),
+        is_converting: false,
     }
 }
 

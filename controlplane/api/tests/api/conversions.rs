@@ -1,5 +1,6 @@
 //! The steps in the database by which a tenant becomes spread.
 
+use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_domain::backup_call::{BackupCall, Conversion, Restore, RestoreScope};
 use tessera_tenancy::backup::{BackupRequest, Checksum};
@@ -129,14 +130,17 @@ async fn the_whole_configuration_moves_to_the_new_id_without_a_snapshot() {
     assert_eq!(worker.first(&rig).await, assignment);
     let by_former_id = format!("/v1/tenants/{}", acme.id);
     let shown = rig
-        .get(&by_former_id)
+        .call(Method::GET, &by_former_id)
         .by(&acme.viewer)
         .expect(200)
         .await
         .json();
     assert!(shown["spread"] == true && shown["deletion_protection"] == true);
     let stranger = rig.tenant("other").await;
-    rig.get(&by_former_id).by(&stranger.admin).expect(404).await;
+    rig.call(Method::GET, &by_former_id)
+        .by(&stranger.admin)
+        .expect(404)
+        .await;
     send(&rig, BackupCall::BeginConversion(conversion.to))
         .expect(422)
         .await;
@@ -159,6 +163,8 @@ async fn a_copy_that_was_replaced_or_cancelled_is_erased_and_never_used() {
     };
     let (replaced, resumed) = (begin(&rig, &acme).await, begin(&rig, &acme).await);
     is_over(replaced).await;
+    let (_, pushed) = new_node(&rig, resumed.from).await;
+    assert!(matches!(&pushed[0], ChangeBody::Tenant(record) if record.is_converting));
     rig.post(&format!("{ACME}/resume"), &json!({}))
         .expect(200)
         .await;
@@ -184,7 +190,13 @@ async fn a_conversion_needs_the_platform_and_upgraded_nodes_and_excludes_a_resto
     });
     let restore = || send(&rig, BackupCall::Begin(wanted.clone(), NodeId(1)));
     let convert = || send(&rig, BackupCall::BeginConversion(wanted.tenant.id));
-    convert().by(&acme.admin).expect(403).await;
+    let by_tenant = rig
+        .call(Method::POST, "/internal/v1/backups")
+        .by(&acme.admin);
+    by_tenant
+        .json(&json!(BackupCall::BeginConversion(wanted.tenant.id)))
+        .expect(403)
+        .await;
     convert().expect(200).await;
     restore().refused(409, "restore_in_progress").await;
     rig.post(&format!("{ACME}/resume"), &json!({}))

@@ -31,6 +31,7 @@ pub(crate) fn tenant(slug: &str) -> TenantRecord {
         plan: "free".parse().unwrap(),
         limits: LimitValues::from_defaults(|plan| plan.free),
         settings: SettingValues::default(),
+        is_converting: false,
     }
 }
 

@@ -39,6 +39,7 @@ fn record(connections: Option<u64>, publishes: Option<u64>) -> TenantRecord {
             .with(LimitCode::Connections, connections)
             .with(LimitCode::PublishesPerSecond, publishes),
         settings: SettingValues::default(),
+        is_converting: false,
     }
 }
 

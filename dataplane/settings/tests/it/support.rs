@@ -61,6 +61,7 @@ fn record(slug: &str) -> TenantRecord {
         plan: "free".parse().unwrap(),
         limits: LimitValues::from_defaults(|plan| plan.free),
         settings: SettingValues::default(),
+        is_converting: false,
     }
 }
 

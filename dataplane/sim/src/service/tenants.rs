@@ -174,6 +174,7 @@ pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
         plan: "free".parse()?,
         limits,
         settings: TenantSettings::default().into(),
+        is_converting: false,
     })
 }
 

@@ -12,7 +12,7 @@ use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::integrations::secrets::Secrets;
 use crate::random::random_bytes;
-use crate::restoring::{cancel_conversion, refuse_while_restoring};
+use crate::restoring::refuse_while_restoring;
 use crate::time_limits::WAIT_LIMIT;
 
 pub(super) async fn begin(
@@ -21,7 +21,7 @@ pub(super) async fn begin(
     from: TenantId,
 ) -> Result<Conversion, ApiError> {
     app.require_raised_level(ClusterLevel::CONVERSION, "making an existing tenant spread")?;
-    let mut tx = app.store.begin(View::Tenant(from)).await?;
+    let mut tx = app.store.begin(View::Platform).await?;
     let tenant = lock(&mut tx, from).await?;
     if from.is_spread() {
         let detail = format!("tenant {} is spread already", tenant.slug);
@@ -29,7 +29,11 @@ pub(super) async fn begin(
     }
     refuse_while_restoring(&mut tx, from).await?;
     let (backup, status_after) = match tx.conversion(from).await? {
-        Some(earlier) => (earlier.conversion.backup, earlier.status_after),
+        Some(earlier) => {
+            let operation = OperationId::from_bytes(random_bytes()?);
+            tx.cancel_conversion(earlier.conversion, operation).await?;
+            (earlier.conversion.backup, earlier.status_after)
+        }
         None => (BackupId::from_bytes(random_bytes()?), tenant.status),
     };
     let to = TenantId::new(random_bytes()?, true);
@@ -38,7 +42,6 @@ pub(super) async fn begin(
     auditor
         .record(&mut tx, audit_of(&tenant, conversion))
         .await?;
-    cancel_conversion(&mut tx, from).await?;
     let row = ConversionRow {
         conversion,
         status_after,
