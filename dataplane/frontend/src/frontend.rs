@@ -12,6 +12,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_config::{Config, ConfigChange, Listener};
 use tessera_events::Events;
+use tessera_limits::TenantStanding;
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
 use tessera_store_base::MemoryBudgets;
@@ -270,18 +271,18 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         level,
     } = services.stores;
     let limits = Arc::new(ActiveLimits::new(services.config.clone()));
-    let active = Arc::clone(&limits);
-    let known_level = level.clone();
+    // The inbox may outlive the front end, and must not keep the configuration's file open.
+    let active = Arc::downgrade(&limits);
+    let peek = move |tenant: TenantId| active.upgrade().and_then(|active| active.peek(tenant));
+    let (limits_of, known_level) = (peek.clone(), level.clone());
     inbox.limit_by(move |tenant| {
-        active
-            .peek(tenant)
+        limits_of(tenant)
             .map(|limits| bounds_with_overdraft(&limits, &known_level))
             .unwrap_or_default()
     });
-    let config = services.config.clone();
     // The devices of a tenant that the configuration lacks or cannot read are refused too, and its data stays.
     inbox.pause_expiry_while(move |tenant| {
-        config.tenant(tenant).map(|record| record.status) != Some(TenantStatus::Active)
+        peek(tenant).map(|limits| limits.status()) != Some(TenantStanding::Active)
     });
     let clock = Clock::start();
     FrontendState {
