@@ -18,8 +18,9 @@ from pathlib import Path
 CORES = len(os.sched_getaffinity(0))
 # These run first, one at a time. They start whole clusters, whose leases and elections follow the real time.
 ALONE = ("e2e",)
-# The tests of these packages only compute. They get the processor time that the others leave.
-COMPUTING = ("domain", "login-methods", "mqtt", "session", "sim", "tenancy")
+# The tests of these packages only compute. They get the processor time that the others leave. The longest come last, so
+# that the wait for a processor does not use up their time limit.
+COMPUTING = ("domain", "login-methods", "mqtt", "session", "tenancy", "sim")
 PROGRAMS_AT_ONCE = 2
 # These start next, so that none of them runs alone at the end.
 LONGEST = ("api", "serving", "tessera_shard", "ports")
@@ -110,7 +111,7 @@ def run(program: Program) -> Result:
 
 def run_all(programs: list[Program]) -> list[Result]:
     alone = [program for program in programs if program.name in ALONE]
-    computing = [program for program in programs if program.only_computes()]
+    computing = [program for name in COMPUTING for program in programs if program.package.name == name]
     others = [program for program in programs if program not in alone + computing]
     with ThreadPoolExecutor(1) as background, ThreadPoolExecutor(PROGRAMS_AT_ONCE) as pool:
         results = [run(program) for program in alone]
