@@ -3073,7 +3073,7 @@ type TenantCreate struct {
 	// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
 	Slug string `json:"slug"`
 	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
-	// be changed later.
+	// be undone.
 	Spread *bool `json:"spread,omitzero"`
 }
 
@@ -3089,7 +3089,7 @@ type TenantEnsure struct {
 	// The slug of a plan.
 	Plan string `json:"plan"`
 	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
-	// be changed later.
+	// be undone.
 	Spread *bool `json:"spread,omitzero"`
 }
 

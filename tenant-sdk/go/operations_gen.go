@@ -3145,7 +3145,8 @@ func (c *Client) GetPlatformMetrics(ctx context.Context, opts ...Option) (io.Rea
 
 // GetTenantMetrics gets a tenant's metrics, in the text format of Prometheus.
 //
-// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every five seconds.
+// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least once a
+// minute.
 //
 // It calls GET /v1/tenants/{tenant}/metrics. The caller must close the result.
 //

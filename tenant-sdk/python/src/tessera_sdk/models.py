@@ -3770,7 +3770,7 @@ class TenantCreate(TypedDict):
     """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
     spread: NotRequired[bool]
     """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
-    it cannot be changed later.
+    it cannot be undone.
     """
 
 
@@ -3787,7 +3787,7 @@ class TenantEnsure(TypedDict):
     """The slug of a plan."""
     spread: NotRequired[bool]
     """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
-    it cannot be changed later.
+    it cannot be undone.
     """
 
 

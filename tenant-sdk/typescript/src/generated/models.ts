@@ -3433,7 +3433,7 @@ export interface TenantCreate {
   slug: Slug;
   /**
    * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
-   * cannot be changed later.
+   * cannot be undone.
    */
   spread?: boolean | undefined;
 }
@@ -3450,7 +3450,7 @@ export interface TenantEnsure {
   plan: PlanName;
   /**
    * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
-   * cannot be changed later.
+   * cannot be undone.
    */
   spread?: boolean | undefined;
 }

@@ -5585,8 +5585,8 @@ class AsyncOperations:
     def get_tenant_metrics(self, tenant: str, /) -> AsyncDownload:
         """Gets a tenant's metrics, in the text format of Prometheus.
 
-        For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every
-        five seconds.
+        For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at
+        least once a minute.
 
         `GET /v1/tenants/{tenant}/metrics`
 

@@ -5535,8 +5535,8 @@ class Operations:
     def get_tenant_metrics(self, tenant: str, /) -> Download:
         """Gets a tenant's metrics, in the text format of Prometheus.
 
-        For each quota: its limit, what is used of it, and how often it was exceeded. Nodes measure this every
-        five seconds.
+        For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at
+        least once a minute.
 
         `GET /v1/tenants/{tenant}/metrics`
 
