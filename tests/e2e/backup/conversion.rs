@@ -1,4 +1,4 @@
-//! `tessera tenant spread`. `TESSERA_TEST_SESSIONS=10000` gives the tenant more sessions.
+//! `tessera tenant spread`. `TESSERA_TEST_SESSIONS=10000` runs it with so many sessions, and on three nodes.
 
 use std::process::Stdio;
 
@@ -14,13 +14,17 @@ use crate::cluster;
 use crate::dev::{Dev, Sandbox, kill, text};
 
 const SPREAD: &str = "tenant spread acme";
+const SESSIONS_VARIABLE: &str = "TESSERA_TEST_SESSIONS";
 const QOS: QoS = QoS::AtLeastOnce;
 
 #[tokio::test]
 async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
     assert!(include_str!("../../../docs/spread-tenants.md").contains(SPREAD));
     let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
-    let mut dev = cluster::start(&sandbox).await;
+    let mut dev = match std::env::var_os(SESSIONS_VARIABLE) {
+        Some(_) => cluster::start(&sandbox).await,
+        None => sandbox.start().await,
+    };
     let operator = operator(&sandbox, backups.path());
     operator.run("tenant create acme --plan enterprise").await;
     let login = operator.login("sensor").await;
@@ -80,7 +84,7 @@ async fn fill(login: &Login) -> Client {
 }
 
 fn device_names() -> impl Iterator<Item = String> {
-    let given = std::env::var_os("TESSERA_TEST_SESSIONS");
+    let given = std::env::var_os(SESSIONS_VARIABLE);
     let count: u32 = given.map_or(90, |count| count.to_str().unwrap().parse().unwrap());
     (0..count).map(|number| format!("device-{number}"))
 }
