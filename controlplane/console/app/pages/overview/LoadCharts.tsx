@@ -54,7 +54,7 @@ export function LoadCharts({ figures: { levels, rates, average }, lacksHistory }
         />
       </div>
       <p className="text-muted text-xs">
-        Times are in {timeZoneName()}. Values update every 5 seconds while this page is open.{" "}
+        Times are in {timeZoneName()}. This page updates every 5 seconds, and values can be a minute old.{" "}
         {average && "Slow traffic is averaged over the last 5 to 10 minutes. "}
         {lacksHistory ? "History could not be loaded." : "Earlier values are 5-minute averages and peaks."}
       </p>
