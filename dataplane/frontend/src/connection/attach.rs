@@ -56,7 +56,8 @@ impl Connection {
             () = cut_off(&state, tenant.id) => return Err(unavailable(&Transient::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";
-                return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
+                // A forwarded device may still read this, if only its forwarding node seemed lost. It must try again.
+                return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
             }
         };
         attached.map_err(|error| match error {
