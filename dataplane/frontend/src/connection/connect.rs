@@ -427,7 +427,7 @@ impl Connection {
             () = self.closed_by_client() => {
                 state.report_abandoned_login(&attempt);
                 let text = "the client closed the connection before it was logged in";
-                return Err(Refusal::new(ReasonCode::UnspecifiedError, text));
+                return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
             }
         };
         outcome.map_err(|refused| {
