@@ -106,12 +106,15 @@ impl Credentials {
         let text = shown.expose().as_bytes();
         let secrets = record.map_or(&[][..], |record| &record.secrets);
         let mut matched = false;
-        for at in 0..CredentialRecord::SECRETS_MAX {
-            let secret = secrets.get(at);
-            // Zeros stand for a secret that does not exist: no password is known to have this digest.
-            let known = secret.map_or(SecretDigest::from_bytes([0; 32]), |secret| secret.digest);
-            let named = secret.is_some_and(|secret| secret.key_id == shown.key_id());
-            matched |= self.server_key.is_digest_of(&known, text) & named;
+        for digest in self.server_key.digests(text) {
+            for at in 0..CredentialRecord::SECRETS_MAX {
+                let secret = secrets.get(at);
+                // Zeros stand for a secret that does not exist: no password is known to have this digest.
+                let known =
+                    secret.map_or(SecretDigest::from_bytes([0; 32]), |secret| secret.digest);
+                let named = secret.is_some_and(|secret| secret.key_id == shown.key_id());
+                matched |= known.matches(&digest) & named;
+            }
         }
         matched
             .then(|| shown.key_id())
