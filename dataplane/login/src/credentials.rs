@@ -84,16 +84,17 @@ impl Credentials {
         }
     }
 
-    fn by_secret(
+    /// `found` is the credential of the device's user name.
+    pub(crate) fn by_secret(
         &self,
-        request: &LoginRequest<'_>,
+        tenant: TenantId,
+        found: Option<(CredentialId, Arc<CredentialRecord>)>,
         secret: &GeneratedSecret,
     ) -> Result<LoggedIn, RefusedCause> {
-        let found = self.credential(request);
         let record = found.as_ref().map(|(_, record)| &**record);
         let key_id = self.find_secret(record, secret);
         let (id, record) = found.ok_or(RefusedCause::UnknownUser)?;
-        Ok(self.logged_in(request.tenant, id, &record, Proof::Secret(key_id?)))
+        Ok(self.logged_in(tenant, id, &record, Proof::Secret(key_id?)))
     }
 
     /// Whether a secret of the credential has this key id and digest. Always compares the largest number of secrets, each
@@ -256,7 +257,10 @@ impl LoginProvider for Credentials {
         match &request.shown {
             Shown::Nothing => Box::pin(self.by_certificate(request)),
             Shown::Token { text, issuer } => Box::pin(self.issued.by_token(request, text, issuer)),
-            Shown::Secret(secret) => Box::pin(std::future::ready(self.by_secret(request, secret))),
+            Shown::Secret(secret) => {
+                let device = self.by_secret(request.tenant, self.credential(request), secret);
+                Box::pin(std::future::ready(device))
+            }
             Shown::Password(password) => Box::pin(self.by_password(request, password)),
         }
     }

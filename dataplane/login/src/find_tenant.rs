@@ -9,7 +9,8 @@ use std::sync::Arc;
 use tessera_config::{Config, HintedTenant, LoginHint};
 use tessera_login_methods::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
 use tessera_tenancy::{
-    CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord, TenantSlug,
+    CredentialId, CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord,
+    TenantSlug,
 };
 
 pub use self::copy::TenantCopier;
@@ -33,6 +34,8 @@ pub(crate) struct FoundTenant<'a> {
     pub(crate) tenant: TenantId,
     /// It is empty if the device sent none.
     pub(crate) username: &'a str,
+    /// The credential of that user name, if it was read on the way. Nothing is proved yet.
+    pub(crate) credential: Option<(CredentialId, Arc<CredentialRecord>)>,
 }
 
 /// A device whose tenant was not found.
@@ -45,7 +48,7 @@ pub(crate) struct TenantNotFound<'a> {
 
 impl<'a> FoundTenant<'a> {
     pub(crate) const fn request(
-        self,
+        &self,
         shown: Shown<'a>,
         attempt: &'a Attempt<'a>,
     ) -> LoginRequest<'a> {
@@ -97,7 +100,11 @@ impl TenantFinder {
         let by_password = match &*shown {
             Shown::Nothing | Shown::Password(_) => None,
             Shown::Secret(secret) => {
-                let owner = self.owner_of_secret(&names, secret);
+                if let Some(found) = self.named_owner(&names, secret) {
+                    return Ok(found);
+                }
+                let owner = self.config.credential_by_key_id(secret.key_id());
+                let owner = owner.and_then(|(tenant, ..)| self.config.tenant(tenant));
                 if owner.is_none() && secret.is_short() {
                     *shown = Shown::Password(attempt.password.unwrap_or_default());
                 }
@@ -148,9 +155,11 @@ impl TenantFinder {
             username,
         } = named;
         match self.tenant(slug) {
-            Some((tenant, _)) if !self.config.is_being_erased(tenant) => {
-                Ok(FoundTenant { tenant, username })
-            }
+            Some((tenant, _)) if !self.config.is_being_erased(tenant) => Ok(FoundTenant {
+                tenant,
+                username,
+                credential: None,
+            }),
             Some(_) | None => Err(TenantNotFound {
                 cause: RefusedCause::UnknownTenant,
                 slug: slug.to_owned(),
@@ -221,28 +230,28 @@ impl TenantFinder {
         self.config.tenant_by_slug(&slug)
     }
 
-    /// The credential that `names` lead to, and its tenant.
-    fn credential(&self, names: &TenantNames<'_, '_>) -> Option<(TenantId, Arc<CredentialRecord>)> {
+    /// The tenant that `names` lead to, if their user name has a credential there.
+    fn with_credential<'a>(&self, names: &TenantNames<'_, 'a>) -> Option<FoundTenant<'a>> {
         let named = names.tenant().ok()?;
         let username: DeviceUsername = named.username.parse().ok()?;
         let (tenant, _) = self.tenant(named.tenant)?;
-        let (_, record) = self.config.credential(tenant, &username)?;
-        Some((tenant, record))
+        Some(FoundTenant {
+            tenant,
+            username: named.username,
+            credential: Some(self.config.credential(tenant, &username)?),
+        })
     }
 
-    /// The tenant that has this secret. The credential that `names` lead to is tried first: that spares most devices two
-    /// reads of the disk.
-    fn owner_of_secret(
+    /// The same if that credential has the key id of this secret. It spares most devices two reads of the disk.
+    fn named_owner<'a>(
         &self,
-        names: &TenantNames<'_, '_>,
+        names: &TenantNames<'_, 'a>,
         secret: &GeneratedSecret,
-    ) -> Option<Arc<TenantRecord>> {
-        let key_id = secret.key_id();
-        let tenant = match self.credential(names) {
-            Some((tenant, record)) if has_key(&record, key_id) => tenant,
-            Some(_) | None => self.config.credential_by_key_id(key_id)?.0,
-        };
-        self.config.tenant(tenant)
+    ) -> Option<FoundTenant<'a>> {
+        let found = self.with_credential(names)?;
+        let (_, record) = found.credential.as_ref()?;
+        let is_owner = has_key(record, secret.key_id());
+        (is_owner && !self.config.is_being_erased(found.tenant)).then_some(found)
     }
 
     /// Whether the user name alone names a credential, and none of the tenant that has issued the device's certificate.
@@ -251,7 +260,7 @@ impl TenantFinder {
             certificate: Some(slug_of(issuing)),
             ..names.clone()
         };
-        self.credential(&with_certificate).is_none() && self.credential(names).is_some()
+        self.with_credential(&with_certificate).is_none() && self.with_credential(names).is_some()
     }
 
     /// The only tenant that knows the device's certificate or who issued it.

@@ -364,7 +364,14 @@ impl Login {
         match self.find_tenant(attempt, &mut shown).await {
             Ok(found) => {
                 let request = found.request(shown, attempt);
-                let device = self.ask_providers(&request).await;
+                let device = match (&request.shown, found.credential) {
+                    // No webhook decides about a user name that has a credential.
+                    (Shown::Secret(secret), credential @ Some(_)) => {
+                        self.credentials
+                            .by_secret(request.tenant, credential, secret)
+                    }
+                    _ => self.ask_providers(&request).await,
+                };
                 device.map_err(refused_in(request.tenant))
             }
             Err(not_found) => {
