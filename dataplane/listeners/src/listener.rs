@@ -133,7 +133,8 @@ async fn accept(
                 }
                 let (arrivals, stop) = (Arc::clone(arrivals), stop.clone());
                 tasks.spawn(async move {
-                    let arriving = arrivals.take(stream, address);
+                    // Boxed, because the future is large, and that of a task is copied about ten times.
+                    let arriving = Box::pin(arrivals.take(stream, address));
                     stop.run_until_cancelled(arriving).await;
                     drop(permit);
                 });
