@@ -195,8 +195,11 @@ impl Connection {
             may_interleave = has_more && can_interleave(&publication.message, targets);
             if !may_interleave && fan_out.turn(&self.state, tenant, &publication, targets, self.now)
             {
-                let (ticket, routed) = (publish.ticket, fan_out.routed);
-                self.acknowledge_when_stored(ticket, qos2, &publication, routed, receivers)?;
+                self.count_copies(&publication.message, receivers, &fan_out.routed);
+                if publish.ticket.is_some() || !fan_out.routed.store_futures.is_empty() {
+                    let (ticket, routed) = (publish.ticket, fan_out.routed);
+                    self.acknowledge_when_stored(ticket, qos2, &publication, routed, receivers)?;
+                }
                 return Ok(None);
             }
         }
@@ -272,6 +275,7 @@ impl Connection {
                 .routed
                 .keep_until_stored(&self.state, &tenant, permit);
         }
+        self.count_copies(&publication.message, targets.len(), &fan_out.routed);
         self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())
     }
 
@@ -301,6 +305,22 @@ impl Connection {
         self.exchange_in_turns().await
     }
 
+    /// Counts the copies of a routed message for the tenant's rates. A message without any is traced as lost.
+    #[inline]
+    fn count_copies(&mut self, message: &Message, receivers: usize, routed: &Routed) {
+        let Some(session) = &mut self.session else {
+            return;
+        };
+        if receivers == 0 && !message.retain {
+            let affected = Affected::new(session.outbox.client(), &message.topic);
+            let diagnostics = &session.tenant.counts.diagnostics;
+            diagnostics.trace_loss(Loss::NoReceivers, 1, affected);
+        }
+        let (bytes, stored) = (message.body_bytes(), routed.stored_copies);
+        session.charges.add_copies(bytes, receivers, stored);
+        self.turn.note_stored(stored);
+    }
+
     fn acknowledge_when_stored(
         &mut self,
         ticket: Option<Ticket>,
@@ -314,19 +334,7 @@ impl Connection {
         let Some(session) = &mut self.session else {
             return Ok(());
         };
-        if receivers == 0 && !publication.message.retain {
-            let affected = Affected::new(session.outbox.client(), &publication.message.topic);
-            session
-                .tenant
-                .counts
-                .diagnostics
-                .trace_loss(Loss::NoReceivers, 1, affected);
-        }
         let bytes = publication.message.body_bytes();
-        session
-            .charges
-            .add_copies(bytes, receivers, routed.stored_copies);
-        self.turn.note_stored(routed.stored_copies);
         let is_waiting = !routed.store_futures.is_empty() || qos2.is_some();
         let (store_futures, since) = (routed.store_futures, self.now);
         let mut pending = |ticket| {
