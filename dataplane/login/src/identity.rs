@@ -83,8 +83,9 @@ impl LoggedIn {
     }
 
     /// Whether it may do everything with every topic that is not reserved for an integration.
+    #[inline]
     pub fn may_do_all(&self) -> bool {
-        self.policy == Policy::AllowAll && self.identity.token.is_none()
+        matches!(self.policy, Policy::AllowAll) && self.identity.token.is_none()
     }
 
     /// Whether it may connect.

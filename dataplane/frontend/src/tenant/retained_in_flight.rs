@@ -167,6 +167,7 @@ pub(crate) struct RetainedPublish {
 
 impl RetainedPublish {
     /// Must be called before the receivers are searched. `None`: the message is not to be retained.
+    #[inline]
     pub(crate) fn begin(in_flight: &Arc<RetainedInFlight>, message: &Message) -> Option<Self> {
         message.retain.then(|| Self {
             number: in_flight.begin(&message.topic),

@@ -48,9 +48,13 @@ impl Walk<'_> {
     /// Sends the message at QoS 0 to the sessions that were collected, once to each node.
     #[inline]
     pub(super) fn send_to_owners(&mut self) {
-        let Some(collected) = self.fan_out.owners.take() else {
-            return;
-        };
+        if let Some(collected) = self.fan_out.owners.take() {
+            self.send_collected(*collected);
+        }
+    }
+
+    #[inline(never)]
+    fn send_collected(&mut self, collected: RemoteOwners) {
         let publication = self.publication;
         for (node, owners) in collected.by_node {
             let copies = owners.len() as u64;

@@ -82,6 +82,7 @@ fn deferred_submit(
 impl Walk<'_> {
     /// Puts the message into the stored queues that were collected so far, with one command. A message for few queues
     /// shares it with others.
+    #[inline]
     pub(super) fn insert(&mut self) {
         let copies @ 1.. = self.fan_out.inboxes.len() as u64 else {
             return;
@@ -93,6 +94,7 @@ impl Walk<'_> {
         }
     }
 
+    #[inline(never)]
     fn submit_copies(&mut self) {
         let (state, tenant) = (self.state, self.tenant);
         let request = self.insert_request();
