@@ -52,7 +52,7 @@ impl Connection {
     }
 
     /// The same for a message that is [admitted](Self::admit_publish).
-    #[inline]
+    #[inline(always)]
     pub(super) fn route_publish(
         &mut self,
         publish: ReceivedPublish,

@@ -119,6 +119,7 @@ impl Connection {
 
     /// Whether the next packet may be handled. Acknowledgements that are ready are written first: they may make room
     /// for it.
+    #[inline]
     pub(super) fn wants_packets(&mut self) -> bool {
         let session = self.session.as_deref();
         if session.is_some_and(Session::has_too_much_waiting) {

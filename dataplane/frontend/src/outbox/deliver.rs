@@ -39,7 +39,7 @@ impl Outbox {
         delivery
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn encode_live(
         &self,
         state: &mut State,
@@ -69,7 +69,7 @@ impl Outbox {
         delivery
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn encode(
         &self,
         state: &mut State,

@@ -362,6 +362,7 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
+    #[inline(always)]
     fn turn(&mut self, targets: &Targets, span: TurnSpan) -> bool {
         if let Some(retained) = self.fan_out.retained.take() {
             self.retain(retained);

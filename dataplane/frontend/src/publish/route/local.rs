@@ -16,7 +16,7 @@ use crate::tenant::store_future::{Refused, StoreFuture, StoreOutcome};
 
 impl Walk<'_> {
     /// `false`: the session has ended.
-    #[inline]
+    #[inline(always)]
     pub(super) fn local(&mut self, target: &LocalTarget) -> bool {
         let Publication {
             message,
