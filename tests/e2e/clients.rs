@@ -213,7 +213,7 @@ pub(crate) mod v311 {
 /// A client of MQTT 5.
 pub(crate) mod v5 {
     use rumqttc::v5::mqttbytes::QoS;
-    use rumqttc::v5::mqttbytes::v5::{Packet, PubAckReason, Publish};
+    use rumqttc::v5::mqttbytes::v5::{LastWill, LastWillProperties, Packet, PubAckReason, Publish};
     use rumqttc::v5::{AsyncClient, Event, EventLoop, MqttOptions};
 
     use super::{Login, PACKET_BYTES_MAX, TIMEOUT, VecDeque, network_options, timeout};
@@ -227,18 +227,46 @@ pub(crate) mod v5 {
 
     impl Client {
         pub(crate) async fn connect(login: &Login, client_id: &str) -> Self {
-            Self::connect_with(login, client_id, true).await
+            Self::connect_with(login, client_id, true, None).await
         }
 
         /// Resumes the session, and keeps it after the connection ends.
         pub(crate) async fn resume(login: &Login, client_id: &str) -> Self {
-            Self::connect_with(login, client_id, false).await
+            Self::connect_with(login, client_id, false, None).await
         }
 
-        async fn connect_with(login: &Login, client_id: &str, clean: bool) -> Self {
+        /// Connects with a will of `QoS` 1, whose payload is the client identifier.
+        pub(crate) async fn connect_with_will(
+            login: &Login,
+            client_id: &str,
+            topic: &str,
+            delay_seconds: u32,
+        ) -> Self {
+            let properties = LastWillProperties {
+                delay_interval: Some(delay_seconds),
+                payload_format_indicator: None,
+                message_expiry_interval: None,
+                content_type: None,
+                response_topic: None,
+                correlation_data: None,
+                user_properties: Vec::new(),
+            };
+            let will = LastWill::new(topic, client_id, QoS::AtLeastOnce, false, Some(properties));
+            Self::connect_with(login, client_id, true, Some(will)).await
+        }
+
+        async fn connect_with(
+            login: &Login,
+            client_id: &str,
+            clean: bool,
+            will: Option<LastWill>,
+        ) -> Self {
             let mut options = MqttOptions::new(client_id, "127.0.0.1", login.port);
             options.set_credentials(&login.username, &login.password);
             options.set_clean_start(clean);
+            if let Some(will) = will {
+                options.set_last_will(will);
+            }
             options.set_session_expiry_interval(Some(u32::MAX));
             options.set_max_packet_size(Some(PACKET_BYTES_MAX));
             options.set_network_options(network_options());

@@ -2,8 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt as _;
 use tessera_api_types::ErrorCode;
 use tessera_push::{NodeResponses, SendError};
+use tessera_tenancy::event_request::EventRequest;
+use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{
     ClientRequest, NodeId, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, TenantId,
 };
@@ -11,6 +14,7 @@ use tessera_tenancy::{
 use crate::app::App;
 use crate::error::ApiError;
 use crate::random::random_bytes;
+use crate::restoring::refuse_if_copied;
 
 /// How long nodes have to answer. A REST request that reads may take little longer.
 pub(crate) const ALL_NODES_LIMIT: Duration = Duration::from_millis(1_300);
@@ -86,8 +90,24 @@ impl App {
         live.map(|node| node.node).collect()
     }
 
-    /// Has one node do something, and waits until it is done.
+    /// Has one node do something, and waits until it is done. A change that a conversion could undo is refused.
     pub(crate) async fn request_node(
+        &self,
+        tenant: Option<TenantId>,
+        node: NodeId,
+        kind: NodeRequestKind,
+    ) -> Result<NodeResponse, ApiError> {
+        let Some(changed) = tenant.filter(|id| !id.is_spread() && changes_data(&kind)) else {
+            return self.send_to_node(tenant, node, kind).await;
+        };
+        refuse_if_copied(&self.store, changed).boxed().await?;
+        let response = self.send_to_node(tenant, node, kind).await?;
+        // A conversion that has begun meanwhile may have exported the data without the change.
+        refuse_if_copied(&self.store, changed).boxed().await?;
+        Ok(response)
+    }
+
+    async fn send_to_node(
         &self,
         tenant: Option<TenantId>,
         node: NodeId,
@@ -149,6 +169,23 @@ impl App {
             nodes_missing: missing.saturating_add(unable),
         })
     }
+}
+
+/// Whether a request changes stored data, even of a suspended tenant. Publishes and subscriptions need a connection, and a
+/// conversion waits for the end of those.
+const fn changes_data(kind: &NodeRequestKind) -> bool {
+    matches!(
+        kind,
+        NodeRequestKind::Client {
+            request: ClientRequest::DeleteSession,
+            ..
+        } | NodeRequestKind::Stored {
+            request: StoredRequest::DropQueued { .. }
+                | StoredRequest::PurgeRetained { dry_run: false, .. }
+        } | NodeRequestKind::Events {
+            request: EventRequest::Resend { .. } | EventRequest::ReportSpend(_)
+        }
+    )
 }
 
 impl From<SendError> for ApiError {

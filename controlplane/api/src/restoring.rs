@@ -2,7 +2,7 @@
 
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::RestoreScope;
-use tessera_store::{RestoreRow, TenantRow, Tx, View};
+use tessera_store::{RestoreRow, Store, TenantRow, Tx, View};
 use tessera_tenancy::{OperationId, TenantId, TenantStatus};
 
 use crate::error::ApiError;
@@ -41,6 +41,18 @@ pub(crate) async fn refuse_while_converting(tx: &mut Tx, tenant: TenantId) -> Re
         "tenant {tenant} is becoming spread; if `tessera tenant spread` was interrupted, run it again"
     );
     Err(ApiError::new(ErrorCode::RestoreInProgress, detail))
+}
+
+/// Refuses while a conversion copies the data under this ordinary id, and after it has switched to the copy.
+pub(crate) async fn refuse_if_copied(store: &Store, tenant: TenantId) -> Result<(), ApiError> {
+    let mut tx = store.begin(View::Platform).await?;
+    // In this order, a switch between the two statements is noticed.
+    refuse_while_converting(&mut tx, tenant).await?;
+    if tx.converted_tenant(tenant).await?.is_some() {
+        let detail = format!("tenant {tenant} has just become spread; send the request again");
+        return Err(ApiError::new(ErrorCode::RestoreInProgress, detail));
+    }
+    Ok(tx.commit().await?)
 }
 
 /// Gives up the conversion of a locked tenant, unless that has switched already. The transaction has the tenant's view.

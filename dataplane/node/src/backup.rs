@@ -13,6 +13,7 @@ mod files;
 pub mod fuzzing;
 mod input;
 mod load;
+mod purpose;
 mod records;
 
 use std::collections::HashMap;
@@ -43,7 +44,8 @@ use error::BackupError;
 use export::{Export, export_small};
 use files::Files;
 use input::Input;
-use load::{Load, Purpose, expect_suspended};
+use load::{Load, expect_suspended};
+use purpose::Purpose;
 use records::Source;
 
 /// How long one request works on its job.
@@ -184,6 +186,7 @@ impl Backups {
             }
             BackupRequest::Quiesce => self.confirm_quiescence(tenant).await,
             BackupRequest::Export { .. }
+            | BackupRequest::ExportForConversion { .. }
             | BackupRequest::LoadNew { .. }
             | BackupRequest::Check { .. }
             | BackupRequest::Load { .. }
@@ -270,7 +273,11 @@ impl Backups {
             return self.begin_load(tenant, Purpose::Restore, || decode(base64));
         }
         let BackupParts { stores, time, .. } = &self.parts;
-        let export = Export::begin(stores, &self.files, tenant, time).await?;
+        let purpose = match matches!(request, BackupRequest::ExportForConversion { .. }) {
+            true => Purpose::Conversion,
+            false => Purpose::Restore,
+        };
+        let export = Export::begin(stores, &self.files, tenant, purpose, time).await?;
         Ok(Job::Export(export.into()))
     }
 

@@ -7,7 +7,7 @@
 //! In both, the tenant's data passes through a file on the node, which is named by its checksum. Each request takes a few
 //! seconds at most and may be repeated. So nothing goes on when the one who sends the requests has stopped.
 //!
-//! The conversion into a spread tenant is `Quiesce`, a backup, and a restore under a new id with `LoadNew`.
+//! The conversion into a spread tenant is `Quiesce`, a backup with `ExportForConversion`, and a restore under a new id with `LoadNew`.
 //!
 //! The data of a small tenant needs no file: `ExportSmall`, `CheckSmall` and `LoadSmall` carry all of it.
 
@@ -88,6 +88,11 @@ pub enum BackupRequest {
     },
     /// Confirm that the tenant is suspended, and that this node stores no more messages of it: [`BackupResponse::Done`].
     Quiesce,
+    /// Like [`Export`](Self::Export), with the wills and the event log. Only [`LoadNew`](Self::LoadNew) takes that file.
+    ExportForConversion {
+        /// For which conversion.
+        backup: BackupId,
+    },
     /// Load a checked file of a quiesced tenant under an id that is not in use yet: [`BackupResponse::Done`].
     LoadNew {
         /// Which file.
@@ -110,6 +115,7 @@ impl BackupRequest {
             | Self::Check { .. }
             | Self::Load { .. }
             | Self::Quiesce
+            | Self::ExportForConversion { .. }
             | Self::LoadNew { .. }
             | Self::Remove { .. } => true,
         }

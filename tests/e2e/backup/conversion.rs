@@ -9,11 +9,12 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::operator::Operator;
 use super::{BACKUP_TENANT, RESTORE_TENANT, operator};
-use crate::clients::{Login, v311::Client};
+use crate::clients::{Login, v5, v311::Client};
 use crate::cluster;
-use crate::dev::{Dev, Sandbox, kill, text};
+use crate::dev::{Dev, Sandbox, TIMEOUT, kill, text};
 
 const SPREAD: &str = "tenant spread acme";
+const EVENTS: &str = "events list acme --client-id online";
 const SESSIONS_VARIABLE: &str = "TESSERA_TEST_SESSIONS";
 const QOS: QoS = QoS::AtLeastOnce;
 
@@ -27,13 +28,21 @@ async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
     };
     let operator = operator(&sandbox, backups.path());
     operator.run("tenant create acme --plan enterprise").await;
+    operator.run("tenant set acme event_log=on").await;
     let login = operator.login("sensor").await;
     let mut online = fill(&login).await;
-    operator.run(BACKUP_TENANT).await;
+    let limit = TIMEOUT * session_count().div_ceil(1_000);
+    operator.run_within(limit, BACKUP_TENANT).await;
+    let events = operator.run(EVENTS).await;
+    leave_wills(&login).await;
 
     kill_while_loading(&operator, &mut dev).await;
     online.until_disconnected().await;
-    assert_eq!(operator.run(SPREAD).await["spread"], true);
+    assert_eq!(operator.run_within(limit, SPREAD).await["spread"], true);
+    let kept = operator.run(EVENTS).await;
+    assert_eq!(kept[0]["cursor"], events[0]["cursor"]);
+    assert_eq!(kept[1]["type"], "tessera.client.disconnected.v1");
+    expect_wills(&login).await;
 
     let mut publisher = Client::connect(&login, "publisher", true).await;
     publisher.publish("all", QOS, false, "after").await;
@@ -48,11 +57,11 @@ async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
     .await;
     let mut worker = Client::connect(&login, "worker", false).await;
     assert_eq!(text(&worker.next().await.payload), "job");
-    publisher.subscribe("state/#", QOS).await;
-    assert_eq!(text(&publisher.next().await.payload), "open");
+    worker.subscribe("state/#", QOS).await;
+    assert_eq!(text(&worker.next().await.payload), "open");
 
     // A backup from before the conversion is still of use.
-    operator.run(RESTORE_TENANT).await;
+    operator.run_within(limit, RESTORE_TENANT).await;
     let mut device = Client::connect(&login, "device-0", false).await;
     assert_eq!(text(&device.next().await.payload), "device-0");
     dev.stop().await;
@@ -83,10 +92,33 @@ async fn fill(login: &Login) -> Client {
     publisher
 }
 
-fn device_names() -> impl Iterator<Item = String> {
+/// The will of `soon` becomes due at some point of the conversion, and the others outlast it.
+async fn leave_wills(login: &Login) {
+    let mut watcher = Client::connect(login, "watcher", false).await;
+    watcher.subscribe("wills", QOS).await;
+    for (name, delay_seconds) in [("back", 86_400), ("late", 86_400), ("soon", 3)] {
+        v5::Client::connect_with_will(login, name, "wills", delay_seconds).await;
+    }
+}
+
+async fn expect_wills(login: &Login) {
+    let mut watcher = Client::connect(login, "watcher", false).await;
+    assert_eq!(text(&watcher.next().await.payload), "soon");
+    v5::Client::resume(login, "back").await;
+    // A clean start ends the delay of a will that was not cancelled.
+    for name in ["back", "late"] {
+        v5::Client::connect(login, name).await;
+    }
+    assert_eq!(text(&watcher.next().await.payload), "late");
+}
+
+fn session_count() -> u32 {
     let given = std::env::var_os(SESSIONS_VARIABLE);
-    let count: u32 = given.map_or(90, |count| count.to_str().unwrap().parse().unwrap());
-    (0..count).map(|number| format!("device-{number}"))
+    given.map_or(90, |count| count.to_str().unwrap().parse().unwrap())
+}
+
+fn device_names() -> impl Iterator<Item = String> {
+    (0..session_count()).map(|number| format!("device-{number}"))
 }
 
 async fn for_each_device(login: &Login, visit: impl AsyncFn(&str, &mut Client)) {
@@ -114,6 +146,10 @@ async fn kill_while_loading(operator: &Operator<'_>, dev: &mut Dev) {
     operator
         .is_refused("pub -u acme.unknown -P any a b", "closed the connection")
         .await;
+    for operation in ["delete_client", "drop_queued_messages"] {
+        let line = format!("api {operation} tenant=acme client_id=device-0");
+        operator.is_refused(&line, "is becoming spread").await;
+    }
     let [node, control, _] = dev.pids();
     kill(node, Signal::KILL);
     kill(control, Signal::KILL);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::{Output, Stdio};
+use std::time::Duration;
 
 use rumqttc::QoS;
 use serde_json::Value;
@@ -35,7 +36,13 @@ pub(super) struct Operator<'a> {
 impl Operator<'_> {
     /// Runs a command that must succeed. Returns what it prints.
     pub(super) async fn run(&self, line: &str) -> Value {
-        let output = self.output(&format!("{line} -o json")).await;
+        self.run_within(TIMEOUT, line).await
+    }
+
+    /// The same for a command that may need longer.
+    pub(super) async fn run_within(&self, limit: Duration, line: &str) -> Value {
+        let mut command = self.command(&format!("{line} -o json"));
+        let output = timeout(limit, command.output()).await.unwrap().unwrap();
         assert!(output.status.success(), "{line}: {}", text(&output.stderr));
         serde_json::from_slice(&output.stdout).unwrap_or_default()
     }

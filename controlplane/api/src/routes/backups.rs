@@ -59,7 +59,9 @@ async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Respon
         BackupCall::Nodes(tenant) => json(nodes(app, tenant).await?),
         BackupCall::Forward(tenant, node, request) => {
             check_request(app, tenant, node, &request).await?;
-            if let BackupRequest::Export { backup } = request {
+            if let BackupRequest::Export { backup }
+            | BackupRequest::ExportForConversion { backup } = request
+            {
                 let audit = Audit::of("backups", backup);
                 record(app, auditor.for_operation("back_up_data"), tenant, audit).await?;
             }
@@ -131,7 +133,9 @@ async fn check_request(
             restore::check_load(app, tenant, node, *attempt).await
         }
         BackupRequest::LoadNew { .. } => conversion::check_load(app, tenant).await,
-        BackupRequest::Export { .. } => expect_whole(app, tenant).await,
+        BackupRequest::Export { .. } | BackupRequest::ExportForConversion { .. } => {
+            expect_whole(app, tenant).await
+        }
         BackupRequest::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {
             let detail = format!("a node takes at most {CHUNK_BYTES_MAX} bytes at once");
             Err(ApiError::new(ErrorCode::BodyTooLarge, detail))

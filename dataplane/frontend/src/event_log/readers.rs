@@ -95,6 +95,15 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
         return look_again(now_ms + UNKNOWN_TENANT_PAUSE_MS);
     };
     let mut jobs: Vec<_> = work.readers_behind().map(Job::Reader).collect();
+    // Readers wait for the end of a conversion, because the copy of the log would repeat what they take after the export.
+    if !jobs.is_empty()
+        && state
+            .config
+            .tenant(tenant)
+            .is_some_and(|record| record.is_converting)
+    {
+        jobs.clear();
+    }
     match work.turn_due_ms() {
         Some(due_ms) if due_ms <= now_ms => jobs.push(Job::Turn),
         Some(due_ms) => state.inbox.note_log_due(tenant, due_ms),

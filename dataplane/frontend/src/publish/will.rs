@@ -14,7 +14,7 @@ use tessera_config::MessageWriter;
 use tessera_inbox::{DueWill, SessionError, SessionRef};
 use tessera_mqtt::Qos;
 use tessera_shard::ReadError;
-use tessera_tenancy::{CredentialId, TenantId};
+use tessera_tenancy::{CredentialId, TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
 use crate::publish::route::{
@@ -50,6 +50,8 @@ pub(crate) enum WillError {
     Rights(#[from] RightsUnreadable),
     #[error("a will waits, because its denial may be outdated: {0}")]
     Config(#[from] ConfigLag),
+    #[error("a will waits, because its credential may still be moving to the spread tenant")]
+    CredentialMoving,
     #[error("a will has not reached all receivers: {0}")]
     Deliver(#[from] DeliveryError),
     #[error("a published will was not removed: {0}")]
@@ -107,8 +109,11 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     let published: FuturesUnordered<_> =
         wills.into_iter().map(|will| publish(state, will)).collect();
     let errors = published.filter_map(|outcome| std::future::ready(outcome.err()));
-    let errors =
-        errors.inspect(|error| tracing::warn!(%tenant, %error, "a will is published again"));
+    let errors = errors.inspect(|error| {
+        if !matches!(error, WillError::CredentialMoving) {
+            tracing::warn!(%tenant, %error, "a will is published again");
+        }
+    });
     let failed = errors.count().await;
     if is_full && failed == 0 {
         return TurnOutcome::More;
@@ -143,6 +148,9 @@ pub(crate) async fn publish_earlier(
 /// Publishes one will, then has the inbox forget it. It does nothing if the client has cancelled the will since it was read.
 async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
     if !is_allowed(state, &will)? {
+        if may_credential_be_moving(state, &will) {
+            return Err(WillError::CredentialMoving);
+        }
         // It does not wait for a missing change, because other tenants wait for this turn.
         state.check_config(will.tenant).await?;
     }
@@ -168,6 +176,18 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnrea
     let is_fit = !will.message.has_disallowed_characters();
     let mut rights = state.publisher_rights.of(will.tenant);
     Ok(is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
+}
+
+/// A conversion loads wills before nodes know the tenant's new id, and then moves the credentials while it is suspended.
+fn may_credential_be_moving(state: &FrontendState, will: &DueWill) -> bool {
+    let (config, tenant) = (&state.config, will.tenant);
+    let credential = CredentialId::from_bytes(*will.writer.as_bytes());
+    tenant.is_spread()
+        && config.tenant(tenant).map(|record| record.status) != Some(TenantStatus::Active)
+        && matches!(
+            config.message_writer(tenant, credential),
+            None | Some(MessageWriter::Deleted(None))
+        )
 }
 
 async fn deliver(state: &Arc<FrontendState>, will: &DueWill) -> Result<(), DeliveryError> {

@@ -100,6 +100,13 @@ impl Contents {
                 }
                 false
             }
+            Some(Record::Conversion) => {
+                if !self.is_spread || self.is_undivided || self.partition.is_some() {
+                    return Err(BackupError::UnknownForm);
+                }
+                (self.sessions, self.is_undivided) = (SessionsCheck::for_conversion(), true);
+                false
+            }
             Some(Record::Sessions(page)) => {
                 self.is_undivided = self.partition.is_none();
                 self.sessions.add(&page)?;

@@ -16,6 +16,7 @@ use tracing::info;
 
 use super::error::BackupError;
 use super::files::{Files, Unfinished};
+use super::purpose::Purpose;
 use super::records::{Record, Records};
 
 /// The file is synced after so many bytes. More unwritten pages would delay the fsync of the log.
@@ -46,17 +47,21 @@ impl<F: Write> Writer<F> {
     async fn begin(
         stores: &Stores,
         tenant: TenantId,
+        purpose: Purpose,
         time: &Environment,
         file: F,
     ) -> Result<Self, BackupError> {
         let date_ms = time.date_ms();
-        let records = Records::create(file, date_ms)?;
+        let mut records = Records::create(file, date_ms)?;
         // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
-        let (sessions, of_inbox) = stores
-            .inbox
-            .export(tenant)
-            .await
-            .map_err(BackupError::of_store)?;
+        let exported = match purpose {
+            Purpose::Restore => stores.inbox.export(tenant).await,
+            Purpose::Conversion => {
+                records.write(&Record::Conversion)?;
+                stores.inbox.export_for_conversion(tenant).await
+            }
+        };
+        let (sessions, of_inbox) = exported.map_err(BackupError::of_store)?;
         let (retained, of_retain) = stores.retain.export(tenant).await?;
         let begun = ExportedFile {
             checksum: records.checksum(),
@@ -117,12 +122,13 @@ impl Export {
         stores: &Stores,
         files: &Files,
         tenant: TenantId,
+        purpose: Purpose,
         time: &Environment,
     ) -> Result<Self, BackupError> {
         let (file, name) = files.create(tenant)?;
         Ok(Self {
             tenant,
-            writer: Writer::begin(stores, tenant, time, file).await?,
+            writer: Writer::begin(stores, tenant, purpose, time, file).await?,
             name,
             synced_bytes: 0,
         })
@@ -153,7 +159,7 @@ pub(super) async fn export_small(
     tenant: TenantId,
     time: &Environment,
 ) -> Result<BackupResponse, BackupError> {
-    let mut writer = Writer::begin(stores, tenant, time, Vec::new()).await?;
+    let mut writer = Writer::begin(stores, tenant, Purpose::Restore, time, Vec::new()).await?;
     while writer.records.file.len() <= SMALL_BYTES_MAX {
         if let ControlFlow::Break(file) = writer.write_page().await? {
             let base64 = BASE64.encode(&writer.records.file);

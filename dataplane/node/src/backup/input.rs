@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
-use tessera_inbox::Division;
-use tessera_tenancy::Partition;
+use tessera_inbox::{DividedPage, Division};
+use tessera_tenancy::{Partition, TenantId};
 
 use super::error::BackupError;
+use super::purpose::Purpose;
 use super::records::{Record, Records, Source};
 
 /// Reads a file that was checked.
@@ -15,7 +16,9 @@ pub(super) struct Input {
     first_pass: Option<Records<Source>>,
     division: Option<Division>,
     /// What the division has made of the last page.
-    divided: VecDeque<Record>,
+    divided: VecDeque<DividedPage>,
+    /// The partition of the last page of sessions, if that belongs to one.
+    partition: Option<Partition>,
 }
 
 impl Input {
@@ -30,17 +33,21 @@ impl Input {
             first_pass: is_spread.then(records).transpose()?,
             division: None,
             divided: VecDeque::new(),
+            partition: None,
         })
     }
 
     /// Takes one step of what has to be done before [`read`](Self::read). Returns whether there are more.
-    pub(super) fn prepare(&mut self) -> Result<bool, BackupError> {
+    pub(super) fn prepare(&mut self, purpose: Purpose) -> Result<bool, BackupError> {
         if let Some(records) = &mut self.first_pass {
             match records.read()? {
                 Some(Record::Sessions(page)) => {
                     self.division.get_or_insert_default().count(&page)?;
                 }
-                Some(Record::Retained(_)) => {}
+                Some(Record::Conversion) if purpose == Purpose::Restore => {
+                    return Err(BackupError::UnknownForm);
+                }
+                Some(Record::Retained(_) | Record::Conversion) => {}
                 Some(Record::Partition(_)) | None => self.first_pass = None,
             }
         }
@@ -57,15 +64,23 @@ impl Input {
                 (None, Some(division)) => division.finish(),
                 (record, division) => {
                     self.division = division;
+                    if let Some(Record::Partition(next)) = &record {
+                        self.partition = Some(*next);
+                    }
                     return Ok(record);
                 }
             };
-            self.divided.extend(pages.into_iter().flat_map(records_of));
+            self.divided.extend(pages);
         }
-        Ok(self.divided.pop_front())
+        Ok(self.divided.pop_front().map(|(partition, page)| {
+            self.partition = partition;
+            Record::Sessions(page.into())
+        }))
     }
-}
 
-fn records_of((partition, page): (Partition, Vec<u8>)) -> [Record; 2] {
-    [Record::Partition(partition), Record::Sessions(page.into())]
+    /// Where the last page of sessions belongs: the tenant, or one of its partitions.
+    pub(super) fn target(&self, tenant: TenantId) -> TenantId {
+        self.partition
+            .map_or(tenant, |partition| tenant.in_partition(partition))
+    }
 }

@@ -17,6 +17,7 @@ use tracing::info;
 
 use super::error::BackupError;
 use super::input::Input;
+use super::purpose::Purpose;
 use super::records::Record;
 use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
 
@@ -28,20 +29,9 @@ pub(super) struct Load {
     tenant: TenantId,
     purpose: Purpose,
     input: Input,
-    /// Where the next pages of sessions belong: the tenant, or one of its partitions.
-    partition: TenantId,
     stage: Stage,
     /// How far the dates in the file are ahead of the time of the stores.
     date_ahead_ms: i64,
-}
-
-/// Why a file is loaded.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// It replaces newer data.
-    Restore,
-    /// It has the newest data, for a new id. Nothing is erased, so a late request cannot harm the tenant that has got the id.
-    Conversion,
 }
 
 /// ```text
@@ -73,7 +63,6 @@ impl Load {
             tenant,
             purpose,
             input,
-            partition: tenant,
             stage: Stage::Preparing,
             date_ahead_ms,
         }
@@ -92,7 +81,7 @@ impl Load {
         }
         self.stage = match &self.stage {
             Stage::Preparing => {
-                self.stage = match (self.input.prepare()?, self.purpose) {
+                self.stage = match (self.input.prepare(self.purpose)?, self.purpose) {
                     (true, _) => Stage::Preparing,
                     (false, Purpose::Restore) => Stage::Disconnecting { since: started },
                     (false, Purpose::Conversion) => Stage::Reading,
@@ -113,7 +102,14 @@ impl Load {
                 return Ok(ControlFlow::Continue(()));
             }
             Stage::Storing(record) => {
-                store(stores, self.purpose, &mut self.partition, record, now_ms).await?
+                store(
+                    stores,
+                    self.purpose,
+                    self.input.target(tenant),
+                    record,
+                    now_ms,
+                )
+                .await?
             }
             Stage::Routes(from) => add_routes(stores, tenant, from.clone()).await?,
             Stage::Finishing => {
@@ -186,16 +182,16 @@ async fn erase(stores: &Stores, tenant: TenantId) -> Result<Stage, BackupError> 
 async fn store(
     stores: &Stores,
     purpose: Purpose,
-    partition: &mut TenantId,
+    target: TenantId,
     record: &Record,
     now_ms: u64,
 ) -> Result<Stage, BackupError> {
     match record {
-        Record::Partition(next) => *partition = partition.in_partition(*next),
+        Record::Partition(_) | Record::Conversion => {}
         Record::Sessions(page) => {
             let loaded = match purpose {
-                Purpose::Restore => stores.inbox.load(*partition, page).await,
-                Purpose::Conversion => stores.inbox.load_current(*partition, page).await,
+                Purpose::Restore => stores.inbox.load(target, page).await,
+                Purpose::Conversion => stores.inbox.load_current(target, page).await,
             };
             if matches!(loaded, Err(SessionError::Stale)) {
                 return Err(BackupError::InUse);
@@ -204,7 +200,7 @@ async fn store(
         }
         Record::Retained(page) => {
             let page = RetainedPage::read(page, now_ms).ok_or(BackupError::UnknownForm)?;
-            let loaded = stores.retain.load(partition.whole(), &page).await;
+            let loaded = stores.retain.load(target.whole(), &page).await;
             loaded.map_err(BackupError::of_store)?;
         }
     }

@@ -6,8 +6,10 @@
 //! ```
 //! Kind 1 is a page of sessions, kind 2 one of retained messages. Routes follow from the sessions, so they are left out.
 //! Kind 3 has the index of the partition to which the next pages of sessions belong. Only spread tenants have it.
+//! Kind 4 is empty, and begins the file of a conversion. Its pages of sessions also have wills and the event log.
 //!
 //! All times in the file are dates. The time of the stores can be far from the date, and differs between installations.
+//! Only wills and the event log keep the time of the stores, because they never leave their cluster.
 
 use std::io::{self, Read, Write};
 
@@ -22,18 +24,20 @@ const FORM: &[u8; 15] = b"tessera data 1\n";
 const SESSIONS: u8 = 1;
 const RETAINED: u8 = 2;
 const PARTITION: u8 = 3;
+const CONVERSION: u8 = 4;
 /// The largest page is that of a retained message of 16 mebibytes, with its key.
 const PAGE_BYTES_MAX: usize = 17 << 20;
 
 /// What is read for a restore: a file, or the data of a small tenant in memory.
 pub(super) type Source = Box<dyn Read + Send + Sync>;
 
-/// A page of one store, or the beginning of the sessions of a partition.
+/// A page of one store, the beginning of the sessions of a partition, or the mark of a conversion's file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Record {
     Sessions(Bytes),
     Retained(Bytes),
     Partition(Partition),
+    Conversion,
 }
 
 impl Record {
@@ -41,7 +45,7 @@ impl Record {
     pub(super) fn with_times_shifted(self, by_ms: i64) -> Result<Self, BackupError> {
         let shifted = match self {
             _ if by_ms == 0 => Some(self),
-            Self::Partition(_) => Some(self),
+            Self::Partition(_) | Self::Conversion => Some(self),
             Self::Sessions(page) => tessera_inbox::with_times_shifted(&page, by_ms)
                 .map(|page| Self::Sessions(page.into())),
             Self::Retained(page) => tessera_retain::with_times_shifted(&page, by_ms)
@@ -91,6 +95,7 @@ impl<F: Write> Records<F> {
             Record::Sessions(page) => (SESSIONS, &page[..]),
             Record::Retained(page) => (RETAINED, &page[..]),
             Record::Partition(partition) => (PARTITION, &[partition.index()][..]),
+            Record::Conversion => (CONVERSION, &b""[..]),
         };
         let len = u32::try_from(page.len()).map_err(io::Error::other)?;
         self.put(&[&[kind][..], &len.to_be_bytes(), page].concat())
@@ -126,6 +131,7 @@ impl<F: Read> Records<F> {
             _ if page.len() != len => Err(BackupError::Damaged),
             SESSIONS => Ok(Some(Record::Sessions(page))),
             RETAINED => Ok(Some(Record::Retained(page))),
+            CONVERSION if len == 0 => Ok(Some(Record::Conversion)),
             PARTITION if len == 1 => Partition::new(page[0])
                 .map(|partition| Some(Record::Partition(partition)))
                 .ok_or(BackupError::UnknownForm),

@@ -292,11 +292,13 @@ pub(crate) fn apply_command(
     if let Command::Load { page } = command {
         return Ok((load::load(rows, tenant, page)?, Effects::default()));
     }
+    // The own id of a spread tenant has nothing but its event log.
+    let has_only_log = tenant.is_spread() && !tenant.is_partition();
     if *command == Command::FinishLoad {
         let effects = Effects {
             is_loaded: true,
             // The expiry clock of the backup may have to be paused or resumed.
-            due_ms: Some(0),
+            due_ms: (!has_only_log).then_some(0),
             ..Effects::default()
         };
         return Ok((load::finish(rows, tenant)?, effects));
@@ -307,8 +309,7 @@ pub(crate) fn apply_command(
     {
         return Ok((Reply::Done, Effects::default()));
     }
-    // The own id of a spread tenant has nothing but its event log.
-    if tenant.is_spread() && !tenant.is_partition() && !matches!(command, Command::Log(_)) {
+    if has_only_log && !matches!(command, Command::Log(_)) {
         return Ok((Reply::Malformed, Effects::default()));
     }
     let mut change = Change::begin(cx, rows, tenant)?;

@@ -1,7 +1,7 @@
 //! What the rows of a tenant become in a backup, and the check of them before they are loaded.
 //!
 //! A backup has no wills and no registrations: they belong to connections, which a restore does not bring back.
-//! Nor has it the event log, which tells of such connections.
+//! Nor has it the event log, which tells of such connections. The export for a conversion has the wills and the log.
 
 use std::hash::{BuildHasher as _, RandomState};
 
@@ -21,7 +21,7 @@ use crate::rows::{
     EndedRow, Mark, Presence, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
     decode_position, decode_refs,
 };
-use crate::will::WILL_PUBLISH;
+use crate::will::{WILL_PUBLISH, WillRow};
 
 /// A block is named by its log index, and the shard that loads a backup has another log. So a backup adds this number to
 /// each index. No log becomes so long.
@@ -57,15 +57,25 @@ pub struct SessionsCheck {
     blocks: u64,
     payloads: PayloadsCheck,
     needs_level_5: bool,
+    is_for_conversion: bool,
 }
 
 impl SessionsCheck {
+    /// A check that also accepts wills and an event log. It does not read the log, which the same cluster has just written.
+    pub fn for_conversion() -> Self {
+        Self {
+            is_for_conversion: true,
+            ..Self::default()
+        }
+    }
+
     /// Checks the next page.
     pub fn add(&mut self, page: &[u8]) -> Result<(), BadSessions> {
         for (rest, value) in read_page(page).ok_or(BadSessions::Row)? {
             let key = [&[0; 16][..], rest].concat();
             let checked = match is_payload_key(&key) {
                 true => self.payloads.add_row(&key, value),
+                false if is_log_key(&key) => self.is_for_conversion.then_some(()),
                 false => Row::parse(&key).and_then(|(_, row)| self.add_row(row, value)),
             };
             // Loading begins with the tenant's own row, after the present data is erased. So it must not be missing.
@@ -143,6 +153,8 @@ impl SessionsCheck {
                 self.blocks = self.blocks.wrapping_sub(hash);
                 Some(())
             }
+            Row::Will { .. } if self.is_for_conversion => WillRow::decode(value).map(drop),
+            Row::WillDue { .. } if self.is_for_conversion => Some(()),
             Row::Online { .. }
             | Row::Will { .. }
             | Row::WillDue { .. }
@@ -232,6 +244,20 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     Ok(Some((row.key(tenant), value)))
 }
 
+/// What a row becomes in the export for a conversion. Wills and events stay, and so do the records of who has got them.
+pub(crate) fn to_conversion(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
+    let row = Row::parse(key).map(|(_, row)| row);
+    let is_kept = is_log_key(key)
+        || matches!(
+            row,
+            Some(Row::Will { .. } | Row::WillDue { .. } | Row::Publisher { .. })
+        );
+    match is_kept {
+        true => Ok(Some((key.to_vec(), value.to_vec()))),
+        false => to_backup(key, value),
+    }
+}
+
 /// Refused publishes are left out, because a cluster of a lower level could not read them.
 fn without_refused(value: &[u8]) -> Option<ReceivedRow> {
     let mut received = ReceivedRow::decode(value)?;
@@ -313,8 +339,8 @@ fn moved(block: BlockId) -> Option<BlockId> {
     Some(BlockId { index, ..block })
 }
 
-/// Such a row is removed with its will, so it would stay for ever.
-fn is_of_will(publisher: &[u8]) -> bool {
+/// Such a row is removed with its will, so it would stay for ever without that.
+pub(crate) fn is_of_will(publisher: &[u8]) -> bool {
     let mut stored = PublisherRow::decode(publisher).into_iter();
     stored.any(|row| row.stored.iter().any(|(number, _)| *number == WILL_PUBLISH))
 }

@@ -156,7 +156,7 @@ pub use attached::{Attached, SessionRef};
 pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
-pub use division::Division;
+pub use division::{DividedPage, Division};
 pub use error::{AttachError, InsertError, SessionError};
 pub use event_log::{
     AttachLog, ClientEvent, ConnectionEnd, EVENT_PUBLISHER, EventContent, EventSearch, FoundEvents,

@@ -8,7 +8,7 @@ use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_api_types::MemberState;
-use tessera_domain::backup_call::{BackupCall, Conversion};
+use tessera_domain::backup_call::{BackupCall, BackupNodes, Conversion};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, ExportedFile};
 use tessera_tenancy::{NodeId, TenantId};
@@ -52,14 +52,19 @@ pub(crate) async fn make_spread(client: Client, name: &str) -> anyhow::Result<()
 
 /// Fails unless all members respond. One that misses the suspension could acknowledge messages that the copy lacks.
 async fn all_nodes(calls: &Calls, tenant: TenantId) -> anyhow::Result<BTreeSet<NodeId>> {
+    let responding =
+        |found: &BackupNodes| BTreeSet::from_iter(found.nodes.iter().map(|(node, _)| *node));
     let (_, found) = calls.nodes(tenant, |found| holder(found, None)).await?;
-    let nodes = BTreeSet::from_iter(found.nodes.iter().map(|(node, _)| *node));
+    let mut nodes = responding(&found);
     for member in calls.members().await? {
-        ensure!(
-            member.state == MemberState::Removed || nodes.contains(&NodeId(member.node.parse()?)),
-            "node {} is not responding: start it, or remove it from the cluster",
-            member.node
-        );
+        let node = NodeId(member.node.parse()?);
+        if member.state != MemberState::Removed && nodes.insert(node) {
+            // It may only be busy, or have just started.
+            let waiting = calls.nodes(tenant, |found| responding(found).take(&node));
+            waiting.await.with_context(|| {
+                format!("node {node} is not responding: start it, or remove it from the cluster")
+            })?;
+        }
     }
     Ok(nodes)
 }
@@ -76,7 +81,7 @@ async fn copy_data(
     let (source, _) = calls.nodes(from, |found| holder(found, None)).await?;
     let (target, _) = calls.nodes(to, |found| holder(found, None)).await?;
     let (source, target) = ((from, source), (to, target));
-    let export = BackupRequest::Export { backup };
+    let export = BackupRequest::ExportForConversion { backup };
     let BackupResponse::Exported(exported) = calls.forward(source, export).await? else {
         bail!(lost_file(source.1));
     };

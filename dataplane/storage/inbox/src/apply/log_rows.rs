@@ -7,7 +7,7 @@ use tessera_tenancy::{EventCursor, ObjectId};
 use super::change::{Change, decoded};
 use crate::bounds::IMPORTED_EVENTS_MAX;
 use crate::event_log::keys::{LogKeys, head_key};
-use crate::event_log::rows::{HeadRow, decode_offline, encode_offline};
+use crate::event_log::rows::{HeadRow, PARTITION_BOUNDS, decode_offline, encode_offline};
 use crate::event_log::{
     EVENT_AGE_MAX_MS, EVENT_PUBLISHER, EventContent, LogBounds, LoggedEvent, PUBLISHER_INCARNATION,
     ReaderCursor, SeenClient, query,
@@ -21,12 +21,6 @@ const REMOVED_IN_PASSING_MAX: usize = 4;
 const TRIMMED_MAX: usize = 100;
 /// Events that expire within this time are removed together, so that each does not need a command of its own.
 const EXPIRED_TOGETHER_MS: u64 = 60_000;
-
-/// The log of a partition only holds events until that of its tenant has them, whatever the tenant's bounds are.
-const PARTITION_BOUNDS: LogBounds = LogBounds {
-    events: 100_000,
-    clients: 0,
-};
 
 /// A tenant's log while one command changes it. [`finish`](Self::finish) writes its head.
 pub(super) struct Log<'c, 'a> {

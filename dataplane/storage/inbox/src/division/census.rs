@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tessera_tenancy::{Partition, is_http_client};
 
 use crate::batch::Batch;
+use crate::event_log::rows::HeadRow;
 use crate::keys::{
     BlockId, Row, SessionPrefix, integration_of, is_shared, is_shared_queue_name, shared_queue_name,
 };
@@ -70,6 +71,13 @@ impl Census {
             | Row::Managed { .. } => {}
         }
         Some(())
+    }
+
+    /// Counts the head of the event log.
+    pub(super) fn add_log(&mut self, head: &HeadRow) {
+        for figures in self.figures.values_mut() {
+            figures.has_log = head.is_open;
+        }
     }
 
     /// How many entries it has in memory.

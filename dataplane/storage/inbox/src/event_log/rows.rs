@@ -23,6 +23,12 @@ const SESSION_ENDED: u8 = 4;
 const SESSION_DELETED: u8 = 5;
 const NOTE: u8 = 6;
 
+/// The log of a partition only holds events until that of its tenant has them, whatever the tenant's bounds are.
+pub(crate) const PARTITION_BOUNDS: LogBounds = LogBounds {
+    events: 100_000,
+    clients: 0,
+};
+
 /// The head of a log. Its events are `first..next`, without a gap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct HeadRow {

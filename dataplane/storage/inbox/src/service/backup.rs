@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tessera_shard::{Freshness, Frozen, ProposeError, ReadError};
-use tessera_store_base::{Pages, frozen_figures, tenant_span};
+use tessera_store_base::{Pages, ToBackup, frozen_figures, tenant_span};
 use tessera_tenancy::TenantId;
 use tokio::time::timeout;
 
 use super::Inbox;
-use crate::backup::{to_backup, without_received};
+use crate::backup::{to_backup, to_conversion, without_received};
 use crate::command::{Command, PartitionCommand};
 use crate::error::SessionError;
 use crate::reply::Reply;
@@ -26,6 +26,22 @@ impl Inbox {
         &self,
         tenant: TenantId,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
+        self.export_with(tenant, to_backup).await
+    }
+
+    /// The same with the wills and the event log, for an ordinary tenant that becomes spread.
+    pub async fn export_for_conversion(
+        &self,
+        tenant: TenantId,
+    ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
+        self.export_with(tenant, to_conversion).await
+    }
+
+    async fn export_with(
+        &self,
+        tenant: TenantId,
+        map_row: ToBackup,
+    ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
         let frozen = match tenant.is_spread() {
             true => self.freeze_partitions(tenant).await?,
             false => vec![self.inner.store.freeze(tenant).await?],
@@ -33,7 +49,7 @@ impl Inbox {
         let figures = frozen_figures(&frozen).await?;
         let pages = frozen.into_iter().map(|frozen| {
             let span = tenant_span(frozen.tenant(), 0);
-            Pages::new(frozen, span, to_backup)
+            Pages::new(frozen, span, map_row)
         });
         Ok((pages.collect(), figures))
     }
@@ -79,7 +95,7 @@ impl Inbox {
     /// All pages are stored. Sessions that were online in the backup go offline, as after a crash.
     pub async fn finish_load(&self, tenant: TenantId) -> Result<(), SessionError> {
         let replies = tenant
-            .partitions()
+            .with_partitions()
             .map(|id| self.propose(id, Command::FinishLoad));
         try_join_all(replies).await?.iter().try_for_each(done)
     }

@@ -1,9 +1,11 @@
 //! The rows of a backup: they are checked, and loaded only where they are expected.
 
-use tessera_store_base::row_in_page;
+use tessera_store_base::{ToBackup, row_in_page};
 
 use super::*;
-use crate::backup::{BadSessions, SessionsCheck, to_backup, with_times_shifted, without_received};
+use crate::backup::{
+    BadSessions, SessionsCheck, to_backup, to_conversion, with_times_shifted, without_received,
+};
 use crate::division::Division;
 use crate::partition::partition_of_number;
 use crate::rows::Presence;
@@ -24,17 +26,25 @@ impl World {
         self.index = 1;
     }
 
-    /// Loads the backup of a tenant into a spread one, and checks that each session has the same queue there.
+    /// Converts a tenant into a spread one, and checks that each session has the same queue there.
     pub(super) fn divided(&self, whose: TenantId) -> (Self, TenantId) {
-        let (pages, mut division) = (self.backup(whose), Division::default());
+        let (pages, mut division) = (self.export(whose, to_conversion), Division::default());
+        let mut checked = SessionsCheck::for_conversion();
+        pages.iter().for_each(|page| checked.add(page).unwrap());
+        let is_like_backup = pages.len() == self.backup(whose).len();
+        assert_eq!(
+            check(&pages).is_ok(),
+            is_like_backup,
+            "a restore takes no will and no log"
+        );
         pages.iter().for_each(|page| division.count(page).unwrap());
         let full = Vec::from_iter(pages.iter().flat_map(|page| division.divide(page).unwrap()));
         let (mut world, spread) = (Self::new(), TenantId::new([7; 16], true));
         for (partition, page) in full.iter().chain(&division.finish()) {
-            let id = spread.in_partition(*partition);
+            let id = partition.map_or(spread, |partition| spread.in_partition(partition));
             assert_eq!(world.apply(id, &Command::Load { page }), Reply::Done);
         }
-        for id in spread.partitions() {
+        for id in spread.with_partitions() {
             world.apply(id, &Command::FinishLoad);
         }
         invariants::check(&world.rows);
@@ -61,11 +71,15 @@ impl World {
         }
     }
 
-    /// A page for each row.
     fn backup(&self, whose: TenantId) -> Vec<Vec<u8>> {
+        self.export(whose, to_backup)
+    }
+
+    /// A page for each row.
+    fn export(&self, whose: TenantId, map_row: ToBackup) -> Vec<Vec<u8>> {
         let rows = self.rows.0.iter();
         let own = rows.filter(|(key, _)| key.starts_with(whose.as_bytes()));
-        let saved = own.filter_map(|(key, value)| to_backup(key, value).unwrap());
+        let saved = own.filter_map(|(key, value)| map_row(key, value).unwrap());
         saved.map(|row| row_in_page(&row)).collect()
     }
 

@@ -533,3 +533,30 @@ proptest! {
         prop_assert_eq!(world.seen(None, Some(true), 9).0, Vec::<String>::new());
     }
 }
+
+#[test]
+fn a_conversion_keeps_the_events_the_cursors_and_the_last_seen_times() {
+    let mut world = World::new();
+    let live = world.connect(transient("c"));
+    world.log_end(&live);
+    let set = world.change_log(LogCommand::SetCursor {
+        reader: ObjectId::from_bytes([1; 16]),
+        expected: None,
+        to: EventCursor::after(live.connection),
+    });
+    assert_eq!(set, Reply::Done);
+    let log_of = |world: &World, whose: TenantId| {
+        let rows = world.rows.0.iter();
+        let own = rows.filter(|(key, _)| is_log_key(key) && key.starts_with(whose.as_bytes()));
+        Vec::from_iter(own.map(|(key, value)| (key[16..].to_vec(), value.clone())))
+    };
+    let (converted, spread) = world.divided(tenant(1));
+    assert_eq!(log_of(&converted, spread), log_of(&world, tenant(1)));
+    for partition in spread.partitions() {
+        assert!(
+            log::open_head(&converted.rows, partition)
+                .unwrap()
+                .is_some()
+        );
+    }
+}

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 use crate::batch::Batch;
+use crate::event_log::keys::is_log_key;
+use crate::event_log::query::open_head;
 use crate::keys::{BlockId, is_shared, is_shared_queue_name, shared_queue_name};
 use crate::partition::TransferRow;
 use crate::registration::RegistrationRow;
@@ -55,11 +57,12 @@ struct Seen {
 /// their number is as recorded. Each session has the index row for its presence.
 pub(super) fn check(rows: &MemoryRows) {
     let mut tenants = BTreeMap::<TenantId, Seen>::new();
-    for (key, value) in &rows.0 {
+    for (key, value) in rows.0.iter().filter(|(key, _)| !is_log_key(key)) {
         let (tenant, row) = Row::parse(key).unwrap();
         tenants.entry(tenant).or_default().see(row, value);
     }
-    for seen in tenants.into_values() {
+    for (tenant, mut seen) in tenants {
+        seen.sums.has_log = open_head(rows, tenant).unwrap().is_some();
         seen.check();
     }
 }

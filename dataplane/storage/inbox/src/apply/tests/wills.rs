@@ -536,3 +536,18 @@ fn a_late_attach_cancels_a_due_will_only_until_it_is_claimed() {
         }
     }
 }
+
+#[test]
+fn a_will_keeps_its_time_in_a_conversion_and_its_client_can_still_cancel_it() {
+    let mut world = World::new();
+    let (outcome, number) = world.attach_with_will("c", Kept::Stored, false, 5, "gone");
+    world.leave("c", outcome, number, WillEnd::Published);
+    let due_ms = world.time_ms + 5_000;
+    let (mut world, spread) = world.divided(tenant(ACME));
+    let home = spread.partition_of(b"c");
+    assert_eq!(first_will_due(&world.rows, home).unwrap(), Some(due_ms));
+    let due = due_wills(&world.rows, home, due_ms, 1).unwrap();
+    assert_eq!(text(&due[0].message.payload), "gone");
+    world.attach(home, "c", false);
+    assert_eq!(first_will_due(&world.rows, home).unwrap(), None);
+}
