@@ -6,6 +6,7 @@ mod config_lag;
 mod ephemeral;
 mod failing;
 mod fan_out;
+mod idle_tenants;
 mod integrations;
 mod large_messages;
 mod late;

@@ -4,8 +4,11 @@
 use std::collections::{BTreeSet, HashMap};
 
 use parking_lot::Mutex;
+use tessera_shard::ReadError;
 use tessera_tenancy::TenantId;
 use tokio::sync::Notify;
+
+use crate::round::NOT_LEADER_PAUSE_MS;
 
 /// The first due time of each tenant that has one. It may be too early, but never too late.
 #[derive(Debug, Default)]
@@ -35,6 +38,19 @@ impl DueTenants {
         dues.order.insert((due_ms, tenant));
         if dues.order.first() == Some(&(due_ms, tenant)) {
             self.first_changed.notify_one();
+        }
+    }
+
+    /// The tenant's work is that of another node. This one may become the leader, so it looks again, but only while its own
+    /// rows have something due. `first_due` is read from them.
+    pub fn note_as_follower(
+        &self,
+        tenant: TenantId,
+        first_due: Result<Option<u64>, ReadError>,
+        now_ms: u64,
+    ) {
+        if let Some(due_ms) = first_due.unwrap_or(Some(0)) {
+            self.note(tenant, due_ms.max(now_ms + NOT_LEADER_PAUSE_MS));
         }
     }
 
@@ -79,6 +95,22 @@ mod tests {
         assert_eq!(dues.take(9), [b]);
         assert_eq!(dues.take(10), [a]);
         assert_eq!(dues.take(u64::MAX), []);
+    }
+
+    #[test]
+    fn a_follower_looks_again_unless_its_rows_show_that_nothing_is_due() {
+        let first_dues = [
+            Ok(None),
+            Ok(Some(5)),
+            Ok(Some(9_000)),
+            Err(ReadError::Closed),
+        ];
+        let next = first_dues.map(|first_due| {
+            let dues = DueTenants::default();
+            dues.note_as_follower(TenantId::from_bytes([1; 16]), first_due, 10);
+            dues.first()
+        });
+        assert_eq!(next, [None, Some(1_010), Some(9_000), Some(1_010)]);
     }
 
     #[test]

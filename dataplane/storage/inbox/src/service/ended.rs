@@ -7,7 +7,7 @@
 use std::ops::ControlFlow;
 
 use tessera_shard::{ReadError, Rows, StepBudget};
-use tessera_store_base::{NOT_LEADER_PAUSE_MS, SessionIncarnation};
+use tessera_store_base::SessionIncarnation;
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
@@ -35,11 +35,9 @@ impl Inbox {
     /// rows, or call [`recheck_ended`](Self::recheck_ended). If another node leads a tenant's
     /// shard, that node does the work.
     pub fn take_tenants_with_ended(&self, now_ms: u64) -> Vec<TenantId> {
-        let (led, others) = self.split_led(self.inner.ended.take(now_ms));
-        for tenant in others {
-            self.recheck_ended(tenant, now_ms + NOT_LEADER_PAUSE_MS);
-        }
-        led
+        self.take_led(&self.inner.ended, now_ms, |rows, tenant| {
+            Ok(scan::has_ended(rows, tenant)?.then_some(0))
+        })
     }
 
     /// Look again for the tenant's ended sessions, from that time on.

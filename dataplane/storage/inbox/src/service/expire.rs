@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tessera_mqtt::ClientId;
-use tessera_shard::{Proposal, Scope};
+use tessera_shard::{Proposal, RowError, Rows, Scope};
 use tessera_store_base::payloads::first_payload_due;
-use tessera_store_base::{ExpiryRound, NOT_LEADER_PAUSE_MS, NodeSession};
+use tessera_store_base::{DueTenants, ExpiryRound, NodeSession};
 use tessera_tenancy::TenantId;
 use tokio::time::{Instant, timeout_at};
 
@@ -46,11 +46,12 @@ impl Inbox {
         self.set_abandoned_offline(&mut expired).await?;
         self.scan_step(&mut round, &mut expired).await?;
         if round.is_over() {
-            let (led, others) = self.split_led(self.inner.due.take(now_ms));
-            for tenant in others {
-                self.inner.due.note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
-            }
-            round.push(led);
+            round.push(self.take_led(&self.inner.due, now_ms, |rows, tenant| {
+                match self.is_expiry_clock_outdated(rows, tenant)? {
+                    true => Ok(Some(0)),
+                    false => first_due(rows, tenant),
+                }
+            }));
         }
         for _ in 0..round.turns() {
             let Some(tenant) = round.pop() else {
@@ -74,13 +75,23 @@ impl Inbox {
         self.inner.full_scan_due.store(true, Ordering::Release);
     }
 
-    /// Splits tenants: those whose shard this node leads, and those whose shard it only has a replica of.
-    pub(super) fn split_led(&self, tenants: Vec<TenantId>) -> (Vec<TenantId>, Vec<TenantId>) {
-        let is_led = |tenant: &TenantId| self.leads(&self.shard(*tenant));
-        tenants
-            .into_iter()
+    /// Takes the tenants that are due, and whose shard this node leads. For the others, `first_due` says whether their leader
+    /// still has work.
+    pub(super) fn take_led(
+        &self,
+        dues: &DueTenants,
+        now_ms: u64,
+        first_due: impl Fn(&dyn Rows, TenantId) -> Result<Option<u64>, RowError>,
+    ) -> Vec<TenantId> {
+        let due = dues.take(now_ms).into_iter();
+        let (led, followed): (Vec<_>, _) = due
             .filter(|tenant| self.has(*tenant))
-            .partition(is_led)
+            .partition(|tenant| self.leads(&self.shard(*tenant)));
+        for tenant in followed {
+            let first_due = self.shard(tenant).read(|rows| first_due(rows, tenant));
+            dues.note_as_follower(tenant, first_due, now_ms);
+        }
+        led
     }
 
     /// One turn of a tenant. `true`: it made progress, and there is more to do.

@@ -3,6 +3,7 @@
 //! The leader of a shard sends the command as soon as it learns of a change. That command may be lost. So before it ends any
 //! session, it also compares the stored [clock](crate::expiry_clock) with its configuration.
 
+use tessera_shard::{RowError, Rows};
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
@@ -10,8 +11,11 @@ use crate::command::Command;
 use crate::error::SessionError;
 use crate::query::expiry_clock;
 
-/// How often the leader checks whether a lock-out still lasts, for the case that it was not told of its end.
-const RECHECK_PAUSE_MS: u64 = 10_000;
+/// How often the leader checks whether a lock-out still lasts, for the case that it was not told of its end. Sessions then only
+/// expire later, and each check reads the configuration of a tenant that may be suspended for years.
+const RECHECK_PAUSE_MS: u64 = 600_000;
+/// The same after a change of the clock, which a passing error of the configuration may have caused.
+const FIRST_RECHECK_PAUSE_MS: u64 = 10_000;
 
 impl Inbox {
     /// Says how to find out whether a tenant is locked out. Until then none is. The first call counts.
@@ -49,14 +53,28 @@ impl Inbox {
         };
         let is_locked_out = self.is_locked_out(partition.whole());
         if is_locked_out || clock.is_paused() {
+            let pause_ms = match is_locked_out == clock.is_paused() {
+                true => RECHECK_PAUSE_MS,
+                false => FIRST_RECHECK_PAUSE_MS,
+            };
             self.inner
                 .due
-                .note(partition, now_ms.saturating_add(RECHECK_PAUSE_MS));
+                .note(partition, now_ms.saturating_add(pause_ms));
         }
         if is_locked_out != clock.is_paused() && self.can_pause_expiry() {
             self.propose(partition, command_for(is_locked_out)).await?;
         }
         Ok(())
+    }
+
+    /// Whether the leader has yet to pause or resume the clock of a tenant or partition.
+    pub(super) fn is_expiry_clock_outdated(
+        &self,
+        rows: &dyn Rows,
+        partition: TenantId,
+    ) -> Result<bool, RowError> {
+        let clock = expiry_clock(rows, partition)?.filter(|_| self.can_pause_expiry());
+        Ok(clock.is_some_and(|clock| clock.is_paused() != self.is_locked_out(partition.whole())))
     }
 
     fn is_locked_out(&self, tenant: TenantId) -> bool {

@@ -1,7 +1,6 @@
 //! Wills that are due. The front end publishes them.
 
 use tessera_shard::{ReadError, Rows};
-use tessera_store_base::NOT_LEADER_PAUSE_MS;
 use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::Inbox;
@@ -30,13 +29,7 @@ impl Inbox {
     /// Takes the tenants and partitions with wills that are due by `now_ms`, the oldest time first. The caller
     /// must publish their wills, then call [`note_next_will`](Self::note_next_will).
     pub fn take_tenants_with_wills(&self, now_ms: u64) -> Vec<TenantId> {
-        let (led, others) = self.split_led(self.inner.wills_due.take(now_ms));
-        for tenant in others {
-            self.inner
-                .wills_due
-                .note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
-        }
-        led
+        self.take_led(&self.inner.wills_due, now_ms, first_will_due)
     }
 
     /// Whether the tenant has wills to publish now, as far as the replicas of this node show.

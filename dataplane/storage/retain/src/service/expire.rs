@@ -1,7 +1,6 @@
 //! Background work: removes messages that have expired.
 
 use tessera_shard::{ReadError, Scope};
-use tessera_store_base::NOT_LEADER_PAUSE_MS;
 use tessera_tenancy::TenantId;
 
 use super::{Retain, Round};
@@ -29,7 +28,8 @@ impl Retain {
                 continue;
             }
             if !self.leads(tenant) {
-                self.due.note(tenant, now_ms + NOT_LEADER_PAUSE_MS);
+                let first_due = self.shard(tenant).read(|rows| first_due(rows, tenant));
+                self.due.note_as_follower(tenant, first_due, now_ms);
                 continue;
             }
             match self.expire_tenant(tenant).await {
