@@ -11,8 +11,8 @@ use tokio::time::{Instant, timeout_at};
 use crate::fair_permits::{FairPermits, Sharing};
 use crate::request_log::RequestSubject;
 
-/// The operations that may have to sum or search all tenants of an organization or of the platform.
-const OPERATIONS: [&str; 12] = [
+/// The operations that may have to sum or search all tenants of an organization or of the platform, or all organizations.
+const OPERATIONS: [&str; 13] = [
     "get_organization_invoice",
     "get_organization_invoice_csv",
     "get_organization_usage",
@@ -20,6 +20,7 @@ const OPERATIONS: [&str; 12] = [
     "get_platform_usage",
     "get_platform_usage_csv",
     "list_organization_invoices",
+    "list_organizations",
     "list_platform_invoices",
     "list_platform_invoices_csv",
     "list_tenants",

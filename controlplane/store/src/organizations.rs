@@ -5,6 +5,7 @@ use tessera_tenancy::{OrganizationId, TenantSlug};
 use time::OffsetDateTime;
 
 use crate::convert::{id_bytes, parsed, unsigned};
+use crate::credential_search::EXAMINED_MAX;
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -156,18 +157,53 @@ impl Tx {
         text: &str,
     ) -> Result<Vec<OrganizationRow>, StoreError> {
         self.plan_for_given_values().await?;
+        let may_pass_many = among.is_none() && !text.is_empty();
+        let (mut found, mut next) = (Vec::new(), Some(after.to_owned()));
+        while let Some(after) = next.take().filter(|_| found.len() < limit as usize) {
+            if may_pass_many {
+                next = self.last_organization_of_step(&after).await?;
+            }
+            let slugs = (after.as_str(), next.as_deref());
+            found.extend(self.organizations_in(slugs, limit, among, text).await?);
+        }
+        found.truncate(limit as usize);
+        Ok(found)
+    }
+
+    /// The last slug that one statement of a search may examine; `None` if it may examine all that are left.
+    async fn last_organization_of_step(
+        &mut self,
+        after: &str,
+    ) -> Result<Option<String>, StoreError> {
+        let slug = sqlx::query_scalar!(
+            r#"select slug as "slug!" from organizations where slug > $1 order by slug offset $2 limit 1"#,
+            after,
+            i64::from(EXAMINED_MAX - 1)
+        );
+        Ok(slug.fetch_optional(&mut *self.sql).await?)
+    }
+
+    async fn organizations_in(
+        &mut self,
+        (after, last): (&str, Option<&str>),
+        limit: u32,
+        among: Option<&[OrganizationId]>,
+        text: &str,
+    ) -> Result<Vec<OrganizationRow>, StoreError> {
         let among = among.map(id_list);
         let rows = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
                 suspension_reason, tax_id, customer_id
-            from organizations where slug > $1 and ($3::bytea[] is null or organization_id = any($3))
+            from organizations where slug > $1 and ($5::text is null or slug <= $5)
+                and ($3::bytea[] is null or organization_id = any($3))
                 and (strpos(slug, lower($4)) > 0 or strpos(lower(name), lower($4)) > 0)
             order by slug limit $2"#,
             after,
             i64::from(limit),
             among.as_deref(),
-            text
+            text,
+            last
         )
         .fetch_all(&mut *self.sql)
         .await?;

@@ -7,6 +7,7 @@ mod credits;
 mod deletions;
 mod detours;
 mod invoices;
+mod large_organization;
 mod own_plans;
 mod plan_changes;
 mod prices;

@@ -224,3 +224,21 @@ async fn a_search_finds_the_tenants_at_both_sides_of_a_step() {
         assert_eq!(listed(&rig, &path, "slug").await, expected);
     }
 }
+
+#[tokio::test]
+async fn a_search_finds_the_organizations_at_both_sides_of_a_step() {
+    let rig = Rig::start().await;
+    rig.execute(
+        "insert into organizations (organization_id, slug, name)
+        select decode(md5(n::text), 'hex'), 'o' || lpad(n::text, 4, '0'), 'Firm ' || n from generate_series(1, 5001) n",
+    )
+    .await;
+    for (text, expected) in [
+        ("o500", &["o5000", "o5001"][..]),
+        ("FIRM%205001", &["o5001"]),
+        ("none", &[]),
+    ] {
+        let path = format!("/v1/organizations?limit=1&q={text}");
+        assert_eq!(listed(&rig, &path, "slug").await, expected);
+    }
+}

@@ -166,9 +166,12 @@ impl Tx {
         range: &InvoiceRange,
         limit: u32,
     ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
-        // Without this, the scan for one tenant would go on to the end of its payer.
-        let is_one_tenant = range.first_tenant == range.last_tenant;
-        let limit = if is_one_tenant { 1 } else { limit };
+        if let Some(tenant) = range.only_tenant()? {
+            // For a tenant without usage, the scan below would go on to the end of its payer.
+            let mut rows = self.price_tenants(billed, &[tenant]).await?;
+            rows.retain(|row| !row.lines.is_empty());
+            return Ok(rows);
+        }
         self.prefer_index_order().await?;
         let rows = sqlx::query!(
             r#"select tenant_id, organization_id from usage

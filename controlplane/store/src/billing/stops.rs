@@ -95,13 +95,7 @@ impl Tx {
     /// Some tenants of a subject that do not agree with its limit.
     async fn outdated_tenants(&mut self, subject_id: &[u8]) -> Result<Vec<Vec<u8>>, StoreError> {
         let ids = sqlx::query_scalar!(
-            r#"select tenant_id as "tenant_id!" from tenants
-            where tenant_id = $1 and stopped_by_own_limit <> (select tessera_is_stopping($1))
-            union all select tenant_id from tenants
-            where organization_id = $1 and stopped_by_organization = (select not tessera_is_stopping($1))
-            union all select tenant_id from tenants
-            where organization_id = $1 and stopped_by_suspension = (select not tessera_is_suspended($1))
-            limit $2"#,
+            r#"select tessera_outdated_tenants($1, $2) as "tenant_id!""#,
             subject_id,
             STOPS_PER_STEP
         );

@@ -124,6 +124,15 @@ impl InvoiceRange {
         }
     }
 
+    /// The tenant, if it is the range of a single one.
+    pub(super) fn only_tenant(&self) -> Result<Option<BillingSubject>, StoreError> {
+        if self.first_payer != self.last_payer || self.first_tenant != self.last_tenant {
+            return Ok(None);
+        }
+        let (payer, tenant) = (self.last_payer.as_slice(), self.last_tenant.as_slice());
+        BillingSubject::from_columns(Some(tenant), (payer != tenant).then_some(payer)).map(Some)
+    }
+
     /// Whether it has all tenants of its first payer. A tenant without an organization is its own payer.
     pub(super) fn begins_with_payer(&self) -> bool {
         self.first_tenant.is_empty() || self.first_tenant == self.first_payer
