@@ -2,10 +2,11 @@
 //!
 //! # Contents
 //! - [`population`]: the tenants, and what they store. [`installation`]: what is measured with them.
-//! - [`aims`]: how much more the many may cost.
+//! - [`aims`]: how much more the many may cost. [`billing`]: the last steps, which end with the closing of a month.
 //! - [`running`]: a smaller measurement for a `tessera dev` that runs already.
 
 mod aims;
+mod billing;
 mod installation;
 mod population;
 mod running;
@@ -64,7 +65,7 @@ struct Idle {
 }
 
 impl IdleOptions {
-    /// Prints one line of JSON. Fails if an aim is missed.
+    /// Prints one line of JSON. Fails if an aim is missed, or a step of billing fails.
     pub(crate) async fn run(&self, ready: Option<PathBuf>) -> anyhow::Result<()> {
         if let Some(ready) = ready {
             return self.measure_running(&ready).await;
@@ -92,6 +93,14 @@ impl IdleOptions {
             outcome.aims.iter().all(Aim::is_met),
             "dormant tenants cost more than the table allows"
         );
+        for check in outcome
+            .alone
+            .billing
+            .iter()
+            .chain(&outcome.among_many.billing)
+        {
+            ensure!(check.error.is_none(), "a step has failed: {check:?}");
+        }
         Ok(())
     }
 

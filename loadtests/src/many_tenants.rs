@@ -1,7 +1,7 @@
 //! Measures the control plane with many tenants, a tenth of them active: how long pages of usage, audit log and tenants take,
 //! and what PostgreSQL writes and computes in a minute.
 
-mod database;
+pub(crate) mod database;
 pub(crate) mod pages;
 pub(crate) mod population;
 

@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use serde::Serialize;
 use tokio::time::sleep;
 
+use super::billing::{self, Check};
 use super::population::{Population, target};
 use super::{Idle, IdleOptions};
 use crate::client::Client;
@@ -44,6 +45,7 @@ pub(super) struct Figures {
     ephemeral_connack: Option<Connack>,
     logins_without_control_plane: usize,
     pages: Vec<PageTime>,
+    pub(super) billing: Vec<Check>,
 }
 
 /// From the start of a process until it has accepted the first login.
@@ -65,6 +67,7 @@ impl Installation<'_> {
     pub(super) async fn measure(&mut self) -> anyhow::Result<Figures> {
         let (population, ephemeral) = (self.population, self.ephemeral_node());
         say(&format!("{} tenants", population.tenants));
+        billing::set_prices(&self.machines.api, &self.options.plan).await?;
         step(
             "insert",
             population.insert(self.machines, &self.options.plan),
@@ -94,6 +97,9 @@ impl Installation<'_> {
 
         let logins_without_control_plane =
             step("logins without the control plane", self.survive_outage()).await?;
+        let pages = pages::time_all(&self.machines.api, population.tenants, 1);
+        let pages = step("pages", pages).await?;
+        let billing = Box::pin(self.bill()).await?;
         Ok(Figures {
             tenants: population.tenants,
             first_start,
@@ -105,7 +111,8 @@ impl Installation<'_> {
             ephemeral_start,
             ephemeral_connack,
             logins_without_control_plane,
-            pages: pages::time_all(&self.machines.api, population.tenants, 1).await?,
+            pages,
+            billing,
         })
     }
 
@@ -175,9 +182,7 @@ impl Installation<'_> {
     async fn survive_outage(&mut self) -> anyhow::Result<usize> {
         let ephemeral = self.ephemeral_node();
         self.machines.control_plane.stop().await?;
-        for node in (0..=ephemeral).rev() {
-            self.machines.take(node)?.stop().await?;
-        }
+        self.stop_nodes().await?;
         for node in 0..ephemeral {
             self.machines.start(node).await?;
         }
@@ -188,6 +193,21 @@ impl Installation<'_> {
         let program = &self.machines.version.program;
         self.machines.control_plane.restart_as(program).await?;
         Ok(logins)
+    }
+
+    /// Sums can be compared only while the usage stands still. The restart ends a report that is still on its way.
+    async fn bill(&mut self) -> anyhow::Result<Vec<Check>> {
+        self.stop_nodes().await?;
+        let program = &self.machines.version.program;
+        self.machines.control_plane.restart_as(program).await?;
+        billing::check_all(&self.machines.api, self.population, &self.options.plan).await
+    }
+
+    async fn stop_nodes(&mut self) -> anyhow::Result<()> {
+        for node in (0..=self.ephemeral_node()).rev() {
+            self.machines.take(node)?.stop().await?;
+        }
+        Ok(())
     }
 }
 

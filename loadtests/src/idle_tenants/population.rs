@@ -61,7 +61,6 @@ impl Population {
     /// Creates the tenants and their credentials.
     pub(super) async fn insert(self, machines: &Machines, plan: &str) -> anyhow::Result<()> {
         let api = machines.api.api();
-        api.get_plan(plan).await.context("--plan")?;
         let key = fs::read_to_string(machines.control_plane.key_file("server"))?.parse()?;
         let file = NamedTempFile::new()?;
         self.write_rows(file.as_file(), &key)?;

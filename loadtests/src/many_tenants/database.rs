@@ -66,7 +66,8 @@ pub(super) async fn tenants_metered() -> anyhow::Result<u64> {
     count("select count(distinct tenant_id) from usage where step = '1mo'").await
 }
 
-async fn count(query: &str) -> anyhow::Result<u64> {
+/// The one number that a query selects.
+pub(crate) async fn count(query: &str) -> anyhow::Result<u64> {
     let text = sql(query).await?;
     text.trim()
         .parse()

@@ -121,7 +121,7 @@ async fn time(client: &Client, by: &'static str, request: &str) -> anyhow::Resul
 }
 
 /// A refusal must end the run, and not lengthen a time by a retry.
-fn client_with(platform: &Client, key: &CreatedApiKey) -> anyhow::Result<Client> {
+pub(crate) fn client_with(platform: &Client, key: &CreatedApiKey) -> anyhow::Result<Client> {
     let once = RetryPolicy {
         attempts_max: 1,
         ..RetryPolicy::default()

@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use crate::contract_rounds::tenants::Access;
 
 /// The slug of the large organization.
-pub(super) const LARGE: &str = "large";
+pub(crate) const LARGE: &str = "large";
 /// Requests at the same time. More would only wait: the database commits one change after the other.
 const AT_ONCE: u32 = 4;
 /// Of so many tenants in a row, half belong to the same small organization.
