@@ -132,13 +132,14 @@ impl GeneratedSecret {
     /// A new secret from random bytes.
     pub fn from_random(kind: SecretKind, random: [u8; RANDOM_LEN]) -> Self {
         let (id, secret) = random.split_at(RANDOM_LEN - 32);
-        let head = format!(
+        let mut text = format!(
             "{}_{}_{}",
             kind.prefix(),
             base62(id, KEY_ID_LEN),
             base62(secret, SECRET_LEN)
         );
-        let text = format!("{head}{}", check_of(&head));
+        let check = check_of(&text);
+        text.extend(check.map(char::from));
         let mut key_id = [b'0'; KEY_ID_LEN];
         key_id.copy_from_slice(&text.as_bytes()[4..4 + KEY_ID_LEN]);
         Self {
@@ -206,7 +207,7 @@ impl GeneratedSecret {
         {
             return Err(SecretError::Form);
         }
-        if check_of(head) != check {
+        if check.as_bytes() != check_of(head) {
             return Err(SecretError::Check);
         }
         Ok(Self {
@@ -380,8 +381,15 @@ impl<'de> Deserialize<'de> for SecretDigest {
     }
 }
 
-fn check_of(head: &str) -> String {
-    base62(&crc32fast::hash(head.as_bytes()).to_be_bytes(), CHECK_LEN)
+/// The CRC32 in base 62. Each login computes it, so it allocates nothing.
+fn check_of(head: &str) -> [u8; CHECK_LEN] {
+    let mut rest = crc32fast::hash(head.as_bytes()) as usize;
+    let mut digits = [b'0'; CHECK_LEN];
+    for digit in digits.iter_mut().rev() {
+        *digit = ALPHABET[rest % ALPHABET.len()];
+        rest /= ALPHABET.len();
+    }
+    digits
 }
 
 /// The number that `bytes` are (big-endian) in exactly `len` digits of base 62, cut to the lowest.
@@ -445,6 +453,12 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn the_check_is_the_crc32_in_base_62(head in "[a-z_]{56}") {
+            let expected = base62(&crc32fast::hash(head.as_bytes()).to_be_bytes(), CHECK_LEN);
+            prop_assert_eq!(check_of(&head).to_vec(), expected.into_bytes());
+        }
+
         #[test]
         fn one_wrong_character_is_told(seed: u8, at in 13usize..56, to in 0usize..62) {
             let secret = GeneratedSecret::from_random(SecretKind::Device, random(seed));
