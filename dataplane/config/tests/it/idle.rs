@@ -83,7 +83,9 @@ fn finds_device(config: &Config, number: u32) -> bool {
 
 #[test]
 fn a_start_and_a_login_read_the_same_rows_among_few_and_many_tenants() {
-    let read = [3, 300].map(|count| {
+    #[expect(clippy::disallowed_methods, reason = "the size of the test")]
+    let many = std::env::var("TESSERA_TEST_TENANTS").map_or(300, |text| text.parse().unwrap());
+    let read = [many / 100, many].map(|count| {
         let disk = WatchedDisk::with_tenants(count);
         assert!(finds_device(&disk.open(), 2));
         disk.take_count()

@@ -11,7 +11,10 @@ use crate::harness::{ACME, Harness, free};
 async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_many() {
     let harness = Harness::start().await;
     let _device = harness.connected(&Hello::new(ACME, "device")).await;
-    for numbers in [1..300_u128, 300..600] {
+    #[expect(clippy::disallowed_methods, reason = "the size of the test")]
+    let many = std::env::var("TESSERA_TEST_TENANTS").map_or(600, |text| text.parse().unwrap());
+    let few = u128::max(300, many / 100);
+    for numbers in [1..few, few..many] {
         for number in numbers {
             let record = tenant_record(&format!("idle-{number}"), "free", free());
             harness.change((
