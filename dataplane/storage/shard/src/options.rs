@@ -16,7 +16,7 @@ use crate::disk::space::Capacity;
 use crate::disk::{Disk, Storage};
 use crate::error::damage::DamageMonitor;
 use crate::machine::notices::KEPT_BYTES_MAX;
-use crate::range::STRIPES_MAX;
+use crate::range::{STRIPES_MAX, StoreKind};
 use crate::runtime::Random;
 use crate::runtime::workers::Workers;
 use crate::transport::Transport;
@@ -90,7 +90,7 @@ pub struct EngineOptions {
     pub has_power_loss_protection: bool,
     /// Where the engine reports damaged data.
     pub damage: DamageMonitor,
-    /// Size of the read cache of each state file. Default: 64 mebibytes.
+    /// Size of the cache of each state file of the inbox. Other stores take at most 4 mebibytes. Default: 64 mebibytes.
     pub state_cache_bytes: usize,
     /// Size of the cache of the log's archive. Default: 32 mebibytes.
     pub log_cache_bytes: usize,
@@ -137,6 +137,16 @@ impl EngineOptions {
             state_cache_bytes: 64 * MIB,
             log_cache_bytes: 32 * MIB,
             environment: Environment::default(),
+        }
+    }
+
+    /// The scrub fills every cache with the rows of idle tenants, which the kernel caches too. So only the inbox has a large one:
+    /// its checkpoints are large, and redb reads a written page again if it did not fit.
+    pub(crate) fn cache_bytes_of(&self, store: StoreKind) -> usize {
+        const SMALL_CACHE_BYTES: usize = 4 * 1024 * 1024;
+        match store {
+            StoreKind::Inbox => self.state_cache_bytes,
+            StoreKind::Dist | StoreKind::Retain => self.state_cache_bytes.min(SMALL_CACHE_BYTES),
         }
     }
 

@@ -294,6 +294,7 @@ impl OpenStore {
         }
         let (setup, checkpointed) = (self.setup.clone(), Arc::clone(&self.checkpointed));
         let path = stripe_path(&setup.options.folder, self.kind, stripe);
+        let cache_bytes = setup.options.cache_bytes_of(self.kind);
         let runtime = tokio::runtime::Handle::current();
         let open = move || {
             // In a simulation the writer is a task, which needs the runtime.
@@ -305,7 +306,7 @@ impl OpenStore {
             Stripe::open(
                 &setup.storage,
                 &path,
-                setup.options.state_cache_bytes,
+                cache_bytes,
                 policy,
                 setup.options.environment.workers,
                 setup.fence.clone(),
