@@ -12,8 +12,9 @@ use tokio::time::{Instant, sleep};
 
 use super::population::{LARGE, slug};
 
-/// How often each page is read.
+/// How often each page is read, unless that would take much longer than [`READING_MAX`].
 const TIMES: usize = 9;
+const READING_MAX: Duration = Duration::from_secs(3);
 /// Keeps the requests below the rate that the API allows one caller.
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -98,12 +99,12 @@ async fn time(client: &Client, by: &'static str, request: &str) -> anyhow::Resul
             .collect(),
         ..UntypedRequest::default()
     };
-    let (mut times, mut items) = ([Duration::ZERO; TIMES], 0);
-    for time in &mut times {
+    let (mut times, mut items) = (Vec::new(), 0);
+    while times.len() < TIMES && times.iter().sum::<Duration>() < READING_MAX {
         sleep(PAUSE).await;
         let start = Instant::now();
         let page = get.call(client)?.await?;
-        *time = start.elapsed();
+        times.push(start.elapsed());
         items = page.unwrap_or_default()["data"]
             .as_array()
             .context("it is no page")?
@@ -115,8 +116,8 @@ async fn time(client: &Client, by: &'static str, request: &str) -> anyhow::Resul
         request: request.to_owned(),
         by,
         items,
-        median_ms: milliseconds(times[TIMES / 2]),
-        max_ms: milliseconds(times[TIMES - 1]),
+        median_ms: milliseconds(times[times.len() / 2]),
+        max_ms: milliseconds(times[times.len() - 1]),
     })
 }
 
