@@ -111,18 +111,14 @@ impl Retain {
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
     pub fn accepts_more(&self, tenant: TenantId) -> bool {
-        !self.is_renewing_figures(tenant) && self.store.has_room(tenant)
+        !self.figures.is_renewing(tenant) && self.store.has_room(tenant)
     }
 
     /// Call it before a message that cannot wait until [`accepts_more`](Self::accepts_more). It takes half a second at most.
     pub async fn renew_outdated_figures(&self, tenant: TenantId) {
-        if self.is_renewing_figures(tenant) {
+        if self.figures.is_renewing(tenant) {
             self.figures.until_recent(tenant).await;
         }
-    }
-
-    fn is_renewing_figures(&self, tenant: TenantId) -> bool {
-        tenant.is_spread() && self.figures.is_renewing(tenant)
     }
 
     /// See [`Store::is_failing`].

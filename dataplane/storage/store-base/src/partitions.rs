@@ -163,6 +163,9 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
 
     /// Whether a command should wait, because the figures are outdated and newer ones are on their way.
     pub fn is_renewing(&self, tenant: TenantId) -> bool {
+        if !tenant.is_spread() {
+            return false;
+        }
         let copy = self.recent(tenant);
         let known = copy.known.lock();
         known

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_shard::{Freshness, ReadError};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{Partition, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::abandoned::Abandoned;
 use super::owner::{done, refusal};
@@ -196,8 +196,7 @@ impl Inbox {
         let reply = self.command(session, command).await?;
         let is_more = reply == Reply::More;
         if is_more {
-            let own = Partition::of(session.client.as_bytes());
-            let own = session.tenant.is_spread().then_some(own);
+            let own = session.partition().partition();
             self.inner
                 .shared_members
                 .notify(&shared_queue_key(session.tenant, filter), own);

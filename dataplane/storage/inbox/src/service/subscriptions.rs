@@ -180,15 +180,9 @@ impl Inbox {
     /// yet have applied the command that created the session.
     pub async fn has_session(&self, session: &SessionRef) -> Result<bool, ReadError> {
         let (tenant, client) = (session.partition(), session.client.as_bytes());
-        let is_it = |row: SessionRow| row.incarnation == session.incarnation.0;
-        if self.is_remote(tenant) {
-            let row = self.session_row(tenant, client, Freshness::Committed);
-            return Ok(row.await?.is_some_and(is_it));
-        }
-        let shard = self.inner.store.catch_up(tenant).await?;
-        let row = self.read(tenant, |rows| query::session(rows, tenant, client))?;
-        // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
-        shard.read(|_rows| Ok(row.is_some_and(is_it)))
+        let row = self.session_row(tenant, client, Freshness::Committed);
+        let incarnation = row.await?.map(|row| row.incarnation);
+        Ok(incarnation == Some(session.incarnation.0))
     }
 
     fn submit_filters(

@@ -52,8 +52,11 @@ impl<M: StateMachine> Store<M> {
         if self.is_remote(tenant) {
             return Ok(read(&self.extract(tenant, freshness, query()).await?)?);
         }
-        if freshness == Freshness::Committed {
-            Box::pin(self.until_replica_is_current(tenant)).await?;
+        if freshness == Freshness::Committed && self.0.engine.setup.options.transport.is_some() {
+            let shard = Box::pin(self.catch_up(tenant)).await?;
+            let found = self.read_replica(tenant, read)?;
+            // Fails if the replica was removed meanwhile. Its successor may not have all rows yet.
+            return shard.read(|_rows| Ok(found));
         }
         self.read_replica(tenant, read)
     }
