@@ -444,6 +444,7 @@ fn set_tenant(
     }
     if former.map_or(TenantStatus::Active, |former| former.status) != record.status {
         state.inbox.note_lock_out_changed(tenant);
+        will::note_status_changed(state, tenant);
     }
     if record.status == TenantStatus::Suspended {
         state

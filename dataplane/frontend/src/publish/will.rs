@@ -36,6 +36,8 @@ const WILLS_PER_TURN: usize = 32;
 const TENANTS_AT_ONCE: usize = 16;
 /// Pause before a will that was not stored is published again.
 const RETRY_PAUSE_MS: u64 = 1_000;
+/// The same for a will that waits for its credential during a suspension, which may last for years.
+const SUSPENDED_PAUSE_MS: u64 = 300_000;
 /// The longest time between two checks for due wills. The time of the stores steps forward when its clock is set.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -109,22 +111,45 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     let published: FuturesUnordered<_> =
         wills.into_iter().map(|will| publish(state, will)).collect();
     let errors = published.filter_map(|outcome| std::future::ready(outcome.err()));
-    let errors = errors.inspect(|error| {
+    let errors: Vec<_> = errors.collect().await;
+    if is_full && errors.is_empty() {
+        return TurnOutcome::More;
+    }
+    for error in &errors {
         if !matches!(error, WillError::CredentialMoving) {
             tracing::warn!(%tenant, %error, "a will is published again");
         }
-    });
-    let failed = errors.count().await;
-    if is_full && failed == 0 {
-        return TurnOutcome::More;
     }
-    let earliest_ms = if failed > 0 {
-        now_ms.saturating_add(RETRY_PAUSE_MS)
-    } else {
-        0
-    };
-    check_again(state, tenant, earliest_ms);
+    // No wait may follow, or a resumption could go unnoticed.
+    let pause_ms = errors
+        .iter()
+        .map(|error| pause_ms_after(state, tenant, error))
+        .min();
+    check_again(
+        state,
+        tenant,
+        pause_ms.map_or(0, |pause_ms| now_ms.saturating_add(pause_ms)),
+    );
     TurnOutcome::Done
+}
+
+fn pause_ms_after(state: &FrontendState, tenant: TenantId, error: &WillError) -> u64 {
+    let record = state.config.tenant(tenant.whole());
+    let stays_suspended = record
+        .is_some_and(|record| record.status == TenantStatus::Suspended && !record.is_converting);
+    match stays_suspended && matches!(error, WillError::CredentialMoving) {
+        true => SUSPENDED_PAUSE_MS,
+        false => RETRY_PAUSE_MS,
+    }
+}
+
+/// Ends the pause of wills that wait for their credentials.
+pub(crate) fn note_status_changed(state: &FrontendState, tenant: TenantId) {
+    if tenant.is_spread() {
+        for partition in tenant.partitions().filter(|id| state.inbox.has(*id)) {
+            check_again(state, partition, 0);
+        }
+    }
 }
 
 fn check_again(state: &FrontendState, tenant: TenantId, earliest_ms: u64) {
@@ -179,6 +204,7 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnrea
 }
 
 /// A conversion loads wills before nodes know the tenant's new id, and then moves the credentials while it is suspended.
+/// Nodes are not told of the conversion of a tenant that was suspended before, so any suspension counts.
 fn may_credential_be_moving(state: &FrontendState, will: &DueWill) -> bool {
     let (config, tenant) = (&state.config, will.tenant);
     let credential = CredentialId::from_bytes(*will.writer.as_bytes());

@@ -5,10 +5,12 @@ use tessera_mqtt::{
     Disconnect, ForwardedProperties, ForwardedProperty, Packet, PayloadFormat, ProtocolVersion,
     Publish, Qos, ReasonCode, SubscriptionOptions, Will,
 };
-use tessera_tenancy::LimitValues;
+use tessera_tenancy::{LimitValues, Policy};
 
 use crate::client::{Device, Hello, message, overlapping_filters};
-use crate::harness::{ACME, BETA, Harness, free, revoke, set_tenant, suspend, tenant_id};
+use crate::harness::{
+    ACME, BETA, Harness, WIDE, credential, free, revoke, set_tenant, suspend, tenant_id,
+};
 
 const QOS0: Qos = Qos::AtMostOnce;
 const QOS1: Qos = Qos::AtLeastOnce;
@@ -286,6 +288,46 @@ async fn a_revoked_credential_leaves_no_will_but_a_suspended_tenant_does() {
     assert_eq!(payload(&watcher.receive().await), b"waits");
     watcher.subscribe("gone/+", QOS1).await;
     assert_eq!(payload(&watcher.receive().await), b"waits");
+    watcher.expect_nothing().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_resumed_spread_tenant_publishes_only_the_wills_whose_credentials_have_arrived() {
+    let harness = Harness::start().await;
+    harness.change(set_tenant(WIDE, free()));
+    for name in ["one", "moved", "revoked"] {
+        harness.change(credential(WIDE, name, Policy::AllowAll));
+    }
+    let watching = Hello::persistent(WIDE, "watcher");
+    let mut watcher = harness.connected(&watching).await;
+    watcher.subscribe("gone/#", QOS1).await;
+    watcher.farewell().await;
+    let mut devices = Vec::new();
+    for name in ["revoked", "moved"] {
+        let hello = Hello::persistent(WIDE, name).by(name);
+        devices.push(with_will(&harness, &hello, will(name, QOS1, false, 1)).await);
+    }
+    for change in [
+        revoke(WIDE, "revoked"),
+        suspend(WIDE),
+        revoke(WIDE, "moved"),
+    ] {
+        harness.change(change);
+    }
+    for mut device in devices {
+        while device.next_or_end().await.is_some() {}
+    }
+    // A will of another tenant that is due later marks the moment at which these were.
+    let mut other = kept_watcher(&harness).await;
+    let marker = Hello::persistent(ACME, "marker");
+    let marker = with_will(&harness, &marker, will("marker", QOS1, false, 2)).await;
+    marker.hang_up().await;
+    assert_eq!(payload(&other.receive().await), b"marker");
+
+    harness.change(credential(WIDE, "moved", Policy::AllowAll));
+    harness.change(set_tenant(WIDE, free()));
+    let mut watcher = harness.connected(&watching).await;
+    assert_eq!(payload(&watcher.receive().await), b"moved");
     watcher.expect_nothing().await;
 }
 
