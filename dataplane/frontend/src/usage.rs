@@ -260,7 +260,13 @@ impl UsageMeter {
     /// Measuring does not wait for the tenant's log. If that does not take the event, the collectors get it.
     fn tell(&self, limits: &TenantLimits, event: Event) {
         let (state, tenant) = (Arc::clone(&self.state), limits.tenant());
-        if state.log_bounds(limits).is_none() {
+        // The copy of the log could lack the event, and give its sequence number to another one.
+        let is_being_copied = !tenant.is_spread()
+            && state
+                .config
+                .tenant(tenant)
+                .is_some_and(|record| record.is_converting);
+        if is_being_copied || state.log_bounds(limits).is_none() {
             return state
                 .events
                 .report(tenant, state.environment.date_ms(), event);
