@@ -99,11 +99,26 @@ async fn respond(
     node: u64,
     answer: impl Fn(&NodeRequest) -> NodeResponse,
 ) {
-    let answers = format!("{answered}/internal/v1/answers");
+    let requests = next_requests(client, polled, node).await;
+    respond_to(client, answered, node, requests, answer).await;
+}
+
+pub(crate) async fn next_requests(client: &Client, url: &str, node: u64) -> Vec<NodeRequest> {
     let mut requests = Vec::new();
     while requests.is_empty() {
-        requests = fetch(client, polled, node).await;
+        requests = fetch(client, url, node).await;
     }
+    requests
+}
+
+pub(crate) async fn respond_to(
+    client: &Client,
+    url: &str,
+    node: u64,
+    requests: Vec<NodeRequest>,
+    answer: impl Fn(&NodeRequest) -> NodeResponse,
+) {
+    let answers = format!("{url}/internal/v1/answers");
     for request in requests {
         let envelope = ResponseEnvelope {
             node: NodeId(node),

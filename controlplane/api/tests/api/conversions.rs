@@ -1,13 +1,19 @@
 //! The steps in the database by which a tenant becomes spread.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_domain::backup_call::{BackupCall, Conversion, Restore, RestoreScope};
 use tessera_tenancy::backup::{BackupRequest, Checksum};
-use tessera_tenancy::{BackupId, ChangeBody, ClusterLevel, Frame, NodeId, TenantId};
+use tessera_tenancy::{
+    BackupId, ChangeBody, ClusterLevel, Frame, NodeId, NodeRequest, NodeRequestKind, NodeResponse,
+    TenantId,
+};
 
 use crate::billing::restores::{back_up, call};
-use crate::clients::be_live;
+use crate::clients::{AnsweringNode, be_live, next_requests, respond_to};
 use crate::integrations::body;
 use crate::integrations::mock_worker::MockWorker;
 use crate::postgres::wait_until;
@@ -206,4 +212,72 @@ async fn a_conversion_needs_the_platform_and_upgraded_nodes_and_excludes_a_resto
     convert().refused(409, "restore_in_progress").await;
     be_live(&rig, 1, Some(ClusterLevel(4))).await;
     convert().refused(409, "upgrade_needed").await;
+}
+
+fn purge_retained(rig: &Rig, dry_run: bool) -> Call {
+    rig.post(
+        &format!("{ACME}/retained/purge"),
+        &json!({"filter": "#", "dry_run": dry_run}),
+    )
+}
+
+fn answer_stored(request: &NodeRequest) -> NodeResponse {
+    let NodeRequestKind::Stored { request } = &request.kind else {
+        return NodeResponse::Unavailable;
+    };
+    crate::stored::respond(request)
+}
+
+#[tokio::test]
+async fn no_purge_or_resend_reaches_a_node_during_the_copy() {
+    let rig = Rig::start().await;
+    let acme = rig.tenant("acme").await;
+    let webhook = format!("{ACME}/event-webhooks/main");
+    rig.put(&webhook, &json!({"url": "https://example.com/events"}))
+        .expect(201)
+        .await;
+    let conversion = begin(&rig, &acme).await;
+    let requests = Arc::<AtomicUsize>::default();
+    let counted = Arc::clone(&requests);
+    let answer = move |request: &NodeRequest| {
+        counted.fetch_add(usize::from(request.tenant.is_some()), Ordering::SeqCst);
+        answer_stored(request)
+    };
+    let _node = AnsweringNode::start(&rig, 1, answer).await;
+    for change in [
+        purge_retained(&rig, false),
+        rig.post(&format!("{webhook}/resend"), &json!({})),
+    ] {
+        change.refused(409, "restore_in_progress").await;
+    }
+    assert_eq!(requests.load(Ordering::SeqCst), 0);
+    purge_retained(&rig, true).expect(200).await;
+    finish(&rig, conversion).await;
+    purge_retained(&rig, false).expect(200).await;
+}
+
+#[tokio::test]
+async fn a_purge_that_a_conversion_overtakes_is_not_confirmed() {
+    let rig = Rig::start().await;
+    let acme = rig.tenant("acme").await;
+    for is_finished in [false, true] {
+        be_live(&rig, 1, Some(ClusterLevel::LATEST)).await;
+        let slow_node = Box::pin(async {
+            let requests = next_requests(&rig.client, &rig.url, 1).await;
+            let conversion = begin(&rig, &acme).await;
+            if is_finished {
+                finish(&rig, conversion).await;
+            }
+            respond_to(&rig.client, &rig.url, 1, requests, answer_stored).await;
+        });
+        let purge = purge_retained(&rig, false).refused(409, "restore_in_progress");
+        let (refusal, ()) = tokio::join!(purge, slow_node);
+        assert_eq!(
+            refusal.field("/detail").contains("has just become spread"),
+            is_finished
+        );
+        rig.post(&format!("{ACME}/resume"), &json!({}))
+            .expect(200)
+            .await;
+    }
 }

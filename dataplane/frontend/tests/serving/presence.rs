@@ -1,5 +1,6 @@
 //! Presence on one node: the order of a takeover, the event log, and the topics below `$SYS/events/`.
 
+mod conversion;
 pub(crate) mod stalled;
 
 use std::collections::BTreeMap;
