@@ -82,15 +82,18 @@ fn finds_device(config: &Config, number: u32) -> bool {
 }
 
 #[test]
-fn a_start_and_a_login_read_the_same_rows_among_few_and_many_tenants() {
+fn a_start_and_logins_read_the_same_rows_among_few_and_many_tenants() {
     #[expect(clippy::disallowed_methods, reason = "the size of the test")]
     let many = std::env::var("TESSERA_TEST_TENANTS").map_or(300, |text| text.parse().unwrap());
+    let active = u32::max(2, many / 1_000);
     let read = [many / 100, many].map(|count| {
         let disk = WatchedDisk::with_tenants(count);
-        assert!(finds_device(&disk.open(), 2));
-        disk.take_count()
+        let config = disk.open();
+        let at_start = disk.take_count();
+        assert!((0..active).all(|at| finds_device(&config, at * (count / active))));
+        (at_start, u32::try_from(disk.take_count()).unwrap())
     });
-    assert_eq!(read, [7, 7]);
+    assert_eq!(read, [(3, 4 * active); 2]);
 }
 
 #[test]

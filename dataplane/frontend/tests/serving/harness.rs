@@ -288,7 +288,7 @@ pub(crate) fn set_tenant_with(
     limits: LimitValues,
     settings: TenantSettings,
 ) -> (TenantId, ChangeBody) {
-    let mut record = tenant_record(slug(tenant), "free", limits);
+    let mut record = tenant_record(&slug(tenant), "free", limits);
     record.settings = settings.into();
     (tenant_id(tenant), ChangeBody::Tenant(record))
 }
@@ -385,10 +385,11 @@ pub(crate) fn tenant_id(tenant: u8) -> TenantId {
     TenantId::new([tenant.wrapping_mul(100); 16], tenant == WIDE)
 }
 
-fn slug(tenant: u8) -> &'static str {
+fn slug(tenant: u8) -> String {
     match tenant {
-        ACME => "acme",
-        WIDE => "wide",
-        _ => "beta",
+        ACME => "acme".to_owned(),
+        BETA => "beta".to_owned(),
+        WIDE => "wide".to_owned(),
+        _ => format!("tenant-{tenant}"),
     }
 }

@@ -1,19 +1,32 @@
 //! Tenants that are not in use cost a node nothing, and are never taken for unknown ones.
 
 use tessera_mqtt::{Qos, ReasonCode};
-use tessera_tenancy::{ChangeBody, TenantId};
+use tessera_tenancy::{ChangeBody, Policy, TenantId};
 use tessera_test_support::push::tenant_record;
 
 use crate::client::{Hello, TIMEOUT};
-use crate::harness::{ACME, Harness, free};
+use crate::harness::{ACME, Harness, WIDE, credential, free, set_tenant};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_many() {
     let harness = Harness::start().await;
-    let _device = harness.connected(&Hello::new(ACME, "device")).await;
     #[expect(clippy::disallowed_methods, reason = "the size of the test")]
-    let many = std::env::var("TESSERA_TEST_TENANTS").map_or(600, |text| text.parse().unwrap());
+    let many: u128 =
+        std::env::var("TESSERA_TEST_TENANTS").map_or(600, |text| text.parse().unwrap());
     let few = u128::max(300, many / 100);
+    let active = u8::try_from(u128::clamp(many / 1_000, 2, 100)).unwrap();
+    let mut devices = Vec::new();
+    for tenant in WIDE + 1..=WIDE + active {
+        // These ids come after the idle ones, so the sweep of a round meets none of them.
+        let id = TenantId::from_bytes((many + u128::from(tenant)).to_be_bytes());
+        harness.change((id, set_tenant(tenant, free()).1));
+        harness.change((id, credential(tenant, "one", Policy::AllowAll).1));
+        let hello = Hello {
+            keep_alive: 0,
+            ..Hello::new(tenant, "device")
+        };
+        devices.push(harness.connected(&hello).await);
+    }
     for numbers in [1..few, few..many] {
         for number in numbers {
             let record = tenant_record(&format!("idle-{number}"), "free", free());
@@ -24,8 +37,11 @@ async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_
         }
         let mut meter = harness.frontend.usage_meter();
         meter.measure().await;
-        assert_eq!(harness.frontend.metrics().tenants_loaded.get(), 1);
-        assert_eq!(meter.reports().take(usize::MAX).len(), 1 + 256);
+        assert_eq!(
+            harness.frontend.metrics().tenants_loaded.get(),
+            i64::from(active)
+        );
+        assert_eq!(meter.reports().take(usize::MAX).len(), devices.len() + 256);
     }
 }
 
