@@ -87,6 +87,8 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   for (const payload of ["1", "2", "3"]) device.publish("level", payload);
   await expect.poll(() => device.connected).toBe(false);
   await expect(connect(login, "pump")).rejects.toThrow();
+  const waived = async () => (await platform.getTenantInvoice(customer.tenant, "current")).data.waived;
+  await expect.poll(waived).toBe(800_000);
 
   await page.goto(customer.path("limits"));
   await page.getByRole("link", { name: "View spend limit" }).click();
@@ -163,6 +165,8 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
   await platform.createPlanVersion(plan, { prices: { currency: CURRENCY, base: 5_000_000 } });
   await platform.patchTenant(customer.tenant, { plan }, { wait: "applied" });
   const device = await connect(await customer.addCredential("pump"), "pump");
+  const total = async () => (await platform.getOrganizationInvoice(customer.organization, "current")).data.total;
+  await expect.poll(total).toBe(5_000_000);
 
   await signInAs("platform-admin");
   await page.goto("/console/platform/seller");

@@ -9,7 +9,7 @@ import { ListTable } from "../../ui/ListTable";
 import { Section } from "../../ui/Page";
 import { BillingDetailsSection } from "./BillingDetailsSection";
 import { BillingPage } from "./BillingPage";
-import { billedOrganization, REFRESH_MS } from "./billed";
+import { billedOrganization, PREVIEW_REFRESH_MS } from "./billed";
 import { CreditLimitSection } from "./CreditLimitSection";
 import { CreditsSection } from "./CreditsSection";
 import { INVOICE_COLUMNS, NUMBER_COLUMN } from "./invoiceColumns";
@@ -43,7 +43,7 @@ export function OrganizationBillingPage(): ReactNode {
 function Invoices(): ReactNode {
   const { id } = useOrganization();
   const list = useList(["listOrganizationInvoices", id], (api, page) => api.listOrganizationInvoices(id, page), {
-    refreshMs: REFRESH_MS,
+    refreshMs: PREVIEW_REFRESH_MS,
   });
   return (
     <Section title="Invoices">

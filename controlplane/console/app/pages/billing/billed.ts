@@ -24,6 +24,9 @@ const PAGE_TENANTS = 10;
 /** Nodes report usage once a minute, unless they are told to do so more often. */
 export const REFRESH_MS = 15_000;
 
+/** The invoice preview of a large organization takes many seconds to calculate. */
+export const PREVIEW_REFRESH_MS = 600_000;
+
 export function billedTenant(id: string): Billed {
   return {
     kind: "tenant",

@@ -1,7 +1,7 @@
 import type { Invoice } from "tessera-sdk";
 import { unlessMissing } from "../../api/failure";
 import { type Read, useRead } from "../../api/read";
-import { type Billed, REFRESH_MS } from "./billed";
+import { type Billed, PREVIEW_REFRESH_MS } from "./billed";
 
 export const RUNNING_MONTH = "current";
 
@@ -10,6 +10,6 @@ export function useInvoice(billed: Billed, month: string, plan?: string, cursor?
   return useRead(
     ["getInvoice", billed.id, month, { plan, cursor }],
     async (api, signal) => (await unlessMissing(billed.getInvoice(api, month, { plan, cursor, signal })))?.data ?? null,
-    { refreshMs: month === RUNNING_MONTH ? REFRESH_MS : undefined, keepsFormer: true },
+    { refreshMs: month === RUNNING_MONTH ? PREVIEW_REFRESH_MS : undefined, keepsFormer: true },
   );
 }
