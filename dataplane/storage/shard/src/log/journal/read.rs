@@ -6,6 +6,8 @@
 use std::io;
 use std::path::Path;
 
+use memmap2::MmapMut;
+
 use super::{CHECKSUM_LEN, END_MARKER, HEADER_LEN, JournalStart, SECTOR_BYTES};
 use crate::bytes_io::Reader;
 use crate::disk::{BLOCK_BYTES_MIN, Storage};
@@ -16,9 +18,10 @@ pub(super) const CUT: RowError =
     RowError::undecodable("the journal has lost its end, which may have had acknowledged messages");
 
 /// The whole file; nothing if it does not exist. Blocks.
-pub(in crate::log) fn read_file(storage: &Storage, path: &Path) -> io::Result<Vec<u8>> {
+pub(in crate::log) fn read_file(storage: &Storage, path: &Path) -> io::Result<MmapMut> {
     let len = usize::try_from(storage.len(path)?).map_err(io::Error::other)?;
-    let mut bytes = vec![0; len];
+    // The allocator of an idle node would never return a buffer of this size to the system.
+    let mut bytes = MmapMut::map_anon(len)?;
     if len > 0 {
         storage.open_file(path)?.read(0, &mut bytes)?;
     }

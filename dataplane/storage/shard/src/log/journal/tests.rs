@@ -21,7 +21,7 @@ fn append(journal: &mut Journal, values: &[&[u8]]) -> Vec<u8> {
     for value in values {
         journal.append(record(value)).unwrap();
     }
-    read_file(&journal.storage, &journal.path).unwrap()
+    read_file(&journal.storage, &journal.path).unwrap().to_vec()
 }
 
 fn journal_in(folder: &Path) -> Journal {
@@ -66,6 +66,17 @@ fn only_the_records_since_the_last_restart_are_replayed() {
     let after = append(&mut journal, &[b"four"]);
     assert_eq!(values(&after, START.anew()).unwrap(), [b"four"]);
     assert_eq!(after.len(), before.len(), "its blocks are used again");
+}
+
+#[test]
+fn reading_the_file_leaves_no_large_buffer_with_the_allocator() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut journal = journal_in(temp.path());
+    let file = append(&mut journal, &[&vec![7; 100_000]]);
+    let allocated = allocation_counter::measure(|| {
+        assert_eq!(*read_file(&journal.storage, &journal.path).unwrap(), *file);
+    });
+    assert!(allocated.bytes_total < 10_000, "{allocated:?}");
 }
 
 #[test]
