@@ -303,10 +303,10 @@ impl ClusterOptions {
                 program: path
                     .canonicalize()
                     .with_context(|| format!("--old-binary {}", path.display()))?,
-                options: &[],
+                options: Vec::new(),
             }),
             (true, None) => Ok(Version {
-                options: &[AT_RELEASED_LEVEL],
+                options: vec![AT_RELEASED_LEVEL.to_owned()],
                 ..Version::current()?
             }),
             (false, Some(_)) => bail!("--old-binary needs the fault `upgrade`"),

@@ -44,6 +44,9 @@ pub(crate) struct IdleOptions {
     /// How long the idle node is watched. A node reports usage once a minute
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     seconds: u32,
+    /// The option of this name for the nodes of both installations
+    #[arg(long)]
+    cache_mib: Option<u16>,
 }
 
 #[derive(Debug, Serialize)]
@@ -52,6 +55,7 @@ struct Outcome {
     processor: Option<String>,
     active: u32,
     nodes: u8,
+    cache_mib: Option<u16>,
     aims: Vec<Aim>,
     alone: Figures,
     among_many: Figures,
@@ -83,6 +87,7 @@ impl IdleOptions {
             processor: cpu::description(),
             active: self.active,
             nodes: self.nodes,
+            cache_mib: self.cache_mib,
             aims: aims::compare(&alone, &among_many),
             alone,
             among_many,
@@ -110,6 +115,8 @@ impl IdleOptions {
             active: self.active,
         };
         Machines::with_new(async |machines| {
+            let cache = self.cache_mib.map(|mib| format!("--cache-mib={mib}"));
+            machines.version.options.extend(cache);
             let mut installation = Installation {
                 machines,
                 population,

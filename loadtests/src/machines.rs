@@ -55,7 +55,7 @@ pub(crate) fn mqtt_address(node: usize) -> String {
 pub(crate) struct Version {
     pub(crate) program: PathBuf,
     /// Further options for its nodes.
-    pub(crate) options: &'static [&'static str],
+    pub(crate) options: Vec<String>,
 }
 
 impl Version {
@@ -63,7 +63,7 @@ impl Version {
     pub(crate) fn current() -> anyhow::Result<Self> {
         Ok(Self {
             program: std::env::current_exe()?.with_file_name("tessera"),
-            options: &[],
+            options: Vec::new(),
         })
     }
 }
@@ -227,8 +227,8 @@ impl Machines {
         arguments.extend(options);
         let arguments: Vec<_> = arguments
             .iter()
+            .chain(&self.version.options)
             .map(String::as_str)
-            .chain(self.version.options.iter().copied())
             .collect();
         self.starts += 1;
         let log = self

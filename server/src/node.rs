@@ -107,6 +107,7 @@ impl NodeArgs {
             merged.usage_interval_seconds,
             unset("usage_interval_seconds"),
         );
+        merged.cache_mib = pick(flags.cache_mib, merged.cache_mib, unset("cache_mib"));
         merged.log = pick(flags.process.log, merged.log, unset("log"));
         merged.log_format = pick(
             flags.process.log_format,

@@ -48,6 +48,7 @@ pub(crate) struct NodeFile {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) roles: Vec<Role>,
     pub(crate) power_loss_protection: Option<bool>,
+    pub(crate) cache_mib: Option<usize>,
     pub(crate) ephemeral: Option<bool>,
     pub(crate) zone: Option<tessera_tenancy::Zone>,
     pub(crate) dedicated_to: Option<tessera_tenancy::TenantId>,

@@ -18,6 +18,8 @@ pub struct NodeOptions {
     pub data_dir: PathBuf,
     /// Whether a power failure during a write leaves the rest of a physical sector intact.
     pub has_power_loss_protection: bool,
+    /// The size of the cache of each state file of the inbox. Those of the other stores and of the log follow from it.
+    pub cache_bytes: usize,
     /// Where devices connect.
     pub listeners: Vec<ListenerOptions>,
     /// Each tenant has a server name in this domain: `acme.mqtt.example.com` in `mqtt.example.com`.

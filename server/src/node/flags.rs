@@ -109,6 +109,10 @@ pub(super) struct Flags {
     /// acknowledged messages.
     #[arg(long)]
     pub(super) power_loss_protection: bool,
+    /// The cache of each database file with sessions: 1 to 4,096 MiB. Files with routes or retained messages get a quarter of
+    /// it, and the log twice as much. A smaller cache saves memory, and costs CPU time for queued messages.
+    #[arg(long, value_name = "MIB", default_value_t = 16)]
+    pub(super) cache_mib: usize,
     /// Create a new cluster if the data folder has none.
     #[arg(long)]
     pub(super) init_cluster: bool,

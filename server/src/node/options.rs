@@ -62,6 +62,7 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
     Ok(NodeOptions {
         data_dir,
         has_power_loss_protection: config.power_loss_protection == Some(true),
+        cache_bytes: cache_bytes(config.cache_mib)?,
         listeners,
         device_domain: config.device_domain,
         egress: EgressOptions {
@@ -83,6 +84,15 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
         initial_ranges: required(config.initial_ranges, "initial-ranges")?,
         usage_interval: usage_interval(config.usage_interval_seconds)?,
     })
+}
+
+fn cache_bytes(mib: Option<usize>) -> anyhow::Result<usize> {
+    let mib = required(mib, "cache-mib")?;
+    ensure!(
+        (1..=4_096).contains(&mib),
+        "cache-mib must be from 1 to 4096; is {mib}"
+    );
+    Ok(mib.saturating_mul(1024 * 1024))
 }
 
 fn usage_interval(seconds: Option<u64>) -> anyhow::Result<Duration> {
@@ -190,4 +200,18 @@ fn check_dedicated(config: &NodeFile, tenant: TenantId) -> anyhow::Result<()> {
 
 fn required<T>(value: Option<T>, name: &str) -> anyhow::Result<T> {
     value.with_context(|| format!("{name} is missing: add it to the file, or give --{name}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_size_of_caches_is_in_mebibytes_and_bounded() {
+        assert_eq!(cache_bytes(Some(1)).unwrap(), 1_048_576);
+        for mib in [0, 4_097] {
+            let error = cache_bytes(Some(mib)).unwrap_err().to_string();
+            assert_eq!(error, format!("cache-mib must be from 1 to 4096; is {mib}"));
+        }
+    }
 }

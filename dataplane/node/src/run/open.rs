@@ -127,6 +127,8 @@ fn open_engine(
     .with_cluster_clock(clock);
     options.has_reserve = true;
     options.has_power_loss_protection = node.has_power_loss_protection;
+    options.state_cache_bytes = node.cache_bytes;
+    options.log_cache_bytes = node.cache_bytes.saturating_mul(2);
     options.damage = damage.clone();
     if let Some(link) = link {
         options.level = link.level().clone();

@@ -90,7 +90,8 @@ pub struct EngineOptions {
     pub has_power_loss_protection: bool,
     /// Where the engine reports damaged data.
     pub damage: DamageMonitor,
-    /// Size of the cache of each state file of the inbox. Other stores take at most 4 mebibytes. Default: 64 mebibytes.
+    /// Size of the cache of each state file of the inbox. Other stores take a quarter of it. Default: 16 mebibytes, half of
+    /// which redb uses for the pages that a checkpoint writes.
     pub state_cache_bytes: usize,
     /// Size of the cache of the log's archive. Default: 32 mebibytes.
     pub log_cache_bytes: usize,
@@ -134,7 +135,7 @@ impl EngineOptions {
             has_reserve: false,
             has_power_loss_protection: false,
             damage: DamageMonitor::default(),
-            state_cache_bytes: 64 * MIB,
+            state_cache_bytes: 16 * MIB,
             log_cache_bytes: 32 * MIB,
             environment: Environment::default(),
         }
@@ -142,11 +143,10 @@ impl EngineOptions {
 
     /// The scrub fills every cache with the rows of idle tenants, which the kernel caches too. So only the inbox has a large one:
     /// its checkpoints are large, and redb reads a written page again if it did not fit.
-    pub(crate) fn cache_bytes_of(&self, store: StoreKind) -> usize {
-        const SMALL_CACHE_BYTES: usize = 4 * 1024 * 1024;
+    pub(crate) const fn cache_bytes_of(&self, store: StoreKind) -> usize {
         match store {
             StoreKind::Inbox => self.state_cache_bytes,
-            StoreKind::Dist | StoreKind::Retain => self.state_cache_bytes.min(SMALL_CACHE_BYTES),
+            StoreKind::Dist | StoreKind::Retain => self.state_cache_bytes / 4,
         }
     }
 

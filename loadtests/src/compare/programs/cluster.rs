@@ -28,7 +28,7 @@ impl Installation {
         let folder = tempfile::tempdir()?;
         let version = Version {
             program: program.to_owned(),
-            options: &[],
+            options: Vec::new(),
         };
         let machines = Machines::new(folder.path(), version).await?;
         Ok(Self { machines, folder })

@@ -19,7 +19,7 @@ use crate::machine::Visit;
 
 const ROWS: Definition = Definition::new("configuration");
 /// Size of the cache. The users of the file have caches of their own.
-const CACHE_BYTES: usize = 4 * 1024 * 1024;
+const CACHE_BYTES: usize = 1024 * 1024;
 /// Disk space that rows may need, in bytes for each of theirs, while the old rows still exist.
 const SPACE_PER_BYTE: u64 = 4;
 /// Disk space that each write may need.
