@@ -28,6 +28,21 @@ fn a_link_to_a_missing_file_or_heading_does_not_resolve() {
     assert!(!resolves(page, "../PROTOCOLS.md"));
 }
 
+/// That script takes an hour, so it runs too seldom to notice a renamed heading.
+#[test]
+fn the_readme_has_the_lines_that_the_test_on_a_fresh_machine_looks_for() {
+    let (script, readme) = (read(".ci/lib/follow-readme"), read("README.md"));
+    let calls: Vec<_> = script.split("$(block_after '").skip(1).collect();
+    assert_eq!(calls.len(), 3);
+    for call in calls {
+        let (words, _) = call.split_once('\'').unwrap();
+        assert!(
+            readme.lines().any(|line| line.starts_with(words)),
+            "{words}"
+        );
+    }
+}
+
 /// Comments cite a page of the protocols and one of its headings.
 #[test]
 fn references_to_the_protocols_name_a_heading() {
