@@ -1,7 +1,7 @@
 //! Which tenants have something that expires, and when. It is only in memory. So a tenant with
 //! nothing to expire costs background work nothing.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use parking_lot::Mutex;
 use tessera_shard::ReadError;
@@ -18,25 +18,28 @@ pub struct DueTenants {
     first_changed: Notify,
 }
 
+/// Every idle tenant with a session is here, so an index by time would more than double what such tenants cost. Instead, they
+/// are divided into 256 buckets, and only those with a due tenant are searched.
 #[derive(Debug, Default)]
 struct Dues {
-    earliest: HashMap<TenantId, u64>,
-    order: BTreeSet<(u64, TenantId)>,
+    buckets: HashMap<u8, Bucket>,
+    first_ms: Option<u64>,
+}
+
+#[derive(Debug, Default)]
+struct Bucket {
+    due_ms: HashMap<TenantId, u64>,
+    first_ms: Option<u64>,
 }
 
 impl DueTenants {
     /// Something of the tenant is due at `due_ms`.
     pub fn note(&self, tenant: TenantId, due_ms: u64) {
         let mut dues = self.dues.lock();
-        if let Some(known) = dues.earliest.get(&tenant).copied() {
-            if known <= due_ms {
-                return;
-            }
-            dues.order.remove(&(known, tenant));
-        }
-        dues.earliest.insert(tenant, due_ms);
-        dues.order.insert((due_ms, tenant));
-        if dues.order.first() == Some(&(due_ms, tenant)) {
+        let bucket = dues.buckets.entry(bucket_of(tenant)).or_default();
+        let known_ms = bucket.due_ms.entry(tenant).or_insert(due_ms);
+        *known_ms = due_ms.min(*known_ms);
+        if lower(&mut bucket.first_ms, due_ms) && lower(&mut dues.first_ms, due_ms) {
             self.first_changed.notify_one();
         }
     }
@@ -56,7 +59,7 @@ impl DueTenants {
 
     /// The first due time of all tenants.
     pub fn first(&self) -> Option<u64> {
-        self.dues.lock().order.first().map(|(due_ms, _)| *due_ms)
+        self.dues.lock().first_ms
     }
 
     /// Waits until [`first`](Self::first) is earlier than before. For one waiter. Cancel safe.
@@ -67,17 +70,41 @@ impl DueTenants {
     /// Removes and returns the tenants that are due by `now_ms`, the oldest time first.
     pub fn take(&self, now_ms: u64) -> Vec<TenantId> {
         let mut dues = self.dues.lock();
-        let mut taken = Vec::new();
-        while let Some((due_ms, tenant)) = dues.order.first().copied() {
-            if due_ms > now_ms {
-                break;
-            }
-            dues.order.pop_first();
-            dues.earliest.remove(&tenant);
-            taken.push(tenant);
+        let is_due = |first_ms: Option<u64>| first_ms.is_some_and(|due_ms| due_ms <= now_ms);
+        if !is_due(dues.first_ms) {
+            return Vec::new();
         }
-        taken
+        let mut taken = Vec::new();
+        dues.buckets.retain(|_, bucket| {
+            if is_due(bucket.first_ms) {
+                taken.extend(bucket.due_ms.extract_if(|_, due_ms| *due_ms <= now_ms));
+                bucket.first_ms = bucket.due_ms.values().copied().min();
+            }
+            bucket.first_ms.is_some()
+        });
+        dues.first_ms = dues
+            .buckets
+            .values()
+            .filter_map(|bucket| bucket.first_ms)
+            .min();
+        drop(dues);
+        taken.sort_unstable_by_key(|(tenant, due_ms)| (*due_ms, *tenant));
+        taken.into_iter().map(|(tenant, _)| tenant).collect()
     }
+}
+
+/// All bytes count, because the ids of spread tenants and of their partitions share some.
+fn bucket_of(tenant: TenantId) -> u8 {
+    tenant.as_bytes().iter().fold(0, |sum, byte| sum ^ byte)
+}
+
+/// Sets `first_ms` if `due_ms` is earlier, and returns whether it was.
+fn lower(first_ms: &mut Option<u64>, due_ms: u64) -> bool {
+    let is_earlier = first_ms.is_none_or(|first_ms| due_ms < first_ms);
+    if is_earlier {
+        *first_ms = Some(due_ms);
+    }
+    is_earlier
 }
 
 #[cfg(test)]
@@ -95,6 +122,24 @@ mod tests {
         assert_eq!(dues.take(9), [b]);
         assert_eq!(dues.take(10), [a]);
         assert_eq!(dues.take(u64::MAX), []);
+    }
+
+    #[test]
+    fn tenants_of_all_buckets_are_taken_in_the_order_of_their_times() {
+        let due_at =
+            |due_ms: u64| TenantId::from_bytes(u128::from(due_ms * 7 % 1_000).to_be_bytes());
+        let dues = DueTenants::default();
+        for delay_ms in [500, 0, 900] {
+            for due_ms in 0..1_000 {
+                dues.note(due_at(due_ms), due_ms + delay_ms);
+            }
+        }
+        for from_ms in (0..1_000).step_by(100) {
+            assert_eq!(dues.first(), Some(from_ms));
+            let expected: Vec<_> = (from_ms..from_ms + 100).map(due_at).collect();
+            assert_eq!(dues.take(from_ms + 99), expected);
+        }
+        assert_eq!(dues.first(), None);
     }
 
     #[test]
