@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use tessera_tenancy::{ChangeBody, Frame};
 
+use crate::postgres::{Database, wait_until};
 use crate::push::{Node, report_with};
 use crate::rig::Rig;
 
@@ -24,6 +25,31 @@ async fn followed() -> (Rig, Node) {
 
 fn applied(nodes: u32) -> Value {
     json!({"nodes": nodes, "of": 1})
+}
+
+/// The tests below restore while a control plane works, so any of its transactions can be the other side of this deadlock.
+#[tokio::test]
+async fn a_restore_is_not_the_victim_of_a_deadlock() {
+    let database = Database::create().await;
+    let (mut other, mut watcher) = (database.owner().await, database.owner().await);
+    let tables = sqlx::raw_sql("create table a (); create table b ()");
+    tables.execute(&mut other).await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let dump = folder.path().join("dump");
+    database.dump(&dump).await;
+
+    // The restore drops `b` first.
+    let reading = sqlx::raw_sql("begin; select from a");
+    reading.execute(&mut other).await.unwrap();
+    let closing_the_cycle = async {
+        let is_waiting = "select exists (select from pg_locks where not granted \
+            and database = (select oid from pg_database where datname = current_database()))";
+        wait_until(&mut watcher, is_waiting).await;
+        sqlx::raw_sql("select from b").execute(&mut other).await
+    };
+    let ((), read) = tokio::join!(database.restore(&dump), closing_the_cycle);
+    let error = read.unwrap_err().to_string();
+    assert!(error.contains("deadlock detected"), "{error}");
 }
 
 #[tokio::test]

@@ -202,20 +202,18 @@ impl Database {
     /// Writes all of it to a file, as an operator who makes a backup.
     pub(crate) async fn dump(&self, file: &Path) {
         let file = format!("--file={}", file.display());
-        self.run("pg_dump", &["--format=custom", &file]).await;
+        run("pg_dump", &self.url(), &["--format=custom", &file]).await;
     }
 
     /// Makes the database what a dump says, while others may be connected.
+    ///
+    /// The restore locks one table after another, so it can deadlock with their transactions. PostgreSQL cancels the side that
+    /// looks for the deadlock first. Here that is always the other side, unless its own lock timeout ends it earlier.
     pub(crate) async fn restore(&self, file: &Path) {
         let file = file.display().to_string();
         let arguments = ["--clean", "--if-exists", "--single-transaction", &file];
-        self.run("pg_restore", &arguments).await;
-    }
-
-    async fn run(&self, program: &str, arguments: &[&str]) {
-        let done = client_program(program, &self.url(), arguments).await;
-        let errors = String::from_utf8_lossy(&done.stderr);
-        assert!(done.status.success(), "{program}: {errors}");
+        let url = format!("{}&options=-c%20deadlock_timeout%3D1h", self.url());
+        run("pg_restore", &url, &arguments).await;
     }
 
     pub(crate) fn socket() -> PathBuf {
@@ -328,6 +326,12 @@ pub(crate) async fn client_program(program: &str, url: &str, arguments: &[&str])
     let mut command = tokio::process::Command::new(programs().join(program));
     command.args(["--dbname", url]).args(arguments);
     command.output().await.unwrap()
+}
+
+async fn run(program: &str, url: &str, arguments: &[&str]) {
+    let done = client_program(program, url, arguments).await;
+    let errors = String::from_utf8_lossy(&done.stderr);
+    assert!(done.status.success(), "{program}: {errors}");
 }
 
 /// Asks until a query says `true`.
