@@ -96,7 +96,7 @@ fn the_table_of_contents_names_every_page() {
         let link = path
             .strip_prefix("docs/")
             .map_or_else(|| format!("../{path}"), str::to_owned);
-        if link != "SUMMARY.md" && !contents.links().any(|named| named == link) {
+        if !contents.links().any(|named| named == link) {
             faults.push(format!("docs/SUMMARY.md does not name {path}"));
         }
     }
