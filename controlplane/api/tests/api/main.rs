@@ -78,6 +78,7 @@ mod settings;
 mod sign_up;
 mod stored;
 mod streams;
+mod tenant_search;
 mod tenants;
 mod tokens;
 mod usage;
