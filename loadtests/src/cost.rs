@@ -79,6 +79,10 @@ impl CostOptions {
 pub(crate) async fn run(options: &CostOptions) -> anyhow::Result<()> {
     let tessera = options.tessera.clone().or_else(program_beside_this_one);
     let tessera = tessera.context("the program tessera is not beside this one: use --tessera")?;
+    if let Some(profiles) = &options.profiles {
+        std::fs::create_dir_all(profiles)
+            .with_context(|| format!("creating {}", profiles.display()))?;
+    }
     let folder = tempfile::tempdir()?;
     // If this program is interrupted, the kernel ends what it has started.
     let node = CountedNode::start(&tessera, folder.path()).await?;
