@@ -62,6 +62,15 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await expectAccessible(page);
 });
 
+test("the invoice preview of a tenant is refreshed within a minute", async ({ page, customer }) => {
+  await page.clock.install();
+  await page.goto(customer.path("billing"));
+  await expect(page.getByText("the pro plan is free")).toBeVisible();
+  const refreshed = page.waitForRequest(/\/tenants\/[^/]+\/invoices\/current/);
+  await page.clock.fastForward("01:00");
+  await refreshed;
+});
+
 test("a spend limit stops a tenant, and raising it lets devices in again", async ({
   page,
   customer,
