@@ -18,7 +18,7 @@ async fn set_limits(rig: &Rig, organization: &Organization, limits: Value) {
 }
 
 /// The slugs of a list, read in pages of two.
-async fn slugs(rig: &Rig, key: &str, list: &str) -> Vec<String> {
+pub(crate) async fn slugs(rig: &Rig, key: &str, list: &str) -> Vec<String> {
     let (mut slugs, mut cursor) = (Vec::new(), String::new());
     loop {
         let call = rig.call(Method::GET, &format!("{list}&limit=2{cursor}"));

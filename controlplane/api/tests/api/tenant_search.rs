@@ -1,9 +1,9 @@
 //! Searches among more tenants than one statement examines.
 
-use reqwest::Method;
 use sqlx::Executor as _;
 use tessera_store::credential_search::EXAMINED_MAX;
 
+use crate::organizations::slugs;
 use crate::rig::Rig;
 
 /// No search matches these, which come first.
@@ -30,21 +30,8 @@ const COUNT_READS: &str =
     "analyze tenants; create sequence reads; grant all on reads to tessera_app;
     create policy counted on tenants as restrictive for select using (nextval('reads') > 0)";
 
-/// The slugs of all pages.
 async fn found(rig: &Rig, key: &str, query: &str) -> Vec<String> {
-    let (mut slugs, mut cursor) = (Vec::new(), String::new());
-    loop {
-        let call = rig
-            .call(Method::GET, &format!("/v1/tenants?{query}{cursor}"))
-            .by(key);
-        let page = call.expect(200).await.json();
-        let items = page["data"].as_array().unwrap().iter();
-        slugs.extend(items.map(|item| item["slug"].as_str().unwrap().to_owned()));
-        match page["next_cursor"].as_str() {
-            Some(next) => cursor = format!("&cursor={next}"),
-            None => return slugs,
-        }
-    }
+    slugs(rig, key, &format!("/v1/tenants?{query}")).await
 }
 
 #[tokio::test]
@@ -67,8 +54,7 @@ async fn the_index_finds_what_matches_in_the_callers_view() {
         ("label=rule=a=b", &["winde-2"]),
     ];
     for (query, expected) in cases {
-        let slugs = found(&rig, &corp.key, &format!("limit=2&{query}")).await;
-        assert_eq!(slugs, expected, "{query}");
+        assert_eq!(found(&rig, &corp.key, query).await, expected, "{query}");
     }
     let query = "label=site=north&q=winde";
     assert_eq!(found(&rig, &rig.admin, query).await, ["winde-2", "winde-5"]);
