@@ -19,6 +19,16 @@ pub fn start_frontend(
     config_disk: Arc<dyn Disk>,
     events: Events,
 ) -> (Frontend, Push) {
+    start_frontend_in(Environment::default(), stores, config_disk, events)
+}
+
+/// The same with the clock and the random numbers of this environment.
+pub fn start_frontend_in(
+    environment: Environment,
+    stores: Stores,
+    config_disk: Arc<dyn Disk>,
+    events: Events,
+) -> (Frontend, Push) {
     let config = Config::open(config_disk).unwrap();
     let services = Services {
         config: config.clone(),
@@ -27,11 +37,11 @@ pub fn start_frontend(
         login: LoginOptions::default(),
         events,
     };
-    let frontend = Frontend::start(services, Environment::default());
+    let frontend = Frontend::start(services, environment);
     (frontend, Push::begin(&config))
 }
 
-/// The same on a new engine in `folder`. That has no threads of its own, so it goes on correctly when a test pauses the clock.
+/// Starts a front end on a new engine in `folder`. That has no threads of its own, so it goes on correctly when a test pauses the clock.
 pub async fn start_without_threads(folder: &Path, events: Events) -> (Engine, Frontend, Push) {
     let mut options = engine_options(folder, NodeId(7), Incarnation(1));
     options.environment.workers = Workers::Tasks;

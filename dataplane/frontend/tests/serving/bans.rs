@@ -28,7 +28,7 @@ async fn answer(harness: &Harness, hello: &Hello) -> ReasonCode {
     harness.device().await.hello(hello).await.reason
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_ban_ends_a_connection_with_its_will_and_keeps_its_session() {
     let harness = Harness::start().await;
     let mut watcher = harness.watcher().await;
@@ -80,7 +80,7 @@ async fn a_ban_ends_a_connection_with_its_will_and_keeps_its_session() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_ban_applies_by_user_name_or_address_until_it_ends() {
     let harness = Harness::start().await;
     let mut one = harness.connected(&Hello::new(ACME, "a")).await;

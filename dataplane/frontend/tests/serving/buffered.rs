@@ -14,6 +14,7 @@ use tokio::net::{TcpSocket, TcpStream};
 use crate::client::{Device, Hello, id, message};
 use crate::harness::{ACME, Harness, free_but, revoke, set_tenant};
 use crate::large_messages::{LARGEST, MIB, picture, with_payload};
+use crate::machine::socket_pair;
 
 /// Bytes that the stream reads from the network at once, however few it is asked for.
 const RECORD_BYTES: usize = 16 * 1024;
@@ -33,9 +34,9 @@ const LARGE_BYTES: usize = 20_000;
 /// Bytes that the network takes from the server before the client reads.
 const SEND_BUFFER_BYTES: u32 = 4 * 1024;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_go_both_ways() {
-    let harness = Harness::start().await.unhurried();
+    let harness = Harness::start_paced().await.unhurried();
     for hello in Hello::of_every_kind(ACME, "buffered") {
         let mut device = connected(&harness, &hello).await;
         device.subscribe("both", Qos::AtLeastOnce).await;
@@ -64,9 +65,9 @@ async fn messages_go_both_ways() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_burst_is_answered_to_its_last_packet() {
-    let harness = Harness::start().await.unhurried();
+    let harness = Harness::start_paced().await.unhurried();
     let hello = Hello::new(ACME, "buffered");
     let mut device = connected(&harness, &hello).await;
     let mut burst = BytesMut::new();
@@ -86,9 +87,9 @@ async fn a_burst_is_answered_to_its_last_packet() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_reads_late_gets_everything() {
-    let harness = Harness::start().await.unhurried();
+    let harness = Harness::start_paced().await.unhurried();
     let mut device = connected(&harness, &Hello::new(ACME, "buffered")).await;
     device.subscribe("late", Qos::AtLeastOnce).await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -103,9 +104,9 @@ async fn a_client_that_reads_late_gets_everything() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_large_packet_is_read_in_small_parts() {
-    let harness = Harness::start().await;
+    let harness = Harness::start_paced().await;
     let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());
     harness.change(set_tenant(ACME, limits));
     let mut device = connected(&harness, &Hello::new(ACME, "buffered")).await;
@@ -114,9 +115,9 @@ async fn a_large_packet_is_read_in_small_parts() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_last_words_arrive_before_the_close() {
-    let harness = Harness::start().await;
+    let harness = Harness::start_paced().await;
     let mut device = connected(&harness, &Hello::new(ACME, "buffered")).await;
     harness.change(revoke(ACME, "one"));
     assert_eq!(device.ended_with().await, ReasonCode::NotAuthorized);
@@ -142,10 +143,10 @@ async fn device_of(harness: &Harness) -> Device {
     socket.set_send_buffer_size(SEND_BUFFER_BYTES).unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let listener = socket.listen(1).unwrap();
-    let device = Device::open(listener.local_addr().unwrap()).await;
-    let (network, peer) = listener.accept().await.unwrap();
+    let (device, network) = socket_pair(&listener).await;
+    let peer = device.local_addr().unwrap();
     harness.frontend.serve(Buffered::new(network), peer);
-    device
+    Device::new(Box::new(device))
 }
 
 /// Reads more than it is asked for, and sends nothing before it is flushed.

@@ -1,9 +1,8 @@
 //! A device for tests. It sends exactly what a test wants, and returns every packet that it gets.
 
-use std::net::SocketAddr;
 use std::num::NonZeroU16;
-use std::time::Duration;
 
+use tessera_frontend::DeviceStream;
 use tessera_mqtt::{
     Ack, ClientId, ConnAck, Connect, DecodeLimits, Disconnect, Message, MqttString, Packet,
     PacketId, Password, ProtocolVersion, Publish, Qos, ReasonCode, SubAck, Subscribe,
@@ -13,17 +12,15 @@ use tessera_mqtt::{
 use tessera_test_support::client::PacketClient;
 use tokio::io::AsyncWriteExt as _;
 
+use crate::clock::TIMEOUT;
 use crate::harness::{password, username};
-
-/// The longest wait for a packet. It is long because the machine may be busy.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Topic and payload of the will that shows that a connection has ended completely.
 const LEFT: &str = "left";
 
 /// The device's end of a connection.
 pub(crate) struct Device {
-    packets: PacketClient,
+    packets: PacketClient<Box<dyn DeviceStream>>,
 }
 
 /// How a device connects. All other properties have their default values.
@@ -123,10 +120,9 @@ impl Hello {
 }
 
 impl Device {
-    pub(crate) async fn open(address: SocketAddr) -> Self {
-        let opened = PacketClient::open(address, ProtocolVersion::V5).await;
+    pub(crate) fn new(stream: Box<dyn DeviceStream>) -> Self {
         Self {
-            packets: opened.unwrap().with_read_timeout(TIMEOUT),
+            packets: PacketClient::new(stream, ProtocolVersion::V5).with_read_timeout(TIMEOUT),
         }
     }
 

@@ -48,7 +48,7 @@ async fn hears_only_its_own(attacker: &mut Device, own: &str, times: usize) {
     attacker.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn wildcards_meet_no_message_of_another_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut victim = victim(&harness, "victim").await;
@@ -66,7 +66,7 @@ async fn wildcards_meet_no_message_of_another_tenant() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_servers_own_topics_tell_nothing_of_another_tenant() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
@@ -99,7 +99,7 @@ async fn the_servers_own_topics_tell_nothing_of_another_tenant() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn groups_of_one_name_never_merge() {
     let harness = Harness::start().await.unhurried();
     let mut spies = Vec::new();
@@ -122,7 +122,7 @@ async fn groups_of_one_name_never_merge() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn forms_of_shared_filters_reach_no_other_tenant() {
     let harness = Harness::start().await.unhurried();
     for filter in ["$share//#", "$share/", "$oshare//x", "$share/g"] {
@@ -147,7 +147,7 @@ async fn forms_of_shared_filters_reach_no_other_tenant() {
     spy.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_on_the_victims_topics_stays_at_home() {
     let harness = Harness::start().await;
     let mut watchers = Vec::new();
@@ -172,7 +172,7 @@ async fn a_will_on_the_victims_topics_stays_at_home() {
     watchers[1].expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn properties_that_name_the_victim_route_nothing() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
@@ -196,7 +196,7 @@ async fn properties_that_name_the_victim_route_nothing() {
     victim.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_one_tenant_puts_into_a_cache_is_not_read_by_another() {
     let harness = Harness::start().await.unhurried();
     // The memo of a topic and the tries: the same topic in turns, with routes that come and go.

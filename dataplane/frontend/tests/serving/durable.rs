@@ -38,7 +38,7 @@ async fn expect_acknowledgement(publisher: &mut Device) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_reach_a_client_whose_subscription_waits_for_its_sync() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await;
@@ -63,24 +63,24 @@ async fn messages_reach_a_client_whose_subscription_waits_for_its_sync() {
     assert!(matches!(answer, Packet::SubAck(_)), "{answer:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn puback_comes_after_the_sync_of_a_stored_session() {
     is_acknowledged_after_its_sync(message("queued", "one", Qos::AtLeastOnce)).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn pubrec_comes_after_the_sync_of_a_stored_session() {
     is_acknowledged_after_its_sync(message("queued", "two", Qos::ExactlyOnce)).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn puback_comes_after_the_sync_of_a_retained_message() {
     let mut retained = message("kept", "one", Qos::AtLeastOnce);
     retained.retain = true;
     is_acknowledged_after_its_sync(retained).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishes_that_wait_for_many_commands_are_all_acknowledged_in_order() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await;
@@ -111,7 +111,7 @@ async fn publishes_that_wait_for_many_commands_are_all_acknowledged_in_order() {
 }
 
 /// A connection that ends waits for the disk. Meanwhile other busy connections need their turns.
-#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+#[tokio::test(start_paused = true)]
 async fn busy_connections_go_on_while_others_that_were_busy_wait_for_their_end() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await;
@@ -146,7 +146,7 @@ async fn be_busy(device: &mut Device) {
     assert!(matches!(device.next().await, Packet::PingResp));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_whose_subscription_waits_gets_nothing_that_its_new_policy_denies() {
     use tessera_tenancy::Action::Subscribe;
     use tessera_tenancy::Effect::{Allow, Deny};

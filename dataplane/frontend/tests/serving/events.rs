@@ -8,6 +8,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use crate::client::Hello;
+use crate::clock::TIMEOUT;
 use crate::harness::{ACME, Harness, free_but, set_policy, set_tenant, tenant_id};
 
 /// Everything that was told.
@@ -52,12 +53,13 @@ impl Told {
                 assert_eq!(tenant, tenant_id(ACME));
                 return event;
             }
-            self.added.notified().await;
+            let added = tokio::time::timeout(TIMEOUT, self.added.notified());
+            added.await.unwrap();
         }
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_connection_is_told_from_its_begin_to_its_end() {
     let harness = Harness::start().await;
     let device = harness.connected(&Hello::persistent(ACME, "c-1")).await;
@@ -76,7 +78,7 @@ async fn a_connection_is_told_from_its_begin_to_its_end() {
     assert_eq!((&*device.username, ended_by), ("one", EndedBy::Client));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_refused_device_learns_little_and_its_tenant_learns_why() {
     let harness = Harness::start().await;
     let mut causes = Vec::new();
@@ -100,7 +102,7 @@ async fn a_refused_device_learns_little_and_its_tenant_learns_why() {
     assert_eq!(causes, ["wrong_password", "unknown_user", "nothing_shown"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_refusal_after_the_login_says_which_limit_was_reached() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::Connections, 1)));
@@ -120,7 +122,7 @@ async fn a_refusal_after_the_login_says_which_limit_was_reached() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn refused_publishes_and_subscriptions_are_told() {
     let harness = Harness::start().await;
     let own = [(Effect::Allow, Action::Publish, "own/#")];
@@ -140,7 +142,7 @@ async fn refused_publishes_and_subscriptions_are_told() {
     assert_eq!(filter, "other/+");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_end_of_a_stored_session_is_told_with_its_reason() {
     let harness = Harness::start().await;
     let expired = Hello {

@@ -15,12 +15,12 @@ use tokio::sync::watch;
 use crate::client::{Hello, id, message};
 use crate::harness::{ACME, Harness};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_waited_for_the_socket_of_a_connection_that_was_taken_over_is_never_written() {
     taken_over_while_it_writes(0).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_a_stream_kept_of_a_connection_that_was_taken_over_is_never_flushed() {
     taken_over_while_it_writes(1_024).await;
 }

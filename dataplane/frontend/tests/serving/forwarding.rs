@@ -1,24 +1,23 @@
 //! A front end passes the connections of one tenant on to another one.
 
 use std::io;
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use tessera_frontend::{ForwardedConnection, Forwarder, Peer};
+use tessera_frontend::{ForwardedConnection, Forwarder, Frontend, Peer};
 use tessera_mqtt::{Packet, Qos, ReasonCode};
 use tessera_tenancy::TenantId;
-use tokio::net::TcpStream;
 
 use crate::client::Hello;
 use crate::harness::{ACME, BETA, Harness, tenant_id};
 use crate::meters;
+use crate::pipe::Pipe;
 use crate::scram::{log_in, secret, set_secrets};
 
 /// Where `acme` is served, if anywhere.
 #[derive(Debug)]
-struct AcmeAt(Option<SocketAddr>);
+struct AcmeAt(Option<Frontend>);
 
 impl Forwarder for AcmeAt {
     fn is_served_here(&self, tenant: TenantId) -> bool {
@@ -31,7 +30,7 @@ impl Forwarder for AcmeAt {
         _peer: Peer,
     ) -> BoxFuture<'static, io::Result<ForwardedConnection>> {
         Box::pin(async move {
-            let stream = TcpStream::connect(self.0.ok_or(io::ErrorKind::NotFound)?).await?;
+            let stream = Pipe::served_by(self.0.as_ref().ok_or(io::ErrorKind::NotFound)?);
             Ok(ForwardedConnection {
                 stream: Box::new(stream),
                 over: std::future::pending().boxed(),
@@ -45,11 +44,11 @@ async fn start() -> (Harness, Harness) {
     let (first, second) = (Harness::start().await, Harness::start().await);
     first
         .frontend
-        .forward_to(Arc::new(AcmeAt(Some(second.port.address))));
+        .forward_to(Arc::new(AcmeAt(Some(second.frontend.clone()))));
     (first, second)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_other_node_gets_every_packet_and_the_end_of_the_connection() {
     let (first, second) = start().await;
     let mut watcher = second.watcher().await;
@@ -70,7 +69,7 @@ async fn the_other_node_gets_every_packet_and_the_end_of_the_connection() {
     assert_eq!(first.frontend.connected_tenants(), [tenant_id(BETA)]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_exchange_of_scram_runs_on_the_other_node() {
     let (first, second) = start().await;
     second.change(set_secrets(&[1]));
@@ -78,7 +77,7 @@ async fn an_exchange_of_scram_runs_on_the_other_node() {
     assert_eq!(answer.reason, ReasonCode::Success);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn only_a_device_with_the_right_secret_learns_that_no_node_serves_it() {
     let harness = Harness::start().await;
     harness.frontend.forward_to(Arc::new(AcmeAt(None)));

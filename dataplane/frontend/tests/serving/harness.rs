@@ -1,12 +1,11 @@
 //! A front end with its stores in a temporary folder, and tenants pushed to it.
 
-use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 
 use tempfile::TempDir;
 use tessera_config::MemoryDisk;
 use tessera_dist::Dist;
-use tessera_frontend::{Background, Events, Frontend, Stores};
+use tessera_frontend::{Background, DeviceStream, Events, Frontend, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_retain::Retain;
@@ -17,17 +16,17 @@ use tessera_tenancy::{
     LimitCode, LimitValues, NodeId, Policy, SecretKind, Statement, TenantId, TenantRecord,
     TenantSettings, TenantStatus,
 };
-pub(crate) use tessera_test_support::frontend::unix_ms;
-use tessera_test_support::frontend::{engine_options, start_frontend};
 pub(crate) use tessera_test_support::push::server_key;
 use tessera_test_support::push::{Push, credential_record, tenant_record};
-use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::client::{Device, Hello};
+use crate::clock::{pace, unix_ms, until_next_check};
 use crate::config_disk::ConfigDisk;
 use crate::events::Told;
+use crate::machine::{Machine, start_frontend};
 
 /// A tenant's number in a test.
 pub(crate) const ACME: u8 = 1;
@@ -38,7 +37,6 @@ pub(crate) const WIDE: u8 = 3;
 /// The whole data plane of one node, without a process around it.
 pub(crate) struct Harness {
     pub(crate) frontend: Frontend,
-    pub(crate) port: Port,
     pub(crate) engine: Engine,
     pub(crate) dist: Dist,
     pub(crate) inbox: Inbox,
@@ -46,6 +44,8 @@ pub(crate) struct Harness {
     /// What ended sessions leave is removed.
     removing: JoinHandle<()>,
     push: parking_lot::Mutex<Push>,
+    machine: Machine,
+    pacing: Option<AbortOnDropHandle<()>>,
     folder: TempDir,
     incarnation: u64,
     disk: MemoryDisk,
@@ -54,49 +54,35 @@ pub(crate) struct Harness {
     pub(crate) told: Arc<Told>,
 }
 
-/// A port for devices over plain TCP.
-pub(crate) struct Port {
-    pub(crate) address: SocketAddr,
-    accepting: JoinHandle<()>,
-}
-
-impl Port {
-    pub(crate) async fn open(frontend: &Frontend) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        let frontend = frontend.clone();
-        let accepting = tokio::spawn(async move {
-            loop {
-                let (stream, peer) = listener.accept().await.unwrap();
-                stream.set_nodelay(true).unwrap();
-                frontend.serve(stream, peer);
-            }
-        });
-        Self { address, accepting }
-    }
-
-    pub(crate) async fn close(self) {
-        self.accepting.abort();
-        // Aborted: it ends with an error.
-        self.accepting.await.unwrap_or_default();
-    }
-}
-
 impl Harness {
     /// Tenants `acme` and `beta`, each with credentials `one` and `two`, on plan `free`.
     pub(crate) async fn start() -> Self {
-        Self::start_with(None).await
+        Self::start_with(Machine::Simulated, None, None).await
+    }
+
+    /// The same with sockets and the engine's threads. It [paces](pace) the paused clock.
+    pub(crate) async fn start_paced() -> Self {
+        Self::start_with(Machine::Real, Some(pace()), None).await
     }
 
     /// The same with stores on another disk.
     pub(crate) async fn start_on(disk: Arc<dyn tessera_shard::Disk>) -> Self {
-        Self::start_with(Some(disk)).await
+        Self::start_with(Machine::Real, Some(pace()), Some(disk)).await
     }
 
-    async fn start_with(stores: Option<Arc<dyn tessera_shard::Disk>>) -> Self {
+    /// With sockets and the engine's threads, for a runtime with several threads. Tokio cannot pause the clock of that.
+    pub(crate) async fn start_racing() -> Self {
+        Self::start_with(Machine::Real, None, None).await
+    }
+
+    async fn start_with(
+        machine: Machine,
+        pacing: Option<AbortOnDropHandle<()>>,
+        stores: Option<Arc<dyn tessera_shard::Disk>>,
+    ) -> Self {
         let folder = TempDir::new().unwrap();
         let disk = MemoryDisk::new();
-        let harness = Self::open(folder, disk, 1, stores).await;
+        let harness = Self::open(machine, pacing, folder, disk, 1, stores).await;
         harness.snapshot();
         harness
     }
@@ -113,7 +99,6 @@ impl Harness {
 
     /// Stops everything.
     pub(crate) async fn stop(self) {
-        self.port.close().await;
         self.frontend.shutdown().await;
         self.engine.shutdown().await;
     }
@@ -139,12 +124,13 @@ impl Harness {
         self.engine.shutdown().await;
         let Self {
             frontend,
-            port,
             engine,
             dist,
             inbox,
             retain,
             removing,
+            machine,
+            pacing,
             folder,
             incarnation,
             disk,
@@ -154,17 +140,16 @@ impl Harness {
         } = self;
         // Aborted: it ends with an error.
         removing.await.unwrap_or_default();
-        port.close().await;
         drop((frontend, engine, dist, inbox, retain, push));
         change(folder.path());
-        Self::open(folder, disk, incarnation + 1, None).await
+        Self::open(machine, pacing, folder, disk, incarnation + 1, None).await
     }
 
     /// Returns once nothing is left of a tenant's ended sessions.
     pub(crate) async fn until_removed(&self, tenant: u8) {
         let tenant = tenant_id(tenant);
         while !self.inbox.ended_sessions(tenant).await.unwrap().is_empty() {
-            tokio::task::yield_now().await;
+            until_next_check().await;
         }
     }
 
@@ -175,12 +160,15 @@ impl Harness {
     }
 
     async fn open(
+        machine: Machine,
+        pacing: Option<AbortOnDropHandle<()>>,
         folder: TempDir,
         disk: MemoryDisk,
         incarnation: u64,
         stores: Option<Arc<dyn tessera_shard::Disk>>,
     ) -> Self {
-        let mut options = engine_options(folder.path(), NodeId(7), Incarnation(incarnation));
+        let mut options =
+            machine.engine_options(folder.path(), NodeId(7), Incarnation(incarnation));
         options.environment.disk = stores;
         let engine = Engine::open(options).unwrap();
         let stores = Stores::open(&engine, 2).await.unwrap();
@@ -198,13 +186,14 @@ impl Harness {
         } = stores;
         Self {
             removing: tokio::spawn(remove_left(frontend.background())),
-            port: Port::open(&frontend).await,
             frontend,
             engine,
             dist,
             inbox,
             retain,
             push,
+            machine,
+            pacing,
             folder,
             incarnation,
             disk,
@@ -247,7 +236,12 @@ impl Harness {
 
     /// A connection that has said nothing yet.
     pub(crate) async fn device(&self) -> Device {
-        Device::open(self.port.address).await
+        Device::new(self.stream().await)
+    }
+
+    /// The device's end of a new connection.
+    pub(crate) async fn stream(&self) -> Box<dyn DeviceStream> {
+        self.machine.connect(&self.frontend).await
     }
 }
 

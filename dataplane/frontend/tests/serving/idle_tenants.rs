@@ -4,10 +4,11 @@ use tessera_mqtt::{Qos, ReasonCode};
 use tessera_tenancy::{ChangeBody, Policy, TenantId};
 use tessera_test_support::push::tenant_record;
 
-use crate::client::{Hello, TIMEOUT};
+use crate::client::Hello;
+use crate::clock::until;
 use crate::harness::{ACME, Harness, WIDE, credential, free, set_tenant};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_many() {
     let harness = Harness::start().await;
     #[expect(clippy::disallowed_methods, reason = "the size of the test")]
@@ -45,7 +46,7 @@ async fn a_round_loads_and_reports_as_many_tenants_among_few_idle_ones_as_among_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_device_of_an_unreadable_tenant_is_told_to_try_again() {
     let harness = Harness::start().await.reopen(|_folder| {}).await;
     let (disk, hello) = (
@@ -59,7 +60,7 @@ async fn a_device_of_an_unreadable_tenant_is_told_to_try_again() {
     harness.connected(&hello).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_will_of_an_unreadable_tenant_waits() {
     let harness = Harness::start().await.reopen(|_folder| {}).await;
     let disk = harness.held().upgrade().unwrap();
@@ -74,12 +75,7 @@ async fn the_will_of_an_unreadable_tenant_waits() {
     disk.fail_reads(true);
     let reads = disk.reads();
     device.hang_up().await;
-    let failing = async {
-        while disk.reads() < reads + 2 {
-            tokio::task::yield_now().await;
-        }
-    };
-    tokio::time::timeout(TIMEOUT, failing).await.unwrap();
+    until(|| disk.reads() >= reads + 2).await;
     disk.fail_reads(false);
     assert_eq!(watcher.receive_payload().await, "left");
 }

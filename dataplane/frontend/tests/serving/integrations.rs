@@ -15,7 +15,8 @@ use tessera_tenancy::{
     TenantId,
 };
 
-use crate::client::{Device, Hello, TIMEOUT};
+use crate::client::{Device, Hello};
+use crate::clock::{TIMEOUT, until_next_check};
 use crate::harness::{ACME, Harness, credential, set_tenant, tenant_id};
 
 const ID: ObjectId = ObjectId::from_bytes([9; 16]);
@@ -107,7 +108,7 @@ pub(crate) async fn backlog_with(frontend: &Frontend, tenant: u8, messages: u64)
         loop {
             match backlog(frontend, tenant).await {
                 backlog if backlog.messages == messages => return backlog,
-                _ => tokio::task::yield_now().await,
+                _ => until_next_check().await,
             }
         }
     };

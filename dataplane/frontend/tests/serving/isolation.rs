@@ -12,7 +12,7 @@ async fn connected(harness: &Harness, hello: &Hello) -> Device {
     device
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn tenants_with_the_same_clients_and_topics_never_meet() {
     let harness = Harness::start().await;
     let mut devices = Vec::new();
@@ -39,7 +39,7 @@ async fn tenants_with_the_same_clients_and_topics_never_meet() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_secret_of_another_tenant_opens_nothing() {
     let harness = Harness::start().await;
     let foreign = password(BETA, "one");
@@ -65,7 +65,7 @@ async fn the_secret_of_another_tenant_opens_nothing() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn suspending_a_tenant_ends_its_devices_and_no_others() {
     let harness = Harness::start().await;
     let mut acme = connected(&harness, &Hello::new(ACME, "a")).await;
@@ -80,7 +80,7 @@ async fn suspending_a_tenant_ends_its_devices_and_no_others() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn removing_a_credential_ends_its_devices_and_no_others() {
     let harness = Harness::start().await;
     let mut one = connected(&harness, &Hello::new(ACME, "a")).await;

@@ -43,7 +43,7 @@ async fn start() -> Harness {
     harness
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn large_and_small_messages_reach_every_kind_of_session_in_order() {
     let harness = start().await;
     let mut receivers = Vec::new();
@@ -71,7 +71,7 @@ async fn large_and_small_messages_reach_every_kind_of_session_in_order() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_largest_message_is_queued_and_retained_over_a_restart() {
     let harness = start().await;
     let mut away = harness.connected(&Hello::persistent(ACME, "away")).await;
@@ -102,7 +102,7 @@ async fn the_largest_message_is_queued_and_retained_over_a_restart() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn more_publishers_than_may_store_at_once_all_get_their_turn() {
     let harness = start().await;
     let mut away = harness.connected(&Hello::persistent(ACME, "away")).await;
@@ -124,7 +124,7 @@ async fn more_publishers_than_may_store_at_once_all_get_their_turn() {
     assert!(receives(&mut back, &[&picture; 3]).await);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn answers_do_not_break_into_a_large_packet() {
     const PINGS: usize = 50;
     let harness = start().await;
@@ -149,7 +149,7 @@ async fn answers_do_not_break_into_a_large_packet() {
     assert_eq!(answers, PINGS);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn only_a_number_allows_more_than_a_mebibyte() {
     let harness = start().await;
     harness.change(set_tenant(
@@ -173,7 +173,7 @@ async fn only_a_number_allows_more_than_a_mebibyte() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn only_a_publish_may_be_large() {
     let harness = start().await;
     let mut device = harness.connected(&Hello::new(ACME, "device")).await;

@@ -7,6 +7,7 @@ use tessera_mqtt::{
 };
 
 use crate::client::{Device, Hello, id, message, text};
+use crate::clock::step;
 use crate::harness::{ACME, BETA, Harness, password, username};
 
 const QOS1: Qos = Qos::AtLeastOnce;
@@ -29,7 +30,7 @@ async fn is_present(harness: &Harness, hello: &Hello) -> bool {
     is_present
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_4_and_3_1_4_4_and_3_2_2_2_and_v3_mqtt_3_1_2_6_and_3_1_4_3_and_3_2_2_1_clean_start_begins_anew()
  {
     for kept in Hello::of_every_kept_kind(ACME, "subscriber") {
@@ -60,7 +61,7 @@ async fn v5_mqtt_3_1_2_4_and_3_1_4_4_and_3_2_2_2_and_v3_mqtt_3_1_2_6_and_3_1_4_3
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_5_and_6_and_23_and_3_2_2_3_and_v3_mqtt_3_1_2_4_and_3_2_2_2_and_3_and_4_1_0_1_a_session_is_made_kept_and_resumed()
  {
     for kept in Hello::of_every_kept_kind(ACME, "subscriber") {
@@ -79,7 +80,7 @@ async fn v5_mqtt_3_1_2_5_and_6_and_23_and_3_2_2_3_and_v3_mqtt_3_1_2_4_and_3_2_2_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_2_0_1_and_4_4_0_1_and_v3_mqtt_3_1_2_5_and_3_2_0_1_and_4_4_0_1_connack_comes_first_then_what_is_owed_then_what_waited()
  {
     for kept in Hello::of_every_kept_kind(ACME, "subscriber") {
@@ -115,7 +116,7 @@ async fn v5_mqtt_3_2_0_1_and_4_4_0_1_and_v3_mqtt_3_1_2_5_and_3_2_0_1_and_4_4_0_1
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_4_3_and_3_14_4_2_and_v3_mqtt_3_1_4_2_the_older_connection_of_a_client_is_closed()
  {
     for hello in Hello::of_every_kind(ACME, "twice") {
@@ -142,7 +143,7 @@ async fn v5_mqtt_3_1_4_3_and_3_14_4_2_and_v3_mqtt_3_1_4_2_the_older_connection_o
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_3_2_and_v3_mqtt_3_1_3_2_a_client_identifier_names_one_session() {
     for kept in Hello::of_every_kept_kind(ACME, "one") {
         let harness = Harness::start().await;
@@ -161,7 +162,7 @@ async fn v5_mqtt_3_1_3_2_and_v3_mqtt_3_1_3_2_a_client_identifier_names_one_sessi
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_3_6_and_7_and_3_2_2_16_an_assigned_identifier_is_unique_and_names_the_session()
 {
     let harness = Harness::start().await;
@@ -196,7 +197,7 @@ async fn v5_mqtt_3_1_3_6_and_7_and_3_2_2_16_an_assigned_identifier_is_unique_and
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_3_6_clients_without_an_identifier_do_not_meet() {
     let harness = Harness::start().await;
     let mut devices = Vec::new();
@@ -220,7 +221,7 @@ async fn v3_mqtt_3_1_3_6_clients_without_an_identifier_do_not_meet() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_1_0_1_and_v3_mqtt_4_1_0_1_and_2_state_is_kept_while_the_connection_is_open() {
     for hello in Hello::of_every_kind(ACME, "both") {
         let harness = Harness::start().await;
@@ -258,7 +259,7 @@ async fn received_with_pubrec(device: &mut Device) -> String {
     payload.unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_1_0_2_a_session_without_expiry_ends_with_its_connection() {
     let harness = Harness::start().await;
     let hello = Hello {
@@ -277,7 +278,7 @@ async fn v5_mqtt_4_1_0_2_a_session_without_expiry_ends_with_its_connection() {
     assert!(!is_present(&harness, &hello).await);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_1_0_2_a_session_is_dropped_once_its_expiry_has_passed() {
     let harness = Harness::start().await;
     let mut watcher = harness.connected(&Hello::new(ACME, "watcher")).await;
@@ -304,7 +305,7 @@ async fn v5_mqtt_4_1_0_2_a_session_is_dropped_once_its_expiry_has_passed() {
     assert!(!is_present(&harness, &short).await);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_1_0_2_and_3_1_2_23_disconnect_may_shorten_and_lengthen_the_life_of_a_session() {
     let harness = Harness::start().await;
     let mut watcher = harness.watcher().await;
@@ -322,7 +323,7 @@ async fn v5_mqtt_4_1_0_2_and_3_1_2_23_disconnect_may_shorten_and_lengthen_the_li
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_4_2_and_3_2_2_7_and_v3_mqtt_3_2_2_5_and_3_1_4_5_a_refused_client_is_closed_and_changes_nothing()
  {
     for version in [ProtocolVersion::V311, ProtocolVersion::V5] {
@@ -347,7 +348,7 @@ async fn v5_mqtt_3_1_4_2_and_3_2_2_7_and_v3_mqtt_3_2_2_5_and_3_1_4_5_a_refused_c
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_4_6_and_v3_mqtt_3_1_4_5_what_follows_a_refused_connect_is_not_processed() {
     for version in [ProtocolVersion::V311, ProtocolVersion::V5] {
         let harness = Harness::start().await;
@@ -372,7 +373,7 @@ async fn v5_mqtt_3_1_4_6_and_v3_mqtt_3_1_4_5_what_follows_a_refused_connect_is_n
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_14_4_2_and_4_13_1_1_and_v3_mqtt_4_8_0_1_a_violation_closes_the_connection_and_keeps_the_session()
  {
     for kept in Hello::of_every_kept_kind(ACME, "client") {
@@ -393,7 +394,7 @@ async fn v5_mqtt_3_14_4_2_and_4_13_1_1_and_v3_mqtt_4_8_0_1_a_violation_closes_th
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_2_0_1_and_v3_mqtt_7_1_1_1_a_stream_of_bytes_is_taken_however_it_is_cut_and_comes_back_in_order()
  {
     for version in [ProtocolVersion::V311, ProtocolVersion::V5] {
@@ -411,6 +412,8 @@ async fn v5_mqtt_4_2_0_1_and_v3_mqtt_7_1_1_1_a_stream_of_bytes_is_taken_however_
         device.speak(version);
         for byte in bytes {
             device.send_bytes(&[byte]).await;
+            // The server reads this byte before the next one comes.
+            step().await;
         }
         assert!(matches!(device.next().await, Packet::ConnAck(_)));
         assert!(matches!(device.next().await, Packet::SubAck(_)));
@@ -437,7 +440,7 @@ async fn v5_mqtt_4_2_0_1_and_v3_mqtt_7_1_1_1_a_stream_of_bytes_is_taken_however_
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_comes_back_at_once_finds_its_session_as_it_left_it() {
-    let harness = Harness::start().await;
+    let harness = Harness::start_racing().await;
     let hello = Hello::persistent(ACME, "hasty");
     for _ in 0..30 {
         let mut device = harness.connected(&hello).await;
@@ -454,7 +457,7 @@ async fn a_client_that_comes_back_at_once_finds_its_session_as_it_left_it() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_3_3_7_a_message_of_qos_2_that_was_sent_does_not_expire_over_a_reconnect() {
     let harness = Harness::start().await;
     let mut watcher = harness.connected(&Hello::new(ACME, "watcher")).await;
@@ -483,7 +486,7 @@ async fn v5_mqtt_4_3_3_7_a_message_of_qos_2_that_was_sent_does_not_expire_over_a
     assert!(again.dup);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_front_end_that_was_stopped_is_held_by_nobody() {
     let harness = Harness::start().await;
     let device = harness.connected(&Hello::new(ACME, "device")).await;

@@ -14,7 +14,7 @@ async fn try_connect(harness: &Harness, hello: &Hello) -> (Device, ConnAck) {
     (device, answer)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn connections_beyond_the_limit_are_refused_with_its_name_and_value() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::Connections, 2)));
@@ -57,7 +57,7 @@ async fn connections_beyond_the_limit_are_refused_with_its_name_and_value() {
     assert_eq!(answer.reason, ReasonCode::Success, "raised live");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishes_beyond_the_rate_are_refused_with_its_name_and_value() {
     const SENT: u16 = 60;
     let harness = Harness::start().await;
@@ -96,7 +96,7 @@ async fn publishes_beyond_the_rate_are_refused_with_its_name_and_value() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_version_3_publisher_beyond_the_rate_waits_and_its_keep_alive_stands_still() {
     let harness = Harness::start().await;
     let v3 = Hello {
@@ -117,9 +117,10 @@ async fn a_version_3_publisher_beyond_the_rate_waits_and_its_keep_alive_stands_s
     device.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_version_3_publisher_that_waits_for_the_rate_may_hang_up() {
-    let harness = Harness::start().await;
+    // The server learns of the close from the socket, without a read.
+    let harness = Harness::start_paced().await;
     let mut watcher = harness.watcher().await;
     let v3 = Hello {
         version: ProtocolVersion::V311,
@@ -137,7 +138,7 @@ async fn a_version_3_publisher_that_waits_for_the_rate_may_hang_up() {
     assert_eq!(watcher.ended_with().await, ReasonCode::ServerShuttingDown);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_refusal_names_the_plan_only_for_a_limit_that_the_plan_has_set() {
     let harness = Harness::start().await;
     let limits = free_but(LimitCode::Connections, 1)
@@ -162,7 +163,7 @@ async fn a_refusal_names_the_plan_only_for_a_limit_that_the_plan_has_set() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_mqtt_3_cannot_retain_is_acknowledged_and_delivered_the_first_time() {
     for (limit, value) in [
         (LimitCode::RetainedMessages, 1),

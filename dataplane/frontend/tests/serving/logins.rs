@@ -27,7 +27,7 @@ fn set_password(tenant: u8, password: &str) -> (TenantId, ChangeBody) {
     (tenant_id(tenant), ChangeBody::Credential { id, record })
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_chosen_password_opens_its_tenant_until_it_changes() {
     let harness = Harness::start().await;
     harness.change(set_password(ACME, "chosen"));
@@ -50,7 +50,7 @@ async fn a_chosen_password_opens_its_tenant_until_it_changes() {
     assert_eq!(answer.reason, ReasonCode::NotAuthorized);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn whatever_is_wrong_the_answer_is_the_same() {
     let harness = Harness::start().await;
     harness.change(set_password(ACME, "chosen"));
@@ -81,7 +81,7 @@ async fn whatever_is_wrong_the_answer_is_the_same() {
 }
 
 /// A client identifier belongs to the principal that used it first.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn another_credential_gets_no_session_of_the_tenant() {
     let harness = Harness::start().await;
     harness.change(set_password(ACME, "chosen"));
@@ -129,7 +129,7 @@ pub(crate) fn between_all_logins() -> TenantSettings {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_session_passes_to_a_token_of_its_user_name_only_if_the_tenant_says_so() {
     let harness = Harness::start().await;
     harness.change(set_issuer());
@@ -158,7 +158,7 @@ async fn a_session_passes_to_a_token_of_its_user_name_only_if_the_tenant_says_so
     assert_eq!(second.receive_payload().await, "kept");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn after_a_handover_a_will_has_the_rights_of_the_new_login() {
     let harness = Harness::start().await;
     harness.change(set_issuer());
@@ -179,7 +179,7 @@ async fn after_a_handover_a_will_has_the_rights_of_the_new_login() {
     assert_eq!(watcher.receive_payload().await, "left");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_credential_that_denies_connect_ends_and_refuses_the_tokens_of_its_user_name() {
     let harness = Harness::start().await;
     harness.change(set_issuer());

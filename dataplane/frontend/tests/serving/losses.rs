@@ -6,9 +6,10 @@ use tessera_mqtt::{ClientId, Packet, Qos, ReasonCode};
 use tessera_tenancy::{LimitCode, QueueOverflow, TenantSettings, TenantUsage};
 
 use crate::client::{Hello, message};
+use crate::clock::unix_ms;
 use crate::diagnosis::inspection::inspect;
 use crate::harness::{
-    ACME, BETA, Harness, free, free_but, set_tenant, set_tenant_with, suspend, tenant_id, unix_ms,
+    ACME, BETA, Harness, free, free_but, set_tenant, set_tenant_with, suspend, tenant_id,
 };
 
 async fn subscribe_and_leave(harness: &Harness, client: &'static str, filter: &str) {
@@ -42,7 +43,7 @@ async fn presence(harness: &Harness, tenant: u8, client: &str) -> Option<StoredP
     found.unwrap().pop().map(|of| of.presence)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_session_and_its_shared_queue_outlast_a_suspension_and_refused_devices_come_back() {
     let harness = Harness::start().await;
     let brief = |tenant| Hello {
@@ -72,7 +73,7 @@ async fn a_session_and_its_shared_queue_outlast_a_suspension_and_refused_devices
     assert_eq!(reader.receive_all(5).await.len(), 5);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_stored_queue_warns_and_then_counts_its_drops_against_the_limit_that_it_has_reached() {
     use QueueOverflow::{DropNewest, DropOldest};
     for (limit, value, queue_overflow, filter, queue) in [
@@ -126,7 +127,7 @@ async fn a_stored_queue_warns_and_then_counts_its_drops_against_the_limit_that_i
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_that_end_with_their_session_are_counted_and_found_for_each_client() {
     let harness = Harness::start().await;
     let sessions = [("a", "t"), ("b", "t"), ("member", "$share/g/t")];
@@ -158,7 +159,7 @@ async fn messages_that_end_with_their_session_are_counted_and_found_for_each_cli
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_that_is_not_retained_is_counted() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::RetainedMessages, 1)));
@@ -171,7 +172,7 @@ async fn a_message_that_is_not_retained_is_counted() {
     assert_eq!(usage(&harness).await.dropped["retained_full"], 1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_oversized_publish_that_ends_its_connection_is_recorded_with_its_topic() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::PacketBytesMax, 500)));
@@ -201,7 +202,7 @@ async fn an_oversized_publish_that_ends_its_connection_is_recorded_with_its_topi
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_message_on_which_a_receiver_disconnects_is_found() {
     let harness = Harness::start().await;
     subscribe_and_leave(&harness, "reader", "t").await;

@@ -1,4 +1,10 @@
-//! Tests of the front end with real sockets and real stores.
+//! Tests of the front end with real stores.
+//!
+//! | a test of | has | starts with |
+//! |---|---|---|
+//! | most things | a paused clock, which jumps while all tasks wait | `Harness::start`, `Cluster::start` |
+//! | TCP, or the engine's threads | a paused clock, which ticks but leaves out stalls | `Harness::start_paced`, `Harness::start_on` |
+//! | a race between threads | the real clock, and `flavor = "multi_thread"` | `Harness::start_racing` |
 
 #![allow(
     clippy::unwrap_used,
@@ -12,9 +18,12 @@
 
 mod bans;
 mod client;
+mod clock;
 mod harness;
 mod held_disk;
 mod idle_tenants;
+mod machine;
+mod pipe;
 
 mod buffered;
 mod cluster;

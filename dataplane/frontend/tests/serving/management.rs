@@ -39,7 +39,7 @@ async fn find(harness: &Harness, filter: &ClientFilter) -> Vec<String> {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_filter_finds_connected_and_stored_clients_among_many() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, LimitValues::UNSET));
@@ -84,7 +84,7 @@ async fn a_filter_finds_connected_and_stored_clients_among_many() {
     assert_eq!(find(&harness, &online).await.len(), connected.len());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_login_and_an_open_connection_use_a_credential() {
     let harness = Harness::start().await;
     let (sensor, other) = (credential_id(ACME, "one"), credential_id(ACME, "two"));

@@ -6,6 +6,7 @@ use tessera_shard::ShardStatus;
 use tessera_tenancy::{Action, Effect};
 
 use crate::client::{Device, Hello};
+use crate::clock::step;
 use crate::harness::{ACME, Harness, set_policy};
 
 const QOS: Qos = Qos::AtLeastOnce;
@@ -32,7 +33,7 @@ fn entries(harness: &Harness) -> [u64; 2] {
     [dist, inbox].map(|shards| shards.into_iter().map(last).sum())
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_packet_of_many_filters_is_one_command_in_each_store_or_none() {
     let kinds = [
         // Only in memory.
@@ -66,7 +67,7 @@ async fn a_packet_of_many_filters_is_one_command_in_each_store_or_none() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn each_filter_of_a_packet_has_its_own_answer() {
     for hello in [Hello::new(ACME, "c"), Hello::persistent(ACME, "c")] {
         let harness = Harness::start().await;
@@ -86,7 +87,7 @@ async fn each_filter_of_a_packet_has_its_own_answer() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_clean_start_over_many_subscriptions_leaves_no_route_whenever_the_node_ends() {
     const MANY: usize = 5_000;
     let harness = Harness::start().await;
@@ -104,7 +105,7 @@ async fn a_clean_start_over_many_subscriptions_leaves_no_route_whenever_the_node
     device.subscribe("f/7/#", QOS).await;
     // The process ends while the former ones are being removed.
     while harness.routes(ACME).await >= MANY {
-        tokio::task::yield_now().await;
+        step().await;
     }
     let harness = harness.restart().await;
     harness.until_removed(ACME).await;
@@ -116,7 +117,7 @@ async fn a_clean_start_over_many_subscriptions_leaves_no_route_whenever_the_node
     device.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_session_that_ends_by_itself_leaves_no_route() {
     let harness = Harness::start().await;
     let mut watcher = harness.watcher().await;
@@ -138,7 +139,7 @@ async fn a_session_that_ends_by_itself_leaves_no_route() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_session_is_resumed_with_all_its_subscriptions() {
     const MANY: usize = 1_000;
     let harness = Harness::start().await;
@@ -158,7 +159,7 @@ async fn a_session_is_resumed_with_all_its_subscriptions() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn many_identifiers_of_one_client_keep_no_message_from_another() {
     let harness = Harness::start().await.unhurried();
     let topic = ["a"; 8].join("/");
@@ -182,7 +183,7 @@ async fn many_identifiers_of_one_client_keep_no_message_from_another() {
 }
 
 // One thread: the other client is served only if the task of the one with the subscriptions waits.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn others_are_served_while_many_subscriptions_are_checked_against_a_changed_policy() {
     let harness = Harness::start().await;
     let mut busy = harness.connected(&Hello::new(ACME, "busy")).await;
@@ -210,7 +211,7 @@ async fn others_are_served_while_many_subscriptions_are_checked_against_a_change
 #[tokio::test(flavor = "multi_thread")]
 async fn messages_wait_in_order_while_many_subscriptions_are_checked() {
     for hello in Hello::of_every_kind(ACME, "reader") {
-        let harness = Harness::start().await;
+        let harness = Harness::start_racing().await;
         let mut reader = harness.connected(&hello).await;
         subscribe_many(&mut reader, PACKET).await;
         let mut publisher = harness.connected(&Hello::new(ACME, "p").by("two")).await;

@@ -5,7 +5,7 @@ use tessera_mqtt::{Ack, Packet, ProtocolVersion, Qos, ReasonCode};
 use crate::client::{Hello, id};
 use crate::harness::{ACME, Harness};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_qos_reaches_every_version() {
     let harness = Harness::start().await;
     for version in [
@@ -53,7 +53,7 @@ async fn every_qos_reaches_every_version() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_3_3_10_and_12_a_qos_2_message_sent_twice_arrives_once() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -73,7 +73,7 @@ async fn v5_mqtt_4_3_3_10_and_12_a_qos_2_message_sent_twice_arrives_once() {
     assert_eq!(subscriber.receive_payload().await, "again");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_is_sent_with_connect_in_one_piece_is_handled() {
     let harness = Harness::start().await;
     let mut device = harness.device().await;
@@ -84,7 +84,7 @@ async fn what_is_sent_with_connect_in_one_piece_is_handled() {
     assert!(matches!(device.next().await, Packet::PingResp));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn nobody_listening_is_told() {
     let harness = Harness::start().await;
     let mut publisher = harness.device().await;
@@ -93,7 +93,7 @@ async fn nobody_listening_is_told() {
     assert_eq!(ack.reason, ReasonCode::NoMatchingSubscribers);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_finds_what_it_retained_itself_at_qos_0() {
     let harness = Harness::start().await;
     let mut device = harness.device().await;
@@ -111,7 +111,7 @@ async fn a_client_finds_what_it_retained_itself_at_qos_0() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn thousands_of_retained_messages_all_come() {
     const COUNT: u16 = 2_000;
     let harness = Harness::start().await;
@@ -151,7 +151,7 @@ async fn thousands_of_retained_messages_all_come() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_shared_subscription_gives_each_message_to_one_member() {
     let harness = Harness::start().await;
     let mut members = Vec::new();
@@ -179,7 +179,7 @@ async fn a_shared_subscription_gives_each_message_to_one_member() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn overlapping_subscriptions_bring_one_copy() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -196,7 +196,7 @@ async fn overlapping_subscriptions_bring_one_copy() {
     assert_eq!(subscriber.receive().await.qos, Qos::AtMostOnce);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_3_9_a_delayed_will_is_not_published_if_the_client_takes_its_session_over() {
     let harness = Harness::start().await;
     let mut watcher = harness.device().await;
@@ -225,11 +225,11 @@ async fn v5_mqtt_3_1_3_9_a_delayed_will_is_not_published_if_the_client_takes_its
     assert_eq!(publish.topic.name().unwrap().as_str(), "gone/lost");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_22_a_silent_client_is_ended_after_one_and_a_half_times_its_keep_alive() {
     let harness = Harness::start().await;
     let mut device = harness.device().await;
-    let begin = std::time::Instant::now();
+    let begin = tokio::time::Instant::now();
     device
         .hello(&Hello {
             keep_alive: 1,
@@ -244,7 +244,7 @@ async fn v5_mqtt_3_1_2_22_a_silent_client_is_ended_after_one_and_a_half_times_it
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_follows_a_suback_is_delivered_however_soon_it_is_published() {
     let harness = Harness::start().await;
     harness.change(crate::harness::set_tenant(

@@ -4,7 +4,8 @@ use tessera_frontend::MeterReader;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_tenancy::{Action, ChangeBody, Effect, Meters};
 
-use crate::client::{Hello, TIMEOUT};
+use crate::client::Hello;
+use crate::clock::until;
 use crate::harness::{ACME, BETA, Harness, set_policy, tenant_id};
 
 /// What one more reading on this day has of `acme`. No other tenant has used anything.
@@ -17,7 +18,7 @@ pub(crate) fn read(reader: &mut MeterReader, day: u64) -> Meters {
     sum
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn allowed_messages_count_once_and_a_deleted_tenant_keeps_its_last_usage() {
     let harness = Harness::start().await;
     let mut reader = harness.frontend.meter_reader();
@@ -59,7 +60,7 @@ async fn allowed_messages_count_once_and_a_deleted_tenant_keeps_its_last_usage()
     assert_eq!(read(&mut reader, 0).messages_in, 1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_tenant_that_only_stores_is_read_once_a_day() {
     let harness = Harness::start().await;
     let mut device = harness.connected(&Hello::new(ACME, "device")).await;
@@ -72,12 +73,7 @@ async fn a_tenant_that_only_stores_is_read_once_a_day() {
     };
     assert!(!stored.is_zero());
     let mut reader = harness.frontend.meter_reader();
-    let leading = async {
-        while !harness.inbox.leads_tenant(tenant_id(ACME)) {
-            tokio::task::yield_now().await;
-        }
-    };
-    tokio::time::timeout(TIMEOUT, leading).await.unwrap();
+    until(|| harness.inbox.leads_tenant(tenant_id(ACME))).await;
     let readings = [7, 7, 8, 8].map(|day| read(&mut reader, day));
     assert_eq!(
         readings,

@@ -18,9 +18,10 @@ const ENDLESS_WALKS: usize = 200;
 const FILTER: &str = "+/+/wanted";
 
 // One thread: a search that blocked it would stop the neighbour too.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn messages_are_delivered_while_another_tenant_searches_its_retained_messages() {
-    let harness = Harness::start().await;
+    // The searches run on the engine's threads, as they do on a node.
+    let harness = Harness::start_paced().await;
     for tenant in [ACME, BETA] {
         retain_many(&harness, tenant).await;
     }

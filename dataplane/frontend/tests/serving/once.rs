@@ -29,7 +29,8 @@ async fn await_pubrec(device: &mut Device) {
 /// MQTT-4.3.3-12 and 4.4.0-1 for receivers without a stored queue: a message that comes again is not delivered
 /// again, whether the new connection takes the session over or comes later.
 async fn sent_again_reaches_everyone_once(version: ProtocolVersion, retain: bool) {
-    let harness = Harness::start().await;
+    // The client races with the engine's threads, which store its message.
+    let harness = Harness::start_paced().await;
     let mut watcher = harness.connected(&Hello::new(1, "watcher")).await;
     watcher.subscribe("t", Qos::AtLeastOnce).await;
     let mut members = Vec::new();
@@ -63,20 +64,20 @@ async fn sent_again_reaches_everyone_once(version: ProtocolVersion, retain: bool
     assert_eq!(shares, usize::from(ROUNDS));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_qos_2_message_that_is_sent_again_before_its_pubrec_reaches_everyone_once() {
     for version in [ProtocolVersion::V311, ProtocolVersion::V5] {
         sent_again_reaches_everyone_once(version, false).await;
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_qos_2_message_that_is_sent_again_before_its_pubrec_reaches_everyone_once() {
     sent_again_reaches_everyone_once(ProtocolVersion::V5, true).await;
 }
 
 /// The messages of one read share their commands, and these mix new messages with repeated ones.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_burst_that_is_sent_again_with_further_messages_is_queued_once_and_in_order() {
     let harness = Harness::start().await;
     let (reader, publisher) = (Hello::persistent(1, "reader"), Hello::persistent(1, "p"));

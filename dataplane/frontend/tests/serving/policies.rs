@@ -22,7 +22,7 @@ async fn service(harness: &Harness) -> Device {
     service
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishes_that_are_not_allowed_are_refused_and_reach_nobody() {
     let harness = Harness::start().await;
     let own = "v1/{username}/{client_id}/#";
@@ -53,7 +53,7 @@ async fn publishes_that_are_not_allowed_are_refused_and_reach_nobody() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscription_is_granted_within_what_is_allowed_and_apart_from_what_is_denied() {
     let harness = Harness::start().await;
     let statements = [
@@ -86,7 +86,7 @@ async fn a_subscription_is_granted_within_what_is_allowed_and_apart_from_what_is
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_that_is_not_allowed_is_refused_with_its_connection_or_dropped() {
     let harness = Harness::start().await;
     harness.change(set_policy(
@@ -114,7 +114,7 @@ async fn a_will_that_is_not_allowed_is_refused_with_its_connection_or_dropped() 
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_publisher_is_judged_by_its_policy_as_it_is_now() {
     let harness = Harness::start().await;
     let mut service = service(&harness).await;
@@ -138,7 +138,7 @@ async fn a_publisher_is_judged_by_its_policy_as_it_is_now() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_reader_that_may_not_keep_a_subscription_hears_nothing_more_and_is_left() {
     for hello in Hello::of_every_kind(ACME, "reader") {
         let harness = Harness::start().await;

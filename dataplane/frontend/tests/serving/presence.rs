@@ -13,6 +13,7 @@ use tessera_tenancy::{
 };
 
 use crate::client::{Device, Hello};
+use crate::clock::until;
 use crate::harness::{ACME, BETA, Harness, set_policy, set_tenant, set_tenant_with, tenant_id};
 
 pub(crate) const CONNECTED: &str = "tessera.client.connected.v1";
@@ -51,7 +52,7 @@ fn all_from(from: EventCursor) -> EventQuery {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn without_the_log_a_takeover_reports_the_old_end_before_the_new_start() {
     let harness = Harness::start().await;
     let hello = Hello::new(ACME, "c");
@@ -63,7 +64,7 @@ async fn without_the_log_a_takeover_reports_the_old_end_before_the_new_start() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscriber_follows_a_client_and_nobody_else_gets_or_forges_its_events() {
     let harness = Harness::start().await;
     for tenant in [ACME, BETA] {
@@ -129,7 +130,7 @@ async fn a_subscriber_follows_a_client_and_nobody_else_gets_or_forges_its_events
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_ordered_group_gives_all_events_of_a_client_to_one_member() {
     let harness = Harness::start().await;
     let mut members = Vec::new();
@@ -180,7 +181,7 @@ async fn an_ordered_group_gives_all_events_of_a_client_to_one_member() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_log_follows_its_setting_and_its_limits() {
     let harness = Harness::start().await;
     let (frontend, acme) = (&harness.frontend, tenant_id(ACME));
@@ -251,9 +252,7 @@ async fn the_log_follows_its_setting_and_its_limits() {
     harness.change(set_tenant(ACME, limits.clone()));
     logged.farewell().await;
     assert_eq!(harness.told.types_of("logged"), [DISCONNECTED]);
-    while harness.inbox.log_state(acme).unwrap().is_some() {
-        tokio::task::yield_now().await;
-    }
+    until(|| harness.inbox.log_state(acme).unwrap().is_none()).await;
     harness.change(log_on(ACME, limits));
     assert_eq!(
         frontend

@@ -27,7 +27,7 @@ pub(crate) fn denied(harness: &Harness) -> u64 {
     reason.unwrap().1
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn queued_messages_of_a_purged_writer_are_not_delivered_and_the_others_are() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
@@ -56,7 +56,7 @@ async fn queued_messages_of_a_purged_writer_are_not_delivered_and_the_others_are
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_of_a_deleted_credential_are_delivered_unless_its_policy_denied_them() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
@@ -98,7 +98,7 @@ async fn messages_of_a_deleted_credential_are_delivered_unless_its_policy_denied
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn retained_messages_of_a_purged_writer_are_not_sent() {
     let harness = Harness::start().await;
     let mut purged = writer(&harness, "two").await;
@@ -117,7 +117,7 @@ async fn retained_messages_of_a_purged_writer_are_not_sent() {
 
 /// A QoS 2 message that the client may have got already is finished. Otherwise the client would take the next
 /// message with the same packet identifier for a repetition.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_qos_2_message_that_was_sent_before_goes_on_to_its_end() {
     let harness = Harness::start().await;
     let hello = Hello::persistent(ACME, "reader");
@@ -137,7 +137,7 @@ async fn a_qos_2_message_that_was_sent_before_goes_on_to_its_end() {
 }
 
 /// A message behind an unacknowledged one was not sent, though later ones were.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_qos_2_message_that_was_passed_over_is_not_taken_for_one_that_was_sent() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
@@ -177,7 +177,7 @@ async fn with_will(harness: &Harness, client: &'static str, topic: &'static str)
     harness.connected(&hello).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_that_its_client_may_not_publish_any_more_is_not() {
     let harness = Harness::start().await;
     let mut watcher = harness.connected(&Hello::new(ACME, "watcher")).await;
@@ -192,7 +192,7 @@ async fn a_will_that_its_client_may_not_publish_any_more_is_not() {
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn retained_messages_that_their_writer_may_not_publish_any_more_are_not_sent() {
     let harness = Harness::start().await;
     let mut writer = writer(&harness, "two").await;
@@ -221,7 +221,7 @@ async fn retained_messages_that_their_writer_may_not_publish_any_more_are_not_se
 }
 
 /// Queued and retained messages are delivered if the reader may subscribe to their topics at that time.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
@@ -255,7 +255,7 @@ async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
@@ -281,7 +281,7 @@ async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_change_of_another_tenant_makes_no_delivery_read_the_disk() {
     let harness = Harness::start().await;
     let disk = harness.held().upgrade().unwrap();
@@ -301,7 +301,7 @@ async fn a_change_of_another_tenant_makes_no_delivery_read_the_disk() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn stored_messages_stay_while_the_rights_of_their_publisher_cannot_be_read() {
     for is_retained in [false, true] {
         let harness = Harness::start().await;

@@ -7,6 +7,7 @@ use tessera_tenancy::QueueOverflow::{self, DropNewest, DropOldest, RefusePublish
 use tessera_tenancy::TenantSettings;
 
 use crate::client::{Device, Hello, id, message};
+use crate::clock::step;
 use crate::harness::{ACME, BETA, Harness, free_but, set_tenant_with, tenant_id};
 
 const QOS0: Qos = Qos::AtMostOnce;
@@ -17,7 +18,10 @@ const LARGE: usize = 1_000_000;
 const FITTING: u8 = 4;
 
 async fn with_overflow(queue_overflow: QueueOverflow) -> Harness {
-    let harness = Harness::start().await;
+    set_overflow(Harness::start().await, queue_overflow)
+}
+
+fn set_overflow(harness: Harness, queue_overflow: QueueOverflow) -> Harness {
     let limits = free_but(tessera_tenancy::LimitCode::PublishesPerSecond, 1_000_000);
     let settings = TenantSettings {
         queue_overflow,
@@ -78,7 +82,7 @@ fn dropped(harness: &Harness, reason: DropReason) -> u64 {
     dropped.find(|(of, _)| *of == reason).unwrap().1
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_receiver_that_takes_nothing_loses_messages_as_the_tenant_has_it_set() {
     for (overflow, code, left) in [
         (DropOldest, ReasonCode::Success, "acdef"),
@@ -106,7 +110,7 @@ async fn a_receiver_that_takes_nothing_loses_messages_as_the_tenant_has_it_set()
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_receiver_that_reads_slows_its_publisher_and_loses_nothing() {
     const MESSAGES: u16 = 40;
     let harness = with_overflow(DropNewest).await;
@@ -132,7 +136,7 @@ async fn a_receiver_that_reads_slows_its_publisher_and_loses_nothing() {
     assert_eq!(dropped(&harness, DropReason::QueueFull), 0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishers_of_a_receiver_that_goes_are_free() {
     let harness = with_overflow(RefusePublisher).await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -144,7 +148,7 @@ async fn publishers_of_a_receiver_that_goes_are_free() {
     assert!(!ack.reason.is_failure(), "{ack:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_expires_in_the_queue_of_a_connection_is_counted_as_expired() {
     let harness = Harness::start().await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -161,6 +165,8 @@ async fn what_expires_in_the_queue_of_a_connection_is_counted_as_expired() {
     short.expiry_seconds = Some(0);
     publisher.publish_message(short).await;
     publisher.publish_acknowledged("t", "lasts").await;
+    // A message expires only when its time has passed, also if that is zero.
+    step().await;
     let received = receiver.receive_all(2).await;
     assert_eq!(&received[1].payload[..], b"lasts");
     receiver.expect_nothing().await;
@@ -190,7 +196,7 @@ async fn read_to_last(reader: &mut Device) -> usize {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_reader_that_was_behind_at_qos_0_goes_on() {
     let harness = with_overflow(DropOldest).await;
     let mut reader = harness.connected(&Hello::new(ACME, "reader")).await;
@@ -212,10 +218,11 @@ async fn a_reader_that_was_behind_at_qos_0_goes_on() {
     }
 }
 
-#[tokio::test(flavor = "current_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_flood_of_qos_0_leaves_its_reader_a_turn() {
     const MESSAGES: usize = 2_000;
-    let harness = with_overflow(DropOldest).await;
+    // A pipe holds too little of the flood, so it would make the publisher wait in any case.
+    let harness = set_overflow(Harness::start_paced().await, DropOldest);
     let mut reader = harness.connected(&Hello::new(ACME, "reader")).await;
     reader.subscribe("t", QOS0).await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -228,7 +235,7 @@ async fn a_flood_of_qos_0_leaves_its_reader_a_turn() {
     assert!(received > MESSAGES / 2, "{received} of {MESSAGES}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn sys_topics_tell_each_tenant_of_itself() {
     let harness = Harness::start().await;
     let mut neighbour = harness.connected(&Hello::new(BETA, "neighbour")).await;

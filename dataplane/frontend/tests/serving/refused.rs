@@ -2,12 +2,13 @@
 //! do no harm.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, ReasonCode};
 use tessera_retain::{PutOutcome, PutRequest, RetainBounds};
 use tessera_tenancy::{Action, Effect};
+use tokio::time::Instant;
 
 use crate::client::{Hello, id, message};
 use crate::harness::{ACME, Harness, credential_id, free, set_policy, tenant_id};
@@ -24,7 +25,7 @@ fn refused(harness: &Harness) -> u64 {
         .1
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_comes_behind_a_refused_message_arrives() {
     let harness = Harness::start().await.unhurried();
     let statements = [
@@ -83,10 +84,11 @@ async fn what_comes_behind_a_refused_message_arrives() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it_sent_before_counts()
  {
-    let harness = Harness::start().await.unhurried();
+    // TCP would lose the last packets if the server closed its socket with unread bytes.
+    let harness = Harness::start_paced().await.unhurried();
     let mut device = harness.connected(&Hello::new(ACME, "publisher")).await;
     device.publish("t", "x", QOS1, 1).await;
     let large = "x".repeat(1_100_000);
@@ -95,8 +97,7 @@ async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it
     assert_eq!(device.ended_with().await, ReasonCode::PacketTooLarge);
 }
 
-/// The bounds are lower ones, so a slow machine passes too.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn refused_bytes_are_read_slowly_also_if_the_client_waits_for_each_acknowledgement() {
     let harness = Harness::start().await.unhurried();
     let hello = Hello {
@@ -139,7 +140,7 @@ async fn retain_as_before(harness: &Harness, topic: &str) {
     assert!(matches!(put, Ok(PutOutcome::Stored { .. })), "{put:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_older_message_with_a_control_character_comes_only_to_those_who_name_its_topic() {
     let harness = Harness::start().await.unhurried();
     for topic in ["site/a", "site/junk\t", "site/z"] {
@@ -172,7 +173,7 @@ async fn an_older_message_with_a_control_character_comes_only_to_those_who_name_
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscription_below_sys_is_granted_only_if_it_matches_a_topic_of_the_server() {
     let harness = Harness::start().await;
     let mut device = harness.connected(&Hello::new(ACME, "monitor")).await;
@@ -188,7 +189,7 @@ async fn a_subscription_below_sys_is_granted_only_if_it_matches_a_topic_of_the_s
     assert_eq!(codes, [ReasonCode::Success]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_told() {
     let harness = Harness::start().await;
     for client in [".", ".."] {
@@ -208,7 +209,7 @@ async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscription_to_events_is_refused_while_the_event_log_is_off() {
     let harness = Harness::start().await;
     for is_off in [true, false] {
@@ -223,7 +224,7 @@ async fn a_subscription_to_events_is_refused_while_the_event_log_is_off() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_tenant_is_told_of_a_connect_that_is_refused_before_its_login() {
     let harness = Harness::start().await;
     let hello = Hello {

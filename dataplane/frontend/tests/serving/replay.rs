@@ -106,7 +106,7 @@ async fn next_unacknowledged(device: &mut Device) -> Packet {
     Packet::PubAck(Ack::new(publish.packet_id.unwrap()))
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_does_not_come_after_a_live_one_that_was_not_retained() {
     for is_over_rest in [false, true] {
         let harness = Harness::start().await.unhurried();
@@ -121,7 +121,7 @@ async fn a_retained_message_does_not_come_after_a_live_one_that_was_not_retained
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_older_message_in_the_queue_does_not_keep_the_retained_one_back() {
     let harness = Harness::start().await;
     let hello = Hello {
@@ -150,7 +150,7 @@ async fn an_older_message_in_the_queue_does_not_keep_the_retained_one_back() {
     assert!(got.iter().any(|publish| publish.payload == "online"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn live_messages_that_keep_their_retain_flag_all_come_through_a_stored_queue() {
     let harness = Harness::start().await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -177,7 +177,7 @@ async fn live_messages_that_keep_their_retain_flag_all_come_through_a_stored_que
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_was_cleared_at_qos_0_is_not_sent_to_whoever_subscribes_afterwards() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await;
@@ -205,7 +205,7 @@ async fn what_was_cleared_at_qos_0_is_not_sent_to_whoever_subscribes_afterwards(
     late.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_does_not_come_after_a_newer_one_of_its_topic() {
     let harness = Harness::start().await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -235,9 +235,10 @@ async fn a_retained_message_does_not_come_after_a_newer_one_of_its_topic() {
     slow.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_is_retained_after_a_suback_comes_once() {
-    let harness = Harness::start().await;
+    // The search for retained messages races with the engine's threads, which store the new one.
+    let harness = Harness::start_paced().await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
     let mut subscriber = harness.connected(&Hello::new(ACME, "subscriber")).await;
     for at in 0..50 {
@@ -249,7 +250,7 @@ async fn what_is_retained_after_a_suback_comes_once() {
     subscriber.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_publisher_with_many_receivers_lets_each_have_its_messages_in_order() {
     const RECEIVERS: usize = 300;
     let harness = Harness::start().await;
@@ -286,7 +287,7 @@ async fn a_publisher_with_many_receivers_lets_each_have_its_messages_in_order() 
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn retained_messages_go_on_while_a_live_one_is_always_unacknowledged() {
     let harness = Harness::start().await.unhurried();
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -319,7 +320,7 @@ async fn retained_messages_go_on_while_a_live_one_is_always_unacknowledged() {
 }
 
 /// PUBREL would free the packet identifier, and the client would take the repeated message for a new one.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn no_pubrel_comes_for_a_message_that_will_be_sent_again() {
     let harness = Harness::start().await;
     let hello = Hello::persistent(ACME, "reader");
@@ -347,7 +348,7 @@ async fn no_pubrel_comes_for_a_message_that_will_be_sent_again() {
     assert_eq!(reader.receive_all(1).await[0].payload, "2");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn repeated_subscriptions_of_a_client_without_room_do_not_pile_up() {
     let harness = Harness::start().await;
     let limits = free_but(LimitCode::SubscribesPerSecond, 1_000_000);

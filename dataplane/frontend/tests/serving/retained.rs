@@ -39,7 +39,7 @@ fn pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
         .collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_1_5_and_6_and_7_and_v3_mqtt_3_3_1_5_and_6_and_8_and_10_and_11_retain_stores_replaces_and_clears()
  {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
@@ -64,7 +64,7 @@ async fn v5_mqtt_3_3_1_5_and_6_and_7_and_v3_mqtt_3_3_1_5_and_6_and_8_and_10_and_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_1_8_and_v3_mqtt_3_3_1_12_a_message_without_retain_touches_nothing_that_is_retained()
  {
     for version in [ProtocolVersion::V311, ProtocolVersion::V5] {
@@ -78,7 +78,7 @@ async fn v5_mqtt_3_3_1_8_and_v3_mqtt_3_3_1_12_a_message_without_retain_touches_n
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_7_a_retained_message_of_qos_0_takes_the_place_of_another() {
     let harness = Harness::start().await;
     let mut publisher = publisher(&harness, ProtocolVersion::V311).await;
@@ -91,7 +91,7 @@ async fn v3_mqtt_3_3_1_7_a_retained_message_of_qos_0_takes_the_place_of_another(
     assert_eq!(found(&harness, "lamp").await, pairs(&[("lamp", "new")]));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_7_a_retained_message_outlives_the_session_that_published_it() {
     let harness = Harness::start().await;
     let mut publisher = publisher(&harness, ProtocolVersion::V311).await;
@@ -107,7 +107,7 @@ fn handling(retain_handling: RetainHandling) -> SubscriptionOptions {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_1_9_and_10_and_11_retain_handling_says_when_retained_messages_come() {
     for hello in [Hello::new(ACME, "s"), Hello::persistent(ACME, "s")] {
         let harness = Harness::start().await;
@@ -142,7 +142,7 @@ async fn v5_mqtt_3_3_1_9_and_10_and_11_retain_handling_says_when_retained_messag
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_1_12_and_13_retain_stays_on_a_live_message_only_where_it_was_asked_for() {
     for hello in [Hello::new(ACME, "s"), Hello::persistent(ACME, "s")] {
         for (qos, kept) in [(QOS0, false), (QOS0, true), (QOS1, false), (QOS1, true)] {
@@ -163,7 +163,7 @@ async fn v5_mqtt_3_3_1_12_and_13_retain_stays_on_a_live_message_only_where_it_wa
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_9_a_live_message_comes_without_retain() {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
         let harness = Harness::start().await;
@@ -176,7 +176,7 @@ async fn v3_mqtt_3_3_1_9_a_live_message_comes_without_retain() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn retained_messages_that_wait_count_as_memory() {
     use crate::harness::{free_but, set_tenant, tenant_id};
 

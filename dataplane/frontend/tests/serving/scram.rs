@@ -88,7 +88,7 @@ pub(crate) async fn log_in(device: &mut Device, username: &str, secret: &str) ->
     *answer
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_device_proves_its_secret_without_sending_it_and_may_change_it_while_connected() {
     let harness = Harness::start().await;
     harness.change(set_secrets(&[1, 2]));
@@ -108,7 +108,7 @@ async fn a_device_proves_its_secret_without_sending_it_and_may_change_it_while_c
     assert_eq!(device.ended_with().await, ReasonCode::NotAuthorized);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_wrong_secret_and_an_unknown_device_look_the_same() {
     let harness = Harness::start().await;
     harness.change(set_secrets(&[1]));

@@ -7,7 +7,7 @@ use tessera_tenancy::LimitCode;
 use crate::client::{Hello, id};
 use crate::harness::{ACME, Harness, free_but, set_tenant, tenant_id};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_23_and_4_6_0_5_messages_wait_for_an_offline_session_in_order() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -39,7 +39,7 @@ async fn v5_mqtt_3_1_2_23_and_4_6_0_5_messages_wait_for_an_offline_session_in_or
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn sessions_subscriptions_queues_and_retained_survive_a_restart() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -67,7 +67,7 @@ async fn sessions_subscriptions_queues_and_retained_survive_a_restart() {
     assert_eq!(back.receive_payload().await, "on");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_1_1_and_4_3_2_3_and_4_4_0_1_an_unacknowledged_message_comes_again_marked_as_a_duplicate()
  {
     let harness = Harness::start().await;
@@ -94,7 +94,7 @@ async fn v5_mqtt_3_3_1_1_and_4_3_2_3_and_4_4_0_1_an_unacknowledged_message_comes
     later.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_that_was_never_sent_is_no_duplicate() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -109,7 +109,7 @@ async fn a_message_that_was_never_sent_is_no_duplicate() {
     assert!(!back.receive().await.dup);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_3_3_5_and_6_and_4_4_0_1_a_qos_2_message_to_a_session_is_completed_over_a_reconnect()
  {
     let harness = Harness::start().await;
@@ -136,7 +136,7 @@ async fn v5_mqtt_4_3_3_5_and_6_and_4_4_0_1_a_qos_2_message_to_a_session_is_compl
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_3_3_10_a_qos_2_publish_is_not_routed_twice_over_a_restart() {
     let harness = Harness::start().await;
     let mut subscriber = harness.device().await;
@@ -166,7 +166,7 @@ async fn v5_mqtt_4_3_3_10_a_qos_2_publish_is_not_routed_twice_over_a_restart() {
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn another_principal_does_not_get_the_session() {
     let harness = Harness::start().await;
     let mut owner = harness.device().await;
@@ -183,7 +183,7 @@ async fn another_principal_does_not_get_the_session() {
     owner.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn more_publishes_in_flight_than_the_server_holds_are_all_acknowledged() {
     const SENT: u16 = 1_000;
     let harness = Harness::start().await;
@@ -213,7 +213,7 @@ async fn more_publishes_in_flight_than_the_server_holds_are_all_acknowledged() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_was_acknowledged_just_before_the_connection_was_lost_does_not_come_again() {
     const MESSAGES: u16 = 100;
     let harness = Harness::start().await;
@@ -242,7 +242,7 @@ async fn what_was_acknowledged_just_before_the_connection_was_lost_does_not_come
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_4_9_a_window_of_one_still_brings_everything() {
     let harness = Harness::start().await;
     for expiry in [0, 60] {
@@ -268,7 +268,7 @@ async fn v5_mqtt_3_3_4_9_a_window_of_one_still_brings_everything() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_connection_goes_on_though_its_inbox_takes_no_acknowledgement() {
     let harness = Harness::start().await;
     let mut device = harness.connected(&Hello::persistent(ACME, "sub")).await;
@@ -288,7 +288,7 @@ async fn a_connection_goes_on_though_its_inbox_takes_no_acknowledgement() {
     harness.frontend.shutdown().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_route_that_a_former_session_left_behind_hides_nothing_from_the_next_one() {
     let harness = Harness::start().await;
     let mut device = harness.connected(&Hello::persistent(ACME, "device")).await;

@@ -67,9 +67,10 @@ async fn expect_end(device: &mut Device, hello: &Hello, reason: ReasonCode) {
     assert!(device.next_or_end().await.is_none());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_came_before_a_malformed_packet_is_acknowledged_and_stored() {
-    let harness = Harness::start().await.unhurried();
+    // TCP would lose the last packets if the server closed its socket with unread bytes.
+    let harness = Harness::start_paced().await.unhurried();
     away(&harness).await;
     for hello in Hello::of_every_kind(ACME, "publisher") {
         for qos in [QOS1, QOS2] {
@@ -91,7 +92,7 @@ async fn what_came_before_a_malformed_packet_is_acknowledged_and_stored() {
 }
 
 /// The sync of the log is held back until the connection is about to end.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_was_taken_is_acknowledged_before_the_node_stops_or_the_client_is_sent_away() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await.unhurried();
@@ -123,10 +124,11 @@ async fn what_was_taken_is_acknowledged_before_the_node_stops_or_the_client_is_s
 }
 
 /// More publishes than may wait for PUBREL. The connection is closed, but each new one accepts more of them.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_sends_far_too_much_at_qos_2_gets_rid_of_it_over_some_connections() {
     const COUNT: u16 = 2_500;
-    let harness = Harness::start().await.unhurried();
+    // TCP would lose the last packets if the server closed its socket with unread bytes.
+    let harness = Harness::start_paced().await.unhurried();
     away(&harness).await;
     let [hello, _] = Hello::of_every_kept_kind(ACME, "publisher");
     // Whether the PUBREC of a message has come.
@@ -173,7 +175,7 @@ async fn a_client_that_sends_far_too_much_at_qos_2_gets_rid_of_it_over_some_conn
     reader.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_sends_all_it_has_at_once_gets_all_of_it_acknowledged() {
     let harness = Harness::start().await.unhurried();
     away(&harness).await;
@@ -212,7 +214,7 @@ const fn of_version_3(mut hello: Hello) -> Hello {
     hello
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_stored_publish_is_acknowledged_while_the_next_one_waits_for_its_rate() {
     let disk = HeldDisk::new();
     let harness = Harness::start_on(Arc::new(disk.clone())).await.unhurried();
@@ -227,7 +229,7 @@ async fn a_stored_publish_is_acknowledged_while_the_next_one_waits_for_its_rate(
     expect_acknowledgements(&mut device, 1).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_acknowledgement_in_front_of_a_waiting_publish_counts_for_the_next_connection() {
     // In a queue that is nearly full, it is stored at once. Otherwise it is delayed.
     for queue_messages in [1, 1_000] {
@@ -250,7 +252,7 @@ async fn an_acknowledgement_in_front_of_a_waiting_publish_counts_for_the_next_co
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishes_beyond_the_window_go_on_after_a_subscription_over_rest() {
     const COUNT: u16 = 101;
     let disk = HeldDisk::new();
@@ -272,7 +274,7 @@ async fn publishes_beyond_the_window_go_on_after_a_subscription_over_rest() {
     expect_acknowledgements(&mut device, COUNT).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_damaged_queue_ends_the_connection_of_its_client() {
     const MARK: &str = "0123456789-marked-for-damage-9876543210";
     let harness = Harness::start().await;

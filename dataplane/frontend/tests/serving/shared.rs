@@ -30,7 +30,7 @@ async fn next_publish(device: &mut Device) -> Publish {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_8_2_3_each_member_gets_its_share_at_its_own_qos() {
     for kept in [false, true] {
         let harness = Harness::start().await;
@@ -77,7 +77,7 @@ async fn one_has_it(harness: &Harness, chosen: &Hello) -> (Device, Publish, Devi
     (first, publish, second)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_8_2_4_a_delivery_of_qos_2_is_finished_with_the_member_that_was_chosen() {
     let harness = Harness::start().await;
     let chosen = Hello::persistent(ACME, "first");
@@ -94,7 +94,7 @@ async fn v5_mqtt_4_8_2_4_a_delivery_of_qos_2_is_finished_with_the_member_that_wa
     second.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_8_2_5_a_delivery_of_qos_2_ends_with_the_session_of_the_member_that_was_chosen() {
     for chosen in [Hello::new(ACME, "first"), Hello::persistent(ACME, "first")] {
         let harness = Harness::start().await;
@@ -117,7 +117,7 @@ async fn v5_mqtt_4_8_2_5_a_delivery_of_qos_2_ends_with_the_session_of_the_member
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_8_2_6_and_4_4_0_2_what_a_member_refuses_is_given_to_nobody_else() {
     for chosen in [Hello::new(ACME, "first"), Hello::persistent(ACME, "first")] {
         for qos in [Qos::AtLeastOnce, QOS2] {
@@ -147,7 +147,7 @@ async fn v5_mqtt_4_8_2_6_and_4_4_0_2_what_a_member_refuses_is_given_to_nobody_el
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_absent_member_gets_nothing_while_another_is_connected() {
     let harness = Harness::start().await;
     let away = member(&harness, &Hello::persistent(ACME, "away"), QOS2).await;
@@ -188,7 +188,7 @@ async fn payloads(member: &mut Device, count: usize) -> Vec<String> {
     received.map(text).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_a_member_was_not_sent_is_the_others_at_once_and_the_rest_when_its_session_ends() {
     for qos in [Qos::AtLeastOnce, QOS2] {
         let harness = Harness::start().await;
@@ -223,7 +223,7 @@ async fn what_a_member_was_not_sent_is_the_others_at_once_and_the_rest_when_its_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_transient_member_beside_a_stored_one_loses_nothing_with_its_process() {
     for comes_first in [true, false] {
         let harness = Harness::start().await;
@@ -251,7 +251,7 @@ async fn a_transient_member_beside_a_stored_one_loses_nothing_with_its_process()
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn transient_and_stored_members_have_equal_shares_and_their_own_messages_besides() {
     let harness = Harness::start().await.unhurried();
     let mut worker = member(&harness, &Hello::new(ACME, "worker"), Qos::AtLeastOnce).await;
@@ -293,7 +293,7 @@ async fn transient_and_stored_members_have_equal_shares_and_their_own_messages_b
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_ordered_group_gives_all_of_a_publisher_to_one_member_in_order() {
     const PUBLISHERS: [&str; 12] = [
         "p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11",
@@ -366,7 +366,7 @@ async fn publish_jobs(publisher: &mut Device, count: usize) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_a_member_did_not_acknowledge_goes_to_another_when_it_dies() {
     for qos in [Qos::AtLeastOnce, QOS2] {
         let harness = Harness::start().await.unhurried();
@@ -407,7 +407,7 @@ async fn what_a_member_did_not_acknowledge_goes_to_another_when_it_dies() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_group_of_hundreds_shares_evenly() {
     let harness = Harness::start().await.unhurried();
     let lifted = crate::harness::free_but(tessera_tenancy::LimitCode::Connections, 2_000);
@@ -430,7 +430,7 @@ async fn a_group_of_hundreds_shares_evenly() {
     harness.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn members_of_a_queue_of_emqx_share_its_messages_until_they_unsubscribe() {
     for hello in Hello::of_every_kind(ACME, "first") {
         let harness = Harness::start().await;

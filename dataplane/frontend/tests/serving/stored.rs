@@ -51,7 +51,7 @@ pub(crate) fn lines(list: &ReceiverList) -> Vec<String> {
     lines.collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn each_receiver_is_named_once_with_all_its_matching_subscriptions() {
     let harness = Harness::start().await;
     let mut connected = Vec::new();

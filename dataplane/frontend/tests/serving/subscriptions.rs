@@ -39,7 +39,7 @@ fn numbers(publish: &Publish) -> Vec<u32> {
     numbers
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_8_4_8_and_v3_mqtt_3_8_4_6_the_lesser_of_published_and_granted_qos_is_delivered()
 {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
@@ -61,7 +61,7 @@ async fn v5_mqtt_3_8_4_8_and_v3_mqtt_3_8_4_6_the_lesser_of_published_and_granted
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_8_3_3_no_local_brings_nothing_back_to_the_client_that_published_it() {
     for hello in each_home("both") {
         for qos in [QOS0, QOS1] {
@@ -89,7 +89,7 @@ async fn v5_mqtt_3_8_3_3_no_local_brings_nothing_back_to_the_client_that_publish
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_8_4_3_and_4_and_v3_mqtt_3_8_4_3_the_same_filter_again_replaces_the_subscription()
 {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
@@ -117,7 +117,7 @@ async fn v5_mqtt_3_8_4_3_and_4_and_v3_mqtt_3_8_4_3_the_same_filter_again_replace
 async fn v5_mqtt_3_8_4_4_and_v3_mqtt_3_8_4_3_no_message_is_lost_while_a_subscription_is_replaced() {
     const MESSAGES: u16 = 50;
     for hello in Hello::of_every_kind(ACME, "subscriber") {
-        let harness = Harness::start().await.unhurried();
+        let harness = Harness::start_racing().await.unhurried();
         let mut publisher = publisher(&harness, hello.version).await;
         let mut subscriber = harness.connected(&hello).await;
         subscriber.subscribe("t", QOS1).await;
@@ -148,7 +148,7 @@ async fn v5_mqtt_3_8_4_4_and_v3_mqtt_3_8_4_3_no_message_is_lost_while_a_subscrip
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_10_4_1_and_2_and_5_and_v3_mqtt_3_10_4_1_and_2_and_5_exactly_the_named_filter_is_deleted()
  {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
@@ -181,7 +181,7 @@ async fn v5_mqtt_3_10_4_1_and_2_and_5_and_v3_mqtt_3_10_4_1_and_2_and_5_exactly_t
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_10_4_3_and_v3_mqtt_3_10_4_3_what_was_begun_before_unsubscribe_is_finished() {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
         let harness = Harness::start().await;
@@ -211,7 +211,7 @@ async fn v5_mqtt_3_10_4_3_and_v3_mqtt_3_10_4_3_what_was_begun_before_unsubscribe
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_4_2_and_3_and_4_and_v3_mqtt_3_3_5_1_overlapping_subscriptions_bring_one_copy_with_all_they_ask()
  {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
@@ -237,7 +237,7 @@ async fn v5_mqtt_3_3_4_2_and_3_and_4_and_v3_mqtt_3_3_5_1_overlapping_subscriptio
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_4_5_a_shared_and_a_plain_subscription_bring_a_copy_each_with_its_identifier() {
     for hello in each_home("subscriber") {
         for qos in ALL {
@@ -260,7 +260,7 @@ async fn v5_mqtt_3_3_4_5_a_shared_and_a_plain_subscription_bring_a_copy_each_wit
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_7_2_1_and_v3_mqtt_4_7_2_1_a_leading_wildcard_does_not_match_topics_of_dollar() {
     for hello in Hello::of_every_kind(ACME, "subscriber") {
         let harness = Harness::start().await;
@@ -281,7 +281,7 @@ async fn v5_mqtt_4_7_2_1_and_v3_mqtt_4_7_2_1_a_leading_wildcard_does_not_match_t
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_7_3_4_and_3_3_2_3_and_v3_mqtt_4_7_3_4_and_3_3_2_3_names_match_character_by_character()
  {
     // Composed and decomposed, with and without a mark, a slash, a capital letter.
@@ -306,7 +306,7 @@ async fn v5_mqtt_4_7_3_4_and_3_3_2_3_and_v3_mqtt_4_7_3_4_and_3_3_2_3_names_match
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_5_0_1_and_v3_mqtt_4_5_0_1_an_accepted_message_reaches_every_matching_session() {
     let harness = Harness::start().await;
     let kinds = Hello::of_every_kind(ACME, "");
@@ -337,7 +337,7 @@ async fn v5_mqtt_4_5_0_1_and_v3_mqtt_4_5_0_1_an_accepted_message_reaches_every_m
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_6_0_5_and_6_and_v3_mqtt_4_6_0_5_and_6_messages_of_a_topic_and_qos_keep_their_order()
  {
     /// QoS 1 and 2 messages together stay within the server's receive maximum.
@@ -379,7 +379,7 @@ async fn settle(publisher: &mut Device, mut open: u16) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_2_4_and_15_and_16_and_17_and_18_and_20_properties_are_forwarded_unchanged_and_in_order()
  {
     let properties = [
@@ -411,7 +411,7 @@ async fn v5_mqtt_3_3_2_4_and_15_and_16_and_17_and_18_and_20_properties_are_forwa
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_2_6_and_3_3_2_5_a_queued_message_leaves_with_what_is_left_of_its_life() {
     let harness = Harness::start().await;
     let hello = Hello::persistent(ACME, "subscriber");
@@ -433,7 +433,7 @@ async fn v5_mqtt_3_3_2_6_and_3_3_2_5_a_queued_message_leaves_with_what_is_left_o
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_3_4_3_identifiers_of_a_kept_session_come_with_what_waited() {
     let harness = Harness::start().await;
     let hello = Hello::persistent(ACME, "subscriber");
@@ -453,7 +453,7 @@ async fn v5_mqtt_3_3_4_3_identifiers_of_a_kept_session_come_with_what_waited() {
     assert_ne!(publish.packet_id, Some(id(0xFFFF)));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_that_fits_only_without_an_alias_is_sent_without_one() {
     let harness = Harness::start().await;
     let mut reader = harness.device().await;

@@ -6,11 +6,12 @@ use tessera_mqtt::{ReasonCode, SubscriptionOptions, Unsubscribe, UnsubscribeFilt
 use tessera_tenancy::{Action, Effect, LimitValues};
 
 use crate::client::{Hello, id, message, text};
+use crate::clock::{step, until};
 use crate::harness::{ACME, Harness, purge, set_policy, set_tenant};
 use crate::reauthorised::denied;
 
 // One thread: the node finds the bytes of both clients at the same moment.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_single_message_does_not_wait_for_a_thousand_packets_of_another_client() {
     let filter = SubscribeFilter::new(text("a"), SubscriptionOptions::new(Qos::AtMostOnce));
     let harness = Harness::start().await;
@@ -43,7 +44,7 @@ async fn a_single_message_does_not_wait_for_a_thousand_packets_of_another_client
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn many_receivers_get_a_burst_whatever_follows_it() {
     let harness = Harness::start().await;
     let mut readers = Vec::new();
@@ -72,7 +73,7 @@ async fn many_receivers_get_a_burst_whatever_follows_it() {
 }
 
 // One thread: the other client is served only if the busy one's task waits.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_single_message_does_not_wait_for_filters_that_almost_match() {
     let harness = Harness::start().await;
     let (filters, topic) = crate::client::overlapping_filters(1_100);
@@ -101,7 +102,7 @@ async fn a_single_message_does_not_wait_for_filters_that_almost_match() {
 }
 
 // One thread, as above.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_single_message_does_not_wait_until_a_thousand_filters_are_compared_with_a_policy() {
     let harness = Harness::start().await;
     harness.change(set_policy(
@@ -122,7 +123,7 @@ async fn a_single_message_does_not_wait_until_a_thousand_filters_are_compared_wi
 }
 
 // One thread, as above.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn other_tasks_run_while_a_queue_of_denied_messages_is_skipped() {
     const DENIED: u16 = 2_000;
     let harness = Harness::start().await;
@@ -143,13 +144,11 @@ async fn other_tasks_run_while_a_queue_of_denied_messages_is_skipped() {
     harness.change(purge(ACME, "two"));
     let first_count = async {
         while denied(&harness) == 0 {
-            tokio::task::yield_now().await;
+            step().await;
         }
         denied(&harness)
     };
     let (_reader, first_count) = tokio::join!(harness.connected(&hello), first_count);
     assert!(first_count < DENIED.into(), "{first_count}");
-    while denied(&harness) < DENIED.into() {
-        tokio::task::yield_now().await;
-    }
+    until(|| denied(&harness) >= DENIED.into()).await;
 }

@@ -33,7 +33,7 @@ pub(crate) async fn race(devices: Vec<Device>, hello: &Hello) -> Vec<Device> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn of_many_clients_one_gets_the_last_place() {
-    let harness = Harness::start().await;
+    let harness = Harness::start_racing().await;
     let mut connected = Vec::new();
     let codes = [
         LimitCode::Connections,
@@ -48,7 +48,7 @@ async fn of_many_clients_one_gets_the_last_place() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn observed_totals_refuse_nothing_and_usage_is_what_devices_did() {
     let harness = Harness::start().await;
     let totals = || LIMITS.iter().filter(|row| row.kind == LimitKind::Total);
@@ -98,7 +98,7 @@ async fn observed_totals_refuse_nothing_and_usage_is_what_devices_did() {
     assert!(!after.contains_key("connections"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
     let harness = Harness::start().await;
     harness.change(set_tenant(
@@ -134,7 +134,7 @@ async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn at_the_limit_of_all_queues_an_offline_client_gives_way_before_a_connected_one() {
     let harness = Harness::start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::SessionBytes, 3_000)));
@@ -167,7 +167,7 @@ async fn at_the_limit_of_all_queues_an_offline_client_gives_way_before_a_connect
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscription_is_renewed_at_the_limit_and_frees_its_place_when_it_ends() {
     const FILTER: &str = "$share/g/t";
     let harness = Harness::start().await;

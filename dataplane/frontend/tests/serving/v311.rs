@@ -12,13 +12,15 @@ mod v31;
 mod wills;
 
 use bytes::{Buf as _, BytesMut};
+use tessera_frontend::DeviceStream;
 use tessera_mqtt::{
     Ack, ClientId, Connect, Message, Packet, Password, ProtocolVersion, Publish, Qos, Will, encode,
 };
 use tessera_test_support::client::{ClientError, PacketClient};
 use tokio::io::AsyncWriteExt as _;
 
-use crate::client::{TIMEOUT, id, message, text};
+use crate::client::{id, message, text};
+use crate::clock::TIMEOUT;
 use crate::harness::{ACME, Harness, password, username};
 
 const AT_MOST_ONCE: Qos = Qos::AtMostOnce;
@@ -73,15 +75,15 @@ fn bytes_of(packet: &Packet, version: ProtocolVersion) -> BytesMut {
 
 /// The client's end of a connection.
 struct Client {
-    packets: PacketClient,
+    packets: PacketClient<Box<dyn DeviceStream>>,
 }
 
 impl Client {
     /// Connects without sending anything.
     async fn open(harness: &Harness, version: ProtocolVersion) -> Self {
-        let opened = PacketClient::open(harness.port.address, version).await;
+        let packets = PacketClient::new(harness.stream().await, version);
         Self {
-            packets: opened.unwrap().with_read_timeout(TIMEOUT),
+            packets: packets.with_read_timeout(TIMEOUT),
         }
     }
 

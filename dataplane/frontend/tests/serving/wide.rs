@@ -48,7 +48,7 @@ async fn publish_all(publisher: &mut Device, qos: Qos) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_wide_subscription_gets_only_allowed_retained_and_live_messages_and_wills() {
     for hello in Hello::of_every_kind(ACME, "reader") {
         let (harness, mut publisher) = start().await;
@@ -80,7 +80,7 @@ async fn a_wide_subscription_gets_only_allowed_retained_and_live_messages_and_wi
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn denied_messages_take_no_room_in_a_stored_queue() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let (harness, mut publisher) = start().await;
@@ -100,7 +100,7 @@ async fn denied_messages_take_no_room_in_a_stored_queue() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscription_that_is_shared_or_would_get_nothing_is_still_refused() {
     let (harness, mut publisher) = start().await;
     let mut reader = harness.connected(&Hello::persistent(ACME, "reader")).await;
@@ -124,7 +124,7 @@ async fn a_subscription_that_is_shared_or_would_get_nothing_is_still_refused() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_wide_subscription_follows_its_policy_at_once_and_ends_with_the_setting() {
     for hello in [Hello::new(ACME, "r"), Hello::persistent(ACME, "r")] {
         let (harness, mut publisher) = start().await;
@@ -150,7 +150,7 @@ async fn a_wide_subscription_follows_its_policy_at_once_and_ends_with_the_settin
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_wide_subscription_stays_when_its_session_is_resumed_without_an_expiry() {
     let (harness, mut publisher) = start().await;
     let hello = Hello::persistent(ACME, "reader");

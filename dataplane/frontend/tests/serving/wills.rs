@@ -48,7 +48,7 @@ fn payload(publish: &Publish) -> &[u8] {
     &publish.payload
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_14_and_15_and_v3_mqtt_3_1_2_16_and_17_a_will_is_retained_only_if_it_says_so()
 {
     for hello in Hello::of_every_kind(ACME, "client") {
@@ -73,7 +73,7 @@ async fn v5_mqtt_3_1_2_14_and_15_and_v3_mqtt_3_1_2_16_and_17_a_will_is_retained_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_retained_wills_of_a_client_leave_no_more_rows_than_its_first_one() {
     let harness = Harness::start().await;
     let mut rows = Vec::new();
@@ -106,7 +106,7 @@ async fn wait_until_retained(device: &mut Device) {
     panic!("the will was not retained");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_8_and_10_and_3_14_4_3_and_v3_mqtt_3_1_2_8_and_10_and_12_and_3_14_4_3_a_will_comes_once_and_not_after_a_farewell()
  {
     for hello in Hello::of_every_kind(ACME, "client") {
@@ -131,7 +131,7 @@ async fn v5_mqtt_3_1_2_8_and_10_and_3_14_4_3_and_v3_mqtt_3_1_2_8_and_10_and_12_a
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_8_a_disconnect_with_will_publishes_it() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -143,7 +143,7 @@ async fn v5_mqtt_3_1_2_8_a_disconnect_with_will_publishes_it() {
     assert!(device.next_or_end().await.is_none());
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_8_the_end_of_the_session_ends_the_wills_delay() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -160,7 +160,7 @@ async fn v5_mqtt_3_1_2_8_the_end_of_the_session_ends_the_wills_delay() {
     assert_eq!(payload(&watcher.receive().await), b"in a second");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_3_9_a_client_that_is_back_within_the_delay_leaves_no_will() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -176,7 +176,7 @@ async fn v5_mqtt_3_1_3_9_a_client_that_is_back_within_the_delay_leaves_no_will()
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_3_10_and_3_1_2_7_a_will_is_published_with_its_properties_in_their_order() {
     let properties = [
         ForwardedProperty::User("b", "1"),
@@ -205,7 +205,7 @@ async fn v5_mqtt_3_1_3_10_and_3_1_2_7_a_will_is_published_with_its_properties_in
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_of_one_version_reaches_the_other() {
     for (from, to) in [
         (ProtocolVersion::V311, ProtocolVersion::V5),
@@ -232,7 +232,7 @@ async fn kept_watcher(harness: &Harness) -> Device {
     watcher
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_restart_publishes_the_wills_of_those_who_do_not_come_back() {
     let harness = Harness::start().await;
     let watcher = kept_watcher(&harness).await;
@@ -255,7 +255,7 @@ async fn a_restart_publishes_the_wills_of_those_who_do_not_come_back() {
     back.farewell().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_revoked_credential_leaves_no_will_but_a_suspended_tenant_does() {
     let harness = Harness::start().await;
     let watcher = kept_watcher(&harness).await;
@@ -291,7 +291,7 @@ async fn a_revoked_credential_leaves_no_will_but_a_suspended_tenant_does() {
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_resumed_spread_tenant_publishes_only_the_wills_whose_credentials_have_arrived() {
     let harness = Harness::start().await;
     harness.change(set_tenant(WIDE, free()));
@@ -331,7 +331,7 @@ async fn a_resumed_spread_tenant_publishes_only_the_wills_whose_credentials_have
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_1_2_8_a_clean_start_ends_the_session_and_with_it_the_wills_delay() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -346,7 +346,7 @@ async fn v5_mqtt_3_1_2_8_a_clean_start_ends_the_session_and_with_it_the_wills_de
     assert_eq!(payload(&watcher.receive().await), b"bye");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_will_of_a_former_connection_comes_before_what_the_next_one_says() {
     const RETURNS: usize = 20;
     for hello in Hello::of_every_kind(ACME, "client") {
@@ -385,7 +385,7 @@ async fn the_will_of_a_former_connection_comes_before_what_the_next_one_says() {
 
 /// The task for due wills and the next connection both publish the will. With many receivers, one of them is still at it when
 /// the other one begins.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_next_connection_does_not_overtake_a_will_that_another_task_is_delivering() {
     const RECEIVERS: usize = 200;
     const RETURNS: usize = 100;
@@ -421,7 +421,7 @@ async fn the_next_connection_does_not_overtake_a_will_that_another_task_is_deliv
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_3_8_3_3_no_local_keeps_a_client_from_its_own_will() {
     for hello in [
         Hello::new(ACME, "client"),
@@ -443,10 +443,10 @@ async fn v5_mqtt_3_8_3_3_no_local_keeps_a_client_from_its_own_will() {
 }
 
 /// Such a will is routed on another thread.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_that_matches_many_subscriptions_comes_once_and_before_the_next_message() {
     let (filters, topic) = overlapping_filters(200);
-    let harness = Harness::start().await;
+    let harness = Harness::start_paced().await;
     let mut watchers = Vec::new();
     for hello in [Hello::new(ACME, "live"), Hello::persistent(ACME, "stored")] {
         let mut watcher = harness.connected(&hello).await;
@@ -468,7 +468,7 @@ async fn a_will_that_matches_many_subscriptions_comes_once_and_before_the_next_m
     assert_eq!(client.receive_payload().await, "bye");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_overloaded_node_ends_one_part_of_its_connections_and_publishes_no_will_of_those_that_return()
  {
     let harness = Harness::start().await;

@@ -28,7 +28,7 @@ fn take_catch_ups(cluster: &Cluster) -> Vec<u8> {
     kinds.filter(|kind| KINDS.contains(kind)).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn subscribers_that_wait_together_need_fewer_requests_than_there_are_subscribers() {
     let cluster = Cluster::with_ephemeral().await;
     let (node, mut devices) = (EPHEMERAL[0], Vec::new());
@@ -68,7 +68,7 @@ async fn subscribers_that_wait_together_need_fewer_requests_than_there_are_subsc
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn nodes_use_the_leader_and_a_log_index_only_when_all_know_these_requests() {
     let level = KnownLevel::new(ClusterLevel::RESTORE);
     let cluster = Cluster::start_at(&level).await;
@@ -87,7 +87,7 @@ async fn nodes_use_the_leader_and_a_log_index_only_when_all_know_these_requests(
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_suback_waits_only_for_the_ephemeral_nodes_that_serve_its_tenant() {
     let cluster = Cluster::with_ephemeral().await;
     let mut publisher = cluster
@@ -109,7 +109,7 @@ async fn a_suback_waits_only_for_the_ephemeral_nodes_that_serve_its_tenant() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn no_suback_waits_for_a_quarantined_node_and_it_serves_again_afterwards() {
     let (cluster, acme) = (Cluster::start().await, tenant_id(ACME));
     let session = cluster.stores(3).dist.node_session(acme);

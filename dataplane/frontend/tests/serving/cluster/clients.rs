@@ -9,7 +9,7 @@ use crate::diagnosis::activity::activity;
 use crate::diagnosis::sorted_clients::{first, list, names};
 use crate::harness::{ACME, WIDE, tenant_id};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn each_node_reports_its_own_connections_and_only_replicas_report_offline_clients() {
     let cluster = Cluster::with_spread_tenant().await;
     for tenant in [ACME, WIDE] {
@@ -44,7 +44,7 @@ async fn each_node_reports_its_own_connections_and_only_replicas_report_offline_
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_node_that_is_cut_off_does_not_list_its_outdated_sessions() {
     let cluster = Cluster::start().await;
     let mut device = cluster.connected(3, &Hello::persistent(ACME, "c")).await;

@@ -49,7 +49,7 @@ fn denied(cluster: &Cluster, node: u64) -> u64 {
     live.dropped.into_iter().find(is_denial).unwrap().1
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_waits_until_its_receivers_node_has_the_policy_of_its_publisher() {
     let cluster = Cluster::with_ephemeral().await;
     for node in BEHIND {
@@ -67,7 +67,7 @@ async fn a_message_waits_until_its_receivers_node_has_the_policy_of_its_publishe
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_node_that_stays_behind_leaves_the_message_to_another_one() {
     let cluster = Cluster::with_ephemeral().await;
     let hello = Hello::persistent(ACME, "reader");
@@ -84,7 +84,7 @@ async fn a_node_that_stays_behind_leaves_the_message_to_another_one() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_stored_subscription_outlasts_a_connection_to_a_node_that_is_behind() {
     let cluster = Cluster::with_ephemeral().await;
     widen_ahead(&cluster, "one");
@@ -106,7 +106,7 @@ async fn a_stored_subscription_outlasts_a_connection_to_a_node_that_is_behind() 
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_waits_until_the_node_has_the_policy_of_its_publisher() {
     let cluster = Cluster::with_ephemeral().await;
     for node in BEHIND {
@@ -124,7 +124,7 @@ async fn a_retained_message_waits_until_the_node_has_the_policy_of_its_publisher
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_will_of_a_new_credential_waits_until_the_leader_knows_it() {
     let cluster = Cluster::with_ephemeral().await;
     let mut reader = cluster.connected(AHEAD, &Hello::new(ACME, "reader")).await;
@@ -141,7 +141,7 @@ async fn the_will_of_a_new_credential_waits_until_the_leader_knows_it() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn one_round_confirms_the_denials_of_a_queue_whatever_other_tenants_change() {
     let cluster = Cluster::with_ephemeral().await;
     let hello = Hello {
@@ -168,7 +168,7 @@ async fn one_round_confirms_the_denials_of_a_queue_whatever_other_tenants_change
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_leaves_before_a_denial_is_confirmed_does_not_get_the_message_later() {
     let cluster = Cluster::with_ephemeral().await;
     let hello = Hello::persistent(ACME, "reader");

@@ -30,7 +30,7 @@ async fn respond_about(cluster: &Cluster, client: &str, request: ClientRequest) 
     respond(cluster, NodeRequestKind::Client { client_id, request }).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_needs_several_queries_arrives_whole() {
     let cluster = Cluster::with_ephemeral().await;
     let mut publisher = cluster.connected(A, &Hello::new(ACME, "publisher")).await;
@@ -84,7 +84,7 @@ async fn what_needs_several_queries_arrives_whole() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn it_tells_of_its_own_clients_and_changes_them() {
     let cluster = Cluster::with_ephemeral().await;
     let mut elsewhere = cluster
@@ -164,7 +164,7 @@ async fn it_tells_of_its_own_clients_and_changes_them() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_question_about_a_tenant_that_it_does_not_serve_loads_no_routes() {
     let cluster = Cluster::with_ephemeral().await;
     let (topic, client_id) = ("t".to_owned(), None);

@@ -6,7 +6,7 @@ use super::nodes::Cluster;
 use crate::client::{Hello, message};
 use crate::harness::ACME;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_others_go_on_without_a_node_and_its_devices_find_their_sessions_elsewhere() {
     let cluster = Cluster::start().await;
     let hello = Hello::persistent(ACME, "kept");
@@ -54,7 +54,7 @@ async fn the_others_go_on_without_a_node_and_its_devices_find_their_sessions_els
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_will_of_a_device_whose_node_is_gone_is_published_by_another() {
     let cluster = Cluster::start().await;
     let mut watcher = cluster.connected(1, &Hello::new(ACME, "watcher")).await;
@@ -68,7 +68,7 @@ async fn the_will_of_a_device_whose_node_is_gone_is_published_by_another() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_connect_that_waits_for_the_others_is_refused_when_the_node_is_cut_off() {
     let cluster = Cluster::start().await;
     let _other = cluster.connected(3, &Hello::new(ACME, "other")).await;
@@ -79,7 +79,7 @@ async fn a_connect_that_waits_for_the_others_is_refused_when_the_node_is_cut_off
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_a_member_of_a_lost_node_did_not_acknowledge_goes_to_another() {
     let cluster = Cluster::start().await;
     let mut lost = cluster.connected(3, &Hello::new(ACME, "lost")).await;

@@ -61,7 +61,7 @@ async fn copies_at(level: ClusterLevel) -> (u64, u64, usize) {
     (delivered, dropped, batches)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_of_qos_0_travels_once_for_all_persistent_sessions_of_a_node() {
     let (delivered, dropped, batches) = copies_at(ClusterLevel::SHARED_COPIES).await;
     assert_eq!((delivered, dropped), (RECEIVERS, 0));
@@ -69,14 +69,14 @@ async fn a_message_of_qos_0_travels_once_for_all_persistent_sessions_of_a_node()
     assert!(batches < 8, "{batches} batches");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn below_level_4_each_copy_of_qos_0_is_delivered_or_counted() {
     let (delivered, dropped, _) = copies_at(ClusterLevel::RESTORE).await;
     assert_eq!(delivered + dropped, RECEIVERS, "{dropped} were dropped");
 }
 
 // One thread: the first batch is full, and its 32 messages need more than one turn.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
     const MESSAGES: usize = 100;
     let cluster = Cluster::start().await;
@@ -110,7 +110,7 @@ async fn other_tasks_run_while_a_batch_is_handed_to_its_receivers() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_single_message_does_not_wait_for_the_flood_of_another_client() {
     const FLOOD: usize = 300;
     let cluster = Cluster::start().await;
@@ -138,7 +138,7 @@ async fn a_single_message_does_not_wait_for_the_flood_of_another_client() {
 }
 
 /// So many matches are not searched on a thread that serves sockets.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_with_more_than_a_thousand_matching_filters_gets_one_copy() {
     let (filters, topic) = overlapping_filters(1_100);
     let cluster = Cluster::start().await;

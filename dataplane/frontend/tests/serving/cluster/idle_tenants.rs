@@ -6,7 +6,7 @@ use super::nodes::{Cluster, NODES};
 use crate::client::Hello;
 use crate::harness::ACME;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn followers_forget_a_tenant_whose_will_the_leader_has_published() {
     let cluster = Cluster::start().await;
     let mut watcher = cluster.connected(1, &Hello::new(ACME, "watcher")).await;

@@ -13,7 +13,7 @@ use crate::integrations::{
     MANAGED, backlog_with, consumer, hold, in_group, publish_numbers, set_filters, stamp_of,
 };
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn stamps_and_drops_are_the_same_through_every_node() {
     let cluster = Cluster::with_ephemeral().await;
     cluster.change(&set_tenant(ACME, free_but(LimitCode::QueueMessages, 5)));
@@ -41,7 +41,7 @@ async fn stamps_and_drops_are_the_same_through_every_node() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_all_partitions() {
     let cluster = Cluster::with_spread_tenant().await;
     cluster.change(&set_filters(WIDE, &["t"]));
@@ -83,7 +83,7 @@ async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_al
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn no_consumer_connects_below_level_5() {
     let cluster = Cluster::start_at(&KnownLevel::new(ClusterLevel(4))).await;
     cluster.change(&set_filters(ACME, &["t"]));

@@ -11,7 +11,7 @@ use crate::client::Hello;
 use crate::harness::{ACME, free_but, set_tenant};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated() {
     let level = KnownLevel::new(ClusterLevel::RESTORE);
     let cluster = Cluster::start_at(&level).await;

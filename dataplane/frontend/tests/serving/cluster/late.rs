@@ -9,7 +9,7 @@ use crate::harness::{ACME, tenant_id};
 /// So often a request is blocked before it may pass. A client that did not have to wait would be done by then.
 const REPEATS: usize = 20;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_a_node_held_while_it_was_cut_off_does_not_arrive_behind_newer_messages() {
     let cluster = Cluster::start().await;
     let mut readers = [
@@ -40,7 +40,7 @@ async fn what_a_node_held_while_it_was_cut_off_does_not_arrive_behind_newer_mess
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_goes_on_elsewhere_only_when_its_former_node_has_delivered_its_messages() {
     // The old connection is taken over, is lost before that, or is replaced on its own node first.
     for (is_lost, is_replaced) in [(false, false), (true, false), (false, true)] {
@@ -68,7 +68,7 @@ async fn a_client_goes_on_elsewhere_only_when_its_former_node_has_delivered_its_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_subscribe_does_not_take_effect_after_an_unsubscribe_on_the_next_connection() {
     let cluster = Cluster::start().await;
     let hello = Hello::persistent(ACME, "device");
@@ -95,7 +95,7 @@ async fn a_subscribe_does_not_take_effect_after_an_unsubscribe_on_the_next_conne
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_left_before_its_attach_was_applied_does_not_stay_online() {
     let cluster = Cluster::start().await;
     cluster.block(3, |request| contains(request, "impatient"));

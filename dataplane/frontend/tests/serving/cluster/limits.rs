@@ -8,10 +8,11 @@ use tessera_tenancy::LimitCode;
 
 use super::nodes::{Cluster, NODES};
 use crate::client::Hello;
+use crate::clock::until_next_check;
 use crate::harness::{ACME, BETA, free, free_but, set_tenant, tenant_id};
 use crate::usage::{measure, race};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn of_many_clients_on_all_nodes_one_gets_the_last_connection() {
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(BETA, free_but(LimitCode::Connections, 4)));
@@ -31,7 +32,7 @@ async fn of_many_clients_on_all_nodes_one_gets_the_last_connection() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn receivers_on_another_node_are_charged_where_the_publisher_is() {
     let cluster = Cluster::start().await;
     // The burst has room for one copy.
@@ -58,7 +59,7 @@ async fn receivers_on_another_node_are_charged_where_the_publisher_is() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_node_that_reports_usage_hears_what_the_others_spend() {
     let cluster = Cluster::start().await;
     // Whichever node reports, one of the two is on another.
@@ -75,6 +76,7 @@ async fn the_node_that_reports_usage_hears_what_the_others_spend() {
             {
                 return;
             }
+            until_next_check().await;
         }
     };
     tokio::time::timeout(Duration::from_secs(60), heard)
@@ -83,7 +85,7 @@ async fn the_node_that_reports_usage_hears_what_the_others_spend() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_other_nodes_hear_of_a_connection_that_has_ended_before_the_next_report() {
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(BETA, free()));
@@ -94,7 +96,7 @@ async fn the_other_nodes_hear_of_a_connection_that_has_ended_before_the_next_rep
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_other_nodes_hear_of_the_last_publish_of_a_connection_that_was_idle() {
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(BETA, free()));
@@ -110,6 +112,7 @@ async fn the_other_nodes_hear_of_the_last_publish_of_a_connection_that_was_idle(
     let publishing = async {
         loop {
             busy.publish_acknowledged("a", "x").await;
+            until_next_check().await;
         }
     };
     tokio::select! {
@@ -134,7 +137,7 @@ fn is_report_with_beta(request: &[u8]) -> bool {
     request[0] == SPENT && ids.any(|id| id == tenant_id(BETA).as_bytes())
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn connections_within_the_tenants_burst_are_admitted_by_one_of_many_nodes() {
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(

@@ -28,7 +28,7 @@ async fn receiver(cluster: &Cluster, node: u64, number: usize) -> Device {
     device
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_first_messages_of_qos0_arrive_in_order_for_few_receivers_and_for_many() {
     let cluster = Cluster::with_ephemeral().await;
     let mut receivers = Vec::new();
@@ -54,7 +54,7 @@ async fn the_first_messages_of_qos0_arrive_in_order_for_few_receivers_and_for_ma
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_node_follows_the_clients_that_it_needs_and_knows_no_others_until_it_needs_many() {
     let cluster = Cluster::with_ephemeral().await;
     let ids = client_ids(TOO_MANY);
@@ -79,7 +79,7 @@ async fn a_node_follows_the_clients_that_it_needs_and_knows_no_others_until_it_n
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_message_for_one_more_client_does_not_wait_for_the_copy_of_all_registrations() {
     let cluster = Cluster::with_ephemeral().await;
     let mut publisher = cluster.connected(A, &Hello::new(ACME, "a")).await;

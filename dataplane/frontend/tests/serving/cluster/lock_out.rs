@@ -5,6 +5,7 @@ use tessera_mqtt::{ClientId, Qos};
 
 use super::nodes::Cluster;
 use crate::client::Hello;
+use crate::clock::until_next_check;
 use crate::harness::{ACME, WIDE, free, set_tenant, suspend, tenant_id};
 
 async fn until_offline(cluster: &Cluster, tenant: u8, has_end: bool) {
@@ -20,11 +21,11 @@ async fn until_offline(cluster: &Cluster, tenant: u8, has_end: bool) {
         {
             return;
         }
-        tokio::task::yield_now().await;
+        until_next_check().await;
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn sessions_have_no_end_during_a_suspension_also_if_the_tenant_is_spread() {
     let cluster = Cluster::with_spread_tenant().await;
     for tenant in [ACME, WIDE] {

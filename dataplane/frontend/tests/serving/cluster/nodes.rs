@@ -21,15 +21,14 @@ use tessera_shard::{
 use tessera_tenancy::{
     ChangeBody, ClusterLevel, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START, TenantId,
 };
-use tessera_test_support::frontend::{engine_options, start_frontend};
 use tessera_test_support::push::Push;
 use tokio::sync::watch;
 
-use crate::client::{Device, Hello, TIMEOUT};
+use crate::client::{Device, Hello};
+use crate::clock::{unix_ms, until};
 use crate::events::Told;
-use crate::harness::{
-    ACME, Port, WIDE, credential, first_tenants, free_but, remove_left, set_tenant, unix_ms,
-};
+use crate::harness::{ACME, WIDE, credential, first_tenants, free_but, remove_left, set_tenant};
+use crate::machine::{Machine, start_frontend};
 
 /// Fast, so that elections do not take long.
 const TIMING: RaftTiming = RaftTiming {
@@ -58,7 +57,6 @@ struct Node {
     engine: Engine,
     stores: Stores,
     frontend: Frontend,
-    port: Port,
     push: Mutex<Push>,
     background: tokio::task::JoinHandle<()>,
 }
@@ -90,7 +88,7 @@ impl Cluster {
         let told = Arc::<Told>::default();
         let started = opened.into_iter().map(async |(node, engine)| {
             let stores = Stores::open(&engine, 2).await.unwrap();
-            (node, Node::start(engine, stores, &peers, &told).await)
+            (node, Node::start(engine, stores, &peers, &told))
         });
         let nodes = join_all(started).await.into_iter().collect();
         let cluster = Self {
@@ -123,7 +121,7 @@ impl Cluster {
             let opening = Stores::open_with_remote(&engine, &StoreKind::ALL, layout.clone()).await;
             let stores = opening.unwrap().until_first_replicas().await;
             let started = Node::start(engine, stores, &cluster.peers, &cluster.told);
-            cluster.nodes.insert(node, started.await);
+            cluster.nodes.insert(node, started);
         }
         for node in EPHEMERAL {
             cluster.connected(node, &Hello::new(ACME, "first")).await;
@@ -184,7 +182,7 @@ impl Cluster {
 
     /// A connection that has said nothing yet.
     pub(super) async fn device(&self, node: u64) -> Device {
-        Device::open(self.nodes[&node].port.address).await
+        Device::new(Machine::Simulated.connect(self.frontend(node)).await)
     }
 
     /// One more change of the configuration, on every node.
@@ -211,12 +209,7 @@ impl Cluster {
 
     /// Waits until something is so.
     pub(super) async fn until(&self, is_so: impl Fn() -> bool) {
-        let waiting = async {
-            while !is_so() {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
-        tokio::time::timeout(TIMEOUT, waiting).await.unwrap();
+        until(is_so).await;
     }
 
     /// Until [`heal`](Self::heal), those requests of a node do not arrive whose bytes match.
@@ -278,7 +271,7 @@ impl Cluster {
 }
 
 impl Node {
-    async fn start(engine: Engine, stores: Stores, peers: &PeerBoard, told: &Arc<Told>) -> Self {
+    fn start(engine: Engine, stores: Stores, peers: &PeerBoard, told: &Arc<Told>) -> Self {
         let inbox = stores.inbox.clone();
         let events = Events::new(vec![Arc::<Told>::clone(told)]);
         let (frontend, mut push) =
@@ -296,7 +289,6 @@ impl Node {
         Self {
             engine,
             stores,
-            port: Port::open(&frontend).await,
             frontend,
             push: Mutex::new(push),
             background,
@@ -317,7 +309,8 @@ fn open_engine(
     transport: Arc<dyn Transport>,
     level: &KnownLevel,
 ) -> Engine {
-    let mut options = engine_options(&folder.join(node.to_string()), NodeId(node), Incarnation(1));
+    let folder = folder.join(node.to_string());
+    let mut options = Machine::Simulated.engine_options(&folder, NodeId(node), Incarnation(1));
     options.transport = Some(transport);
     options.level = level.clone();
     options.timing = TIMING;

@@ -10,7 +10,7 @@ use crate::client::Hello;
 use crate::harness::{ACME, tenant_id};
 use crate::presence::{CONNECTED, DISCONNECTED, expect_event, log_on, stalled};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_takeover_through_another_node_tells_the_old_end_first_and_the_log_waits_for_its_level() {
     let level = KnownLevel::new(ClusterLevel::RESTORE);
     let cluster = Cluster::start_at(&level).await;

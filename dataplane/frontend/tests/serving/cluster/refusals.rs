@@ -7,7 +7,7 @@ use super::nodes::{Cluster, contains};
 use crate::client::Hello;
 use crate::harness::ACME;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_publish_waits_for_the_lease_of_its_node() {
     let cluster = Cluster::start().await;
     let mut reader = cluster
@@ -47,7 +47,7 @@ async fn a_publish_waits_for_the_lease_of_its_node() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn publishers_wait_while_too_many_messages_wait_for_another_node() {
     // Together more than one batch and a full queue behind it.
     const WRITERS: usize = 54;

@@ -2,19 +2,18 @@
 
 use tessera_frontend::{HttpCaller, Peer};
 use tessera_mqtt::{Qos, ReasonCode};
-use tokio::net::TcpListener;
 
 use super::nodes::Cluster;
 use crate::client::{Device, Hello};
 use crate::harness::{ACME, BETA, tenant_id};
+use crate::pipe::{PEER, Pipe};
 
 const LOCK: &str = "$http-lock-a";
 
 async fn inner_connection(cluster: &Cluster, node: u64, hello: &Hello) -> Device {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let mut device = Device::open(listener.local_addr().unwrap()).await;
-    let (stream, address) = listener.accept().await.unwrap();
-    let mut peer = Peer::from(address);
+    let (device, stream) = Pipe::pair();
+    let mut device = Device::new(Box::new(device));
+    let mut peer = Peer::from(PEER);
     peer.details.get_or_insert_default().http = Some(HttpCaller::Device);
     cluster.frontend(node).serve(stream, peer);
     assert_eq!(device.hello(hello).await.reason, ReasonCode::Success);
@@ -25,7 +24,7 @@ async fn locks(connection: &mut Device) -> bool {
     connection.subscribe(LOCK, Qos::AtMostOnce).await == [ReasonCode::Success]
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_lock_is_held_until_it_is_released_or_its_connection_ends() {
     let cluster = Cluster::start().await;
     let mut first = inner_connection(&cluster, 1, &Hello::new(ACME, "$http-1")).await;

@@ -15,7 +15,7 @@ async fn publish(publisher: &mut Device, topic: &str, payload: &str, qos: Qos) {
     publisher.publish_message(message).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_level_reaches_transient_and_persistent_sessions_of_every_node_in_order() {
     let cluster = Cluster::start().await;
     let names = ["t1", "t2", "t3", "p1", "p2", "p3"];
@@ -55,7 +55,7 @@ async fn every_level_reaches_transient_and_persistent_sessions_of_every_node_in_
 }
 
 /// A publish through another node reaches a new subscriber as soon as that has its SUBACK.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_is_published_after_a_suback_through_any_node_arrives() {
     let cluster = Cluster::start().await;
     let mut publishers = Vec::new();
@@ -90,7 +90,7 @@ async fn what_is_published_after_a_suback_through_any_node_arrives() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_shared_subscription_over_nodes_gives_each_message_to_one_member() {
     let cluster = Cluster::start().await;
     let mut members = Vec::new();
@@ -122,7 +122,7 @@ async fn a_shared_subscription_over_nodes_gives_each_message_to_one_member() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_of_one_node_is_there_for_the_next_subscriber_of_another() {
     let cluster = Cluster::start().await;
     let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;
@@ -140,7 +140,7 @@ async fn a_retained_message_of_one_node_is_there_for_the_next_subscriber_of_anot
 }
 
 /// Batches between nodes have numbers: one that is sent again is delivered once, and in order.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn calls_that_are_lost_or_come_twice_neither_lose_nor_double_nor_reorder() {
     let cluster = Cluster::start().await;
     cluster.disturb();
@@ -164,7 +164,7 @@ async fn calls_that_are_lost_or_come_twice_neither_lose_nor_double_nor_reorder()
 }
 
 /// MQTT-4.3.3-12 and 4.4.0-1: a message that is sent again through another node does not reach a receiver twice.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_qos_2_message_that_is_sent_again_through_another_node_is_given_once() {
     let cluster = Cluster::start().await;
     let mut receivers = Vec::new();
@@ -197,7 +197,7 @@ async fn a_qos_2_message_that_is_sent_again_through_another_node_is_given_once()
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_does_not_come_after_a_live_one_from_another_node() {
     let cluster = Cluster::start().await;
     let mut publisher = cluster.connected(1, &Hello::new(ACME, "publisher")).await;

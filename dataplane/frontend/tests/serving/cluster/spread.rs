@@ -37,7 +37,7 @@ fn stored(client: &str) -> Hello {
     Hello::persistent(WIDE, client.to_owned().leak())
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn lists_have_the_rows_of_all_partitions_in_order_and_page_by_page() {
     let cluster = Cluster::with_spread_tenant().await;
     let names = Vec::from_iter((0..40).map(|number| number.to_string()));
@@ -144,7 +144,7 @@ async fn check_retained(cluster: &Cluster, topics: &[String]) {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_member_gets_what_waits_in_other_partitions_also_if_it_is_large() {
     let cluster = Cluster::with_spread_tenant().await;
     cluster.change(&set_tenant(
@@ -193,7 +193,7 @@ async fn a_member_gets_what_waits_in_other_partitions_also_if_it_is_large() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn limits_count_what_all_partitions_have() {
     let cluster = Cluster::with_spread_tenant().await;
     let limits = free_but(LimitCode::Sessions, 2).with(LimitCode::RetainedMessages, Some(2));
@@ -241,7 +241,7 @@ async fn limits_count_what_all_partitions_have() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_old_copy_of_the_figures_is_not_billed() {
     let (cluster, wide) = (Cluster::with_spread_tenant().await, tenant_id(WIDE));
     let mut publisher = cluster.connected(1, &Hello::new(WIDE, "publisher")).await;
@@ -261,7 +261,7 @@ async fn an_old_copy_of_the_figures_is_not_billed() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_list_goes_on_if_a_query_ends_among_topics_that_it_skips() {
     let cluster = Cluster::with_spread_tenant().await;
     let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());

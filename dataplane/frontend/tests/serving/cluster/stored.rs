@@ -10,7 +10,7 @@ use crate::client::Hello;
 use crate::harness::ACME;
 use crate::stored::{ask, lines, receivers};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level() {
     let level = KnownLevel::new(ClusterLevel::RESTORE);
     let cluster = Cluster::start_at(&level).await;

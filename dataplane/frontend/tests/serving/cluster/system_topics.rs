@@ -8,7 +8,7 @@ use super::nodes::Cluster;
 use crate::client::{Hello, id, text};
 use crate::harness::{ACME, BETA, tenant_id};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_clients_and_messages_of_other_nodes_are_counted() {
     let cluster = Cluster::start().await;
     let mut devices = Vec::new();

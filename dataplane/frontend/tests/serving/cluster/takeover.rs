@@ -7,7 +7,7 @@ use crate::client::{Hello, id, message};
 use crate::harness::{ACME, BETA, free, set_tenant_with};
 use crate::logins::{between_all_logins, set_issuer, token};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_connects_elsewhere_is_taken_over_with_its_session() {
     let cluster = Cluster::start().await;
     for hello in [
@@ -31,7 +31,7 @@ async fn a_client_that_connects_elsewhere_is_taken_over_with_its_session() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_connection_that_takes_over_on_any_node_gets_no_message_that_was_just_acknowledged() {
     let cluster = Cluster::start().await;
     let hello = Hello::persistent(ACME, "moving");
@@ -52,7 +52,7 @@ async fn a_connection_that_takes_over_on_any_node_gets_no_message_that_was_just_
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn of_many_that_race_for_a_client_identifier_one_is_left() {
     let cluster = Cluster::start().await;
     for hello in [
@@ -75,7 +75,7 @@ async fn of_many_that_race_for_a_client_identifier_one_is_left() {
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn another_principal_of_another_node_gets_no_client_identifier_that_is_connected() {
     let cluster = Cluster::start().await;
     for hello in [
@@ -91,7 +91,7 @@ async fn another_principal_of_another_node_gets_no_client_identifier_that_is_con
     cluster.stop().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn another_login_of_the_same_user_name_takes_a_client_over_through_another_node() {
     let cluster = Cluster::start().await;
     cluster.change(&set_issuer());
@@ -112,7 +112,7 @@ async fn another_login_of_the_same_user_name_takes_a_client_over_through_another
 
 /// The nodes that lead the tenant's shards lose the connection to the others, one after the other. Meanwhile
 /// clients of another tenant connect with the same client identifier through every node.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_takeover_race_while_the_victim_moves_between_nodes_reaches_nothing_of_it() {
     let cluster = Cluster::start().await;
     let victim = Hello::persistent(BETA, "same");

@@ -43,7 +43,7 @@ fn hostile_names() -> Vec<String> {
     names
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn hostile_names_stay_in_their_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut sides = Vec::new();
@@ -92,7 +92,7 @@ async fn hostile_names_stay_in_their_tenant() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_topic_with_a_nul_ends_its_connection_and_nothing_else() {
     let harness = Harness::start().await;
     let mut victim = victim(&harness, "victim").await;
@@ -120,7 +120,7 @@ async fn a_topic_with_a_nul_ends_its_connection_and_nothing_else() {
     bystander.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_flood_of_topics_shows_nothing_of_another_tenant() {
     let harness = Harness::start().await.unhurried();
     let mut victim = victim(&harness, "victim").await;

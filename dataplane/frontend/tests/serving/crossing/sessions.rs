@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use super::*;
 use tessera_mqtt::{Ack, PublishTopic, TopicAlias, TopicName};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn one_client_identifier_lives_in_both_tenants() {
     let harness = Harness::start().await;
     let mut victim = harness.connected(&Hello::persistent(BETA, "same")).await;
@@ -19,7 +19,7 @@ async fn one_client_identifier_lives_in_both_tenants() {
     victim.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_victims_stored_session_is_not_resumed() {
     let harness = Harness::start().await;
     let mut victim = harness.connected(&Hello::persistent(BETA, "same")).await;
@@ -37,7 +37,7 @@ async fn the_victims_stored_session_is_not_resumed() {
     assert_eq!(victim.receive_payload().await, "canary");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_connect_that_is_refused_touches_no_session() {
     let harness = Harness::start().await;
     let mut live = victim(&harness, "live").await;
@@ -64,7 +64,7 @@ async fn a_connect_that_is_refused_touches_no_session() {
     assert_eq!(stored.receive_payload().await, "canary");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn assigned_client_identifiers_are_not_to_be_guessed() {
     let harness = Harness::start().await;
     let mut seen = HashSet::new();
@@ -90,7 +90,7 @@ async fn assigned_client_identifiers_are_not_to_be_guessed() {
     assert!(changing >= 20, "{changing} characters differ");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn packet_identifiers_of_one_tenant_finish_nothing_of_another() {
     let harness = Harness::start().await;
     let mut listener = victim(&harness, "listener").await;
@@ -118,7 +118,7 @@ async fn packet_identifiers_of_one_tenant_finish_nothing_of_another() {
     listener.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_alias_of_another_connection_names_no_topic() {
     let harness = Harness::start().await;
     let mut spy = attacker(&harness, "spy").await;

@@ -34,7 +34,7 @@ fn summary(losses: &[LossCount]) -> Vec<(LossKind, u64)> {
     summary
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_are_counted_on_every_path_and_outlive_the_connection() {
     let harness = Harness::start().await.unhurried();
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
@@ -90,7 +90,7 @@ async fn messages_are_counted_on_every_path_and_outlive_the_connection() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_will_is_that_of_the_current_connection_and_has_its_payload_only_on_request() {
     let harness = Harness::start().await;
     let mut hello = Hello::persistent(ACME, "c");
@@ -109,7 +109,7 @@ async fn the_will_is_that_of_the_current_connection_and_has_its_payload_only_on_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_denial_and_drop_is_counted_and_a_busy_client_hides_no_other() {
     use LossKind::{Delivery, Publish, Subscribe};
 

@@ -21,7 +21,7 @@ pub(crate) async fn inspect(
     *inspection
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn subscriptions_are_found_wherever_they_are_kept_and_only_in_their_tenant() {
     let harness = Harness::start().await;
     for hello in [Hello::new(ACME, "c"), Hello::persistent(ACME, "c")] {
@@ -52,7 +52,7 @@ async fn subscriptions_are_found_wherever_they_are_kept_and_only_in_their_tenant
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_does_not_acknowledge_and_a_message_that_is_too_large_are_seen() {
     let harness = Harness::start().await;
     let hello = Hello {

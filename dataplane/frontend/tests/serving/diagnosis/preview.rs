@@ -83,7 +83,7 @@ async fn device(harness: &Harness, hello: &Hello, filter: &str, topic: &str) -> 
     device
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_counts_are_those_of_the_real_change() {
     let harness = start(WideSubscriptions::Refuse).await;
     let mut devices = Vec::new();
@@ -139,7 +139,7 @@ async fn the_counts_are_those_of_the_real_change() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_wide_subscription_may_be_filtered_and_a_denied_connect_ends_all() {
     let harness = start(WideSubscriptions::Filter).await;
     let mut wide = device(&harness, &Hello::new(ACME, "wide"), "down/#", "up/a").await;

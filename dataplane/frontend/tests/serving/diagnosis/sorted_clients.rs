@@ -11,6 +11,7 @@ use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 
 use super::diagnose_on;
 use crate::client::Hello;
+use crate::clock::until_next_check;
 use crate::harness::{ACME, BETA, Harness, set_tenant};
 use crate::integrations::{consumer, set_filters};
 
@@ -26,7 +27,7 @@ pub(crate) async fn list(node: &Frontend, tenant: u8, query: &ClientQuery) -> No
         };
         match listing {
             ClientListing::Ready(clients) => return clients,
-            ClientListing::Pending => {}
+            ClientListing::Pending => until_next_check().await,
             ClientListing::TooMany => panic!("there are few clients"),
         }
     }
@@ -44,7 +45,7 @@ pub(crate) fn names(page: &SortedClients) -> Vec<&str> {
     page.clients.iter().map(|of| &*of.client_id).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn clients_are_sorted_searched_and_counted_in_their_own_tenant() {
     let harness = Harness::start().await;
     harness.change(set_filters(ACME, &["t/#"]));
@@ -101,7 +102,7 @@ async fn clients_are_sorted_searched_and_counted_in_their_own_tenant() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_pages_of_a_large_tenant_have_each_client_once() {
     let harness = &Harness::start().await;
     harness.change(set_tenant(ACME, LimitValues::UNSET));

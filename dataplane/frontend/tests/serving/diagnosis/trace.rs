@@ -48,7 +48,7 @@ async fn traced(
     (records.iter().map(line).collect(), records)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_trace_of_a_client_has_its_whole_story_but_no_secret_and_nobody_else() {
     let harness = Harness::start().await;
     let statements = [
@@ -103,7 +103,7 @@ async fn a_trace_of_a_client_has_its_whole_story_but_no_secret_and_nobody_else()
     assert!(!format!("{records:?}").contains(&secret));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_trace_of_a_filter_follows_messages_also_behind_older_aliases() {
     let harness = Harness::start().await;
     let mut sleeper = harness.connected(&Hello::persistent(ACME, "sleeper")).await;
@@ -137,7 +137,7 @@ async fn a_trace_of_a_filter_follows_messages_also_behind_older_aliases() {
     assert_eq!(lines, expected);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_reader_that_takes_bytes_in_pieces_has_each_message_recorded_once() {
     let harness = Harness::start().await;
     let mut reader = harness.connected(&Hello::new(ACME, "reader")).await;

@@ -8,7 +8,8 @@ use tessera_tenancy::{LimitCode, QueueOverflow, TenantSettings};
 
 use super::*;
 use crate::client::message;
-use crate::harness::{purge, revoke, set_tenant_with, unix_ms};
+use crate::clock::{TIMEOUT, unix_ms, until_next_check};
+use crate::harness::{purge, revoke, set_tenant_with};
 
 const OVERFLOWS: [QueueOverflow; 3] = [
     QueueOverflow::DropOldest,
@@ -47,7 +48,7 @@ async fn expect_numbers(consumer: &mut Device, numbers: Range<u32>) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_full_backlog_drops_its_oldest_under_every_setting_and_the_count_survives_a_restart() {
     for overflow in OVERFLOWS {
         for filter in both_filters() {
@@ -80,7 +81,7 @@ async fn a_full_backlog_drops_its_oldest_under_every_setting_and_the_count_survi
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_dropped_message_that_the_consumer_still_delivers_does_not_count() {
     for overflow in OVERFLOWS {
         let (harness, mut publisher) = start().await;
@@ -104,7 +105,7 @@ async fn a_dropped_message_that_the_consumer_still_delivers_does_not_count() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_backlog_leaves_storage_to_devices() {
     let (harness, mut publisher) = start().await;
     limit(
@@ -124,7 +125,7 @@ async fn a_backlog_leaves_storage_to_devices() {
     publish_numbers(&mut publisher, "app", 0..40).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn expired_purged_and_oversized_messages_are_counted() {
     for filter in both_filters() {
         let (harness, mut publisher) = start().await;
@@ -157,7 +158,7 @@ async fn expired_purged_and_oversized_messages_are_counted() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_eviction_a_request_and_a_clean_start_are_counted() {
     for filter in both_filters() {
         let (harness, mut publisher) = start().await;
@@ -186,7 +187,7 @@ async fn an_eviction_a_request_and_a_clean_start_are_counted() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn what_was_queued_for_a_removed_filter_is_still_delivered() {
     for former in both_filters() {
         let (harness, mut publisher) = start().await;
@@ -211,7 +212,7 @@ async fn what_was_queued_for_a_removed_filter_is_still_delivered() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() {
     let (harness, mut publisher) = start().await;
     leave_subscribed(&harness, &in_group("t/#")).await;
@@ -230,7 +231,7 @@ async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() 
     let removing = async {
         while inbox.next_integration(tenant, None).unwrap().is_some() {
             inbox.expire(unix_ms()).await.unwrap();
-            tokio::task::yield_now().await;
+            until_next_check().await;
         }
         harness.until_removed(ACME).await;
     };

@@ -11,7 +11,7 @@ use crate::bans::set_ban;
 use crate::client::message;
 use crate::harness::{free_but, set_tenant_with};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_consumer_works_in_a_tenant_that_allows_devices_nothing() {
     let (harness, mut publisher) = start().await;
     let closed = [
@@ -58,7 +58,7 @@ async fn a_consumer_works_in_a_tenant_that_allows_devices_nothing() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_device_gets_the_last_place_beside_a_consumer() {
     let (harness, _publisher) = start().await;
     let limits = free_but(LimitCode::Connections, 2)
@@ -77,7 +77,7 @@ async fn a_device_gets_the_last_place_beside_a_consumer() {
     assert_eq!((figures.sessions, figures.subscriptions), (1, 1));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_largest_message_fits_a_dead_letter_with_its_note() {
     let (harness, _publisher) = start().await;
     harness.change(set_tenant(ACME, free_but(LimitCode::PacketBytesMax, 2_000)));

@@ -6,7 +6,7 @@ use tessera_tenancy::{ClientRequest, TenantSettings, WideSubscriptions};
 use super::*;
 use crate::harness::set_tenant_with;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn no_other_login_can_use_the_names_of_an_integration() {
     let (harness, _publisher) = start().await;
     let settings = TenantSettings {
@@ -46,7 +46,7 @@ async fn no_other_login_can_use_the_names_of_an_integration() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_integration_keeps_to_its_own_names_and_to_what_can_be_stamped() {
     let (harness, _publisher) = start().await;
     let own = consumer(ACME, 0);
@@ -69,7 +69,7 @@ async fn an_integration_keeps_to_its_own_names_and_to_what_can_be_stamped() {
     assert!(!harness.device().await.try_hello(&transient).await);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_dead_letter_reaches_only_its_session() {
     let (harness, _publisher) = start().await;
     let topic = integration::dead_letter_topic(ID);
@@ -92,7 +92,7 @@ async fn a_dead_letter_reaches_only_its_session() {
     assert_eq!(backlog(&harness.frontend, ACME).await, expected);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn rest_requests_change_neither_its_session_nor_its_subscriptions() {
     let (harness, mut publisher) = start().await;
     let hello = consumer(ACME, 0);

@@ -6,9 +6,9 @@ use tessera_mqtt::ForwardedProperties;
 
 use super::*;
 use crate::client::message;
-use crate::harness::unix_ms;
+use crate::clock::unix_ms;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_stamp_follows_a_forged_one_at_every_qos_and_no_device_gets_it() {
     let (harness, mut publisher) = start().await;
     publisher.retain("t/old", "not replayed").await;
@@ -32,7 +32,7 @@ async fn a_stamp_follows_a_forged_one_at_every_qos_and_no_device_gets_it() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_names_its_client_without_control_characters() {
     let (harness, _publisher) = start().await;
     let mut consumer = subscribed(&harness, &consumer(ACME, 0), "t/#").await;
@@ -44,7 +44,7 @@ async fn a_will_names_its_client_without_control_characters() {
     assert_eq!(stamp.client_id.as_deref(), Some("a\u{fffd}b"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_stamp_is_the_same_after_a_takeover_a_restart_and_a_move_to_another_consumer() {
     let (harness, mut publisher) = start().await;
     let (hello, filter) = (consumer(ACME, 0), in_group("t/#"));
@@ -70,7 +70,7 @@ async fn a_stamp_is_the_same_after_a_takeover_a_restart_and_a_move_to_another_co
     assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn overlapping_filters_of_a_group_give_one_copy() {
     let (harness, mut publisher) = start().await;
     let mut consumer = subscribed(&harness, &consumer(ACME, 0), &in_group("t/#")).await;

@@ -12,13 +12,13 @@ use tessera_shard::Engine;
 use tessera_tenancy::{
     ChangeBody, Incarnation, LimitValues, NodeId, ObjectId, TenantId, TenantStatus,
 };
-use tessera_test_support::frontend::{engine_options, start_frontend};
 use tokio::sync::mpsc::{Sender, channel};
 use tokio::time::timeout;
 
 use super::log_on;
-use crate::client::TIMEOUT;
+use crate::clock::{TIMEOUT, until};
 use crate::harness::ACME;
+use crate::machine::{Machine, start_frontend};
 
 /// Tells the size of each batch that it gets.
 #[derive(Debug)]
@@ -40,10 +40,11 @@ impl LogReaders for Webhook {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
     let folder = TempDir::new().unwrap();
-    let engine = Engine::open(engine_options(folder.path(), NodeId(7), Incarnation(1))).unwrap();
+    let options = Machine::Simulated.engine_options(folder.path(), NodeId(7), Incarnation(1));
+    let engine = Engine::open(options).unwrap();
     let stores = Stores::open(&engine, 1).await.unwrap();
     let (sender, mut batches) = channel(3);
     let events = Events::with_log_readers(Vec::new(), Arc::new(Webhook(sender)));
@@ -64,17 +65,8 @@ async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
         };
         frontend.note_event(tenant, event).await.unwrap();
         // Topics do not pause, so they show that the event has had its turn.
-        let published = async {
-            while stores
-                .inbox
-                .log_state(tenant)
-                .unwrap()
-                .is_none_or(|log| log.published < log.end)
-            {
-                tokio::task::yield_now().await;
-            }
-        };
-        timeout(TIMEOUT, published).await.unwrap();
+        let log = || stores.inbox.log_state(tenant).unwrap();
+        until(|| log().is_some_and(|log| log.published >= log.end)).await;
     }
     assert!(batches.is_empty());
     push.change(log_on(ACME, LimitValues::UNSET));

@@ -7,34 +7,35 @@ use std::task::{Context, Poll, ready};
 use tessera_frontend::{DeviceStream, Frontend};
 use tessera_mqtt::ReasonCode;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
-use tokio::net::{TcpListener, TcpStream};
 
 use crate::client::{Device, Hello};
+use crate::clock::until_next_check;
+use crate::pipe::{PEER, Pipe};
 
 /// Connects such a device, as soon as the front end takes it.
 pub(crate) async fn connected(frontend: &Frontend, hello: &Hello) -> Device {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     loop {
-        let mut device = Device::open(listener.local_addr().unwrap()).await;
-        let (network, peer) = listener.accept().await.unwrap();
+        let (device, network) = Pipe::pair();
+        let mut device = Device::new(Box::new(device));
         let has_written = false;
         frontend.serve(
             Stalled {
                 network,
                 has_written,
             },
-            peer,
+            PEER,
         );
         match device.hello(hello).await.reason {
             ReasonCode::Success => return device,
             refused => assert_eq!(refused, ReasonCode::ServerUnavailable),
         }
+        until_next_check().await;
     }
 }
 
 #[derive(Debug)]
 struct Stalled {
-    network: TcpStream,
+    network: Pipe,
     has_written: bool,
 }
 

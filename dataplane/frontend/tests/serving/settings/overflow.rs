@@ -80,7 +80,7 @@ fn dropped(harness: &Harness, tenant: u8) -> u64 {
         .1
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_oldest_or_the_newest_give_way_or_the_publisher_is_refused_until_there_is_room() {
     let harness = Harness::start().await.unhurried();
     away(&harness, ACME, "reader", &["fill", "more"]).await;
@@ -125,7 +125,7 @@ async fn the_oldest_or_the_newest_give_way_or_the_publisher_is_refused_until_the
     assert_eq!(firsts, b"nrot", "a queue with room has every one");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_refused_qos_2_publish_is_stored_nowhere_and_its_repeat_once() {
     let harness = Harness::start().await.unhurried();
     set(&harness, ACME, overflowing(RefusePublisher));
@@ -147,7 +147,7 @@ async fn a_refused_qos_2_publish_is_stored_nowhere_and_its_repeat_once() {
 }
 
 /// The server cannot know whether the client has read a refusal before its connection ended.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_refused_qos_2_publish_that_is_sent_again_reaches_nobody_twice() {
     let harness = Harness::start().await.unhurried();
     set(&harness, ACME, overflowing(RefusePublisher));
@@ -180,7 +180,7 @@ async fn a_refused_qos_2_publish_that_is_sent_again_reaches_nobody_twice() {
 
 /// Some receivers of a large fan-out have the message, and others refused it. After the refusal the client uses
 /// the packet identifier for another message.
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v5_mqtt_4_3_3_9_an_identifier_that_was_refused_means_a_new_message() {
     const READERS: usize = 245;
     let harness = Harness::start().await.unhurried();
@@ -205,7 +205,7 @@ async fn v5_mqtt_4_3_3_9_an_identifier_that_was_refused_means_a_new_message() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn version_3_is_closed_and_its_repeat_is_stored_once() {
     let harness = Harness::start().await.unhurried();
     set(&harness, ACME, overflowing(RefusePublisher));
@@ -234,7 +234,7 @@ async fn version_3_is_closed_and_its_repeat_is_stored_once() {
     drain(&harness, &Hello::persistent(ACME, "other"), 2).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn another_tenant_and_a_will_are_not_refused() {
     let harness = Harness::start().await.unhurried();
     set(&harness, BETA, overflowing(DropOldest));
@@ -296,7 +296,7 @@ async fn repeat_interrupted(publisher: &mut Device) -> Ack {
     ack
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_repeat_of_version_3_reaches_every_queue_once_there_is_room() {
     let harness = Harness::start().await.unhurried();
     away(&harness, ACME, "other", &["a/b/c"]).await;
@@ -311,7 +311,7 @@ async fn a_repeat_of_version_3_reaches_every_queue_once_there_is_room() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_identifier_of_a_repeat_that_a_lowered_limit_refuses_means_a_new_message() {
     let harness = Harness::start().await.unhurried();
     let mut live = harness.connected(&Hello::new(ACME, "live")).await;
@@ -329,7 +329,7 @@ async fn the_identifier_of_a_repeat_that_a_lowered_limit_refuses_means_a_new_mes
     assert_eq!(live.receive_payload().await, "second");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_waits_for_room_unless_the_oldest_messages_may_be_dropped() {
     for overflow in [RefusePublisher, DropNewest] {
         let harness = Harness::start().await.unhurried();

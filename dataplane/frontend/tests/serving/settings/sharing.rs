@@ -58,7 +58,7 @@ async fn shares(members: &mut [Device]) -> Vec<usize> {
     shares
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_strategy_is_followed_from_the_change_on_without_a_reconnection() {
     for kept in KINDS {
         let harness = Harness::start().await.unhurried();
@@ -93,7 +93,7 @@ async fn the_strategy_is_followed_from_the_change_on_without_a_reconnection() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn sticky_is_by_publisher_and_spreads_publishers() {
     let harness = Harness::start().await;
     set(&harness, ACME, shared(Sticky));
@@ -121,7 +121,7 @@ async fn sticky_is_by_publisher_and_spreads_publishers() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn an_ordered_group_and_another_tenant_stay_as_they_are() {
     let harness = Harness::start().await.unhurried();
     set(&harness, BETA, shared(RoundRobin));
@@ -138,7 +138,7 @@ async fn an_ordered_group_and_another_tenant_stay_as_they_are() {
     assert_eq!(shares(&mut others).await, [10, 10, 10]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn chance_and_stickiness_pass_over_the_absent_too() {
     for strategy in [Random, Sticky] {
         let harness = Harness::start().await;

@@ -6,7 +6,7 @@ use super::{member, next_publish, payloads, publish_jobs, publisher};
 use crate::client::Hello;
 use crate::harness::{ACME, Harness, tenant_id};
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_member_that_does_not_acknowledge_gets_no_more_than_its_window() {
     for kept in [false, true] {
         let harness = Harness::start().await.unhurried();
@@ -32,7 +32,7 @@ async fn a_member_that_does_not_acknowledge_gets_no_more_than_its_window() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_busy_shared_subscription_does_not_keep_a_member_from_its_other_one() {
     let harness = Harness::start().await.unhurried();
     let hello = Hello {
@@ -53,7 +53,7 @@ async fn a_busy_shared_subscription_does_not_keep_a_member_from_its_other_one() 
     assert!(first.contains(&"rare".to_owned()), "{first:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_name_of_a_group_is_bounded_like_a_filter() {
     let harness = Harness::start().await;
     let mut device = harness.connected(&Hello::persistent(ACME, "member")).await;
@@ -66,7 +66,7 @@ async fn the_name_of_a_group_is_bounded_like_a_filter() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_messages_of_a_member_count_as_memory_until_it_acknowledges_them() {
     let harness = Harness::start().await;
     let mut publisher = publisher(&harness).await;

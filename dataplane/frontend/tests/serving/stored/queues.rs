@@ -80,7 +80,7 @@ async fn unacknowledged(device: &mut Device) -> Publish {
     publish
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn listing_a_queue_marks_nothing_as_sent_and_dropping_takes_the_oldest() {
     let harness = start().await;
     let mut publisher = harness.watcher().await;
@@ -145,7 +145,7 @@ async fn listing_a_queue_marks_nothing_as_sent_and_dropping_takes_the_oldest() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn messages_in_flight_finish_their_handshakes_when_the_queue_is_dropped() {
     for reconnects in [false, true] {
         let harness = start().await;
@@ -186,7 +186,7 @@ async fn messages_in_flight_finish_their_handshakes_when_the_queue_is_dropped() 
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn one_call_drops_a_thousand_messages_and_lists_five_hundred() {
     let harness = start().await;
     let mut publisher = harness.watcher().await;

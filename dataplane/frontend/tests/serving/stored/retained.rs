@@ -13,7 +13,8 @@ use tessera_tenancy::stored::{
 };
 
 use super::ask;
-use crate::client::{Hello, TIMEOUT, message};
+use crate::client::{Hello, message};
+use crate::clock::until;
 use crate::harness::{ACME, BETA, Harness, credential_id, tenant_id};
 use crate::large_messages::{MIB, picture, with_payload};
 
@@ -96,7 +97,7 @@ async fn purge(harness: &Harness, filter: &str, dry_run: bool) -> Vec<u32> {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn pages_keep_subtrees_together_and_miss_nothing_while_topics_change() {
     let harness = Harness::start().await;
     let topics = ["/", "a", "a/", "a/..", "a/../水", "b", "c", "a b", "\"%&"];
@@ -155,7 +156,7 @@ async fn levels(
     (shown.collect(), next)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_page_of_levels_skips_all_topics_below_them() {
     let harness = Harness::start().await;
     let long = format!("b/{}", "x".repeat(300));
@@ -194,7 +195,7 @@ fn all(filter: &str) -> StoredRequest {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_payload_is_read_in_parts_and_a_list_shows_its_start() {
     let harness = Harness::start().await;
     let large = picture(MIB + 5);
@@ -269,7 +270,7 @@ async fn a_payload_is_read_in_parts_and_a_list_shows_its_start() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_page_is_bounded_in_bytes() {
     let harness = Harness::start().await;
     let payload = Bytes::from(vec![0xff; 1_024]);
@@ -287,7 +288,7 @@ async fn a_page_is_bounded_in_bytes() {
     assert_eq!(next, Some(format!("n/{}", 100 + listed.len())));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn each_call_of_a_large_listing_or_purge_does_bounded_work_and_no_subscriber_is_told() {
     let harness = Harness::start().await;
     let mut subscriber = harness.connected(&Hello::new(ACME, "subscriber")).await;
@@ -326,14 +327,10 @@ async fn each_call_of_a_large_listing_or_purge_does_bounded_work_and_no_subscrib
     subscriber.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn the_messages_of_a_purged_credential_are_hidden_at_once_and_removed_also_after_a_restart() {
     let until_one_is_left = async |harness: &Harness| {
-        let began = std::time::Instant::now();
-        while harness.retain.figures(tenant_id(ACME)).unwrap().messages != 1 {
-            assert!(began.elapsed() < TIMEOUT);
-            tokio::task::yield_now().await;
-        }
+        until(|| harness.retain.figures(tenant_id(ACME)).unwrap().messages == 1).await;
     };
     let harness = Harness::start().await;
     let topics =

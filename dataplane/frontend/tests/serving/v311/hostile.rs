@@ -6,9 +6,10 @@ use super::{AT_LEAST_ONCE, Client, bytes_of, clean, field, framed, kept, retaine
 use crate::client::{id, message};
 use crate::harness::Harness;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_4_5_and_3_2_2_4_and_5_nothing_after_a_refused_connect_is_processed() {
-    let harness = Harness::start().await;
+    // TCP would lose the CONNACK if the server closed its socket with unread bytes.
+    let harness = Harness::start_paced().await;
     let mut connect = with_will(kept("intruder"), message("will", "gone", AT_LEAST_ONCE));
     connect.password = Some(Password::new("wrong"));
     let publish = Publish::new(retained("t", "smuggled", AT_LEAST_ONCE), Some(id(1)));
@@ -32,7 +33,7 @@ async fn v3_mqtt_3_1_4_5_and_3_2_2_4_and_5_nothing_after_a_refused_connect_is_pr
     late.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_0_2_and_4_8_0_1_and_3_1_2_8_a_violation_closes_and_publishes_the_will() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
@@ -69,7 +70,7 @@ async fn v3_mqtt_3_1_0_2_and_4_8_0_1_and_3_1_2_8_a_violation_closes_and_publishe
     assert_eq!(back.take().await, "still subscribed");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_4_1_a_connect_out_of_format_is_closed_without_connack() {
     let harness = Harness::start().await;
     let whole = bytes_of(
@@ -96,7 +97,7 @@ async fn v3_mqtt_3_1_4_1_a_connect_out_of_format_is_closed_without_connack() {
     Client::online(&harness, clean("c"), false).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_will_on_a_topic_of_the_server_is_dropped_and_its_client_accepted() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
@@ -110,7 +111,7 @@ async fn a_will_on_a_topic_of_the_server_is_dropped_and_its_client_accepted() {
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_2_a_bridge_is_told_to_say_3_1_1() {
     let harness = Harness::start().await;
     let whole = bytes_of(
@@ -127,7 +128,7 @@ async fn v3_mqtt_3_1_2_2_a_bridge_is_told_to_say_3_1_1() {
     client.expect(&[0x20, 2, 0, 0]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_5_2_a_message_that_may_not_be_published_is_acknowledged_and_reaches_nobody() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;

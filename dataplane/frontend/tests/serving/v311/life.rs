@@ -4,6 +4,7 @@ use tessera_mqtt::{Packet, ProtocolVersion, Publish};
 
 use super::{AT_LEAST_ONCE, Client, EXACTLY_ONCE, clean, field, framed, kept};
 use crate::client::{id, message};
+use crate::clock::step;
 use crate::harness::{ACME, Harness, password, username};
 
 /// What the client sends, and what it must get.
@@ -32,7 +33,7 @@ fn connect_as(client: &str, flags: u8) -> Vec<u8> {
     framed(0x10, &[head, payload].concat())
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_7_0_0_2_and_7_1_1_1_a_life_needs_the_standards_bytes_only_however_they_are_cut() {
     let harness = Harness::start().await;
     for piece_len in [1, 3, usize::MAX] {
@@ -40,6 +41,8 @@ async fn v3_mqtt_7_0_0_2_and_7_1_1_1_a_life_needs_the_standards_bytes_only_howev
         for (said, heard) in script() {
             for piece in said.chunks(piece_len) {
                 client.send_bytes(piece).await;
+                // The server reads this piece before the next one comes.
+                step().await;
             }
             client.expect(&heard).await;
         }
@@ -47,7 +50,7 @@ async fn v3_mqtt_7_0_0_2_and_7_1_1_1_a_life_needs_the_standards_bytes_only_howev
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_2_0_1_and_7_1_1_1_what_is_said_in_one_piece_is_answered_in_its_order() {
     let harness = Harness::start().await;
     let mut client = Client::open(&harness, ProtocolVersion::V311).await;
@@ -63,7 +66,7 @@ async fn v3_mqtt_3_2_0_1_and_7_1_1_1_what_is_said_in_one_piece_is_answered_in_it
     client.expect_end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_2_0_1_connack_comes_before_everything_that_waited() {
     let harness = Harness::start().await;
     let mut away = Client::online(&harness, kept("away"), false).await;
@@ -80,7 +83,7 @@ async fn v3_mqtt_3_2_0_1_connack_comes_before_everything_that_waited() {
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_3_6_and_3_1_3_2_empty_identifiers_get_sessions_of_their_own() {
     let harness = Harness::start().await;
     let mut first = Client::online(&harness, clean(""), false).await;
@@ -96,7 +99,7 @@ async fn v3_mqtt_3_1_3_6_and_3_1_3_2_empty_identifiers_get_sessions_of_their_own
     second.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_3_8_and_3_2_2_5_an_empty_identifier_without_clean_session_is_refused() {
     let harness = Harness::start().await;
     let packet = connect_as("", 0b1100_0000);
@@ -106,7 +109,7 @@ async fn v3_mqtt_3_1_3_8_and_3_2_2_5_an_empty_identifier_without_clean_session_i
     client.expect_end().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_3_a_publishers_dup_is_not_passed_on() {
     let harness = Harness::start().await;
     let mut live = Client::online(&harness, clean("live"), false).await;

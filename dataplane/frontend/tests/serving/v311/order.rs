@@ -20,7 +20,7 @@ async fn unhurried() -> Harness {
     harness
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_6_0_5_and_6_messages_of_one_client_topic_and_qos_arrive_in_order() {
     let harness = unhurried().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -80,7 +80,7 @@ async fn acknowledged(publisher: &mut Client, qos: Qos) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn v3_mqtt_3_8_4_3_subscribing_again_interrupts_no_flow() {
-    let harness = unhurried().await;
+    let harness = Harness::start_racing().await.unhurried();
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
     for connect in [clean("c"), kept("k")] {
         let mut client = Client::online(&harness, connect, false).await;

@@ -6,7 +6,7 @@ use super::{AT_LEAST_ONCE, Client, EXACTLY_ONCE, clean, kept, payload_of};
 use crate::client::{id, message};
 use crate::harness::Harness;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_4_0_1_and_3_3_1_1_and_2_3_1_4_what_was_not_acknowledged_comes_again() {
     let harness = Harness::start().await;
     let mut first = Client::online(&harness, kept("c"), false).await;
@@ -57,7 +57,7 @@ async fn v3_mqtt_4_4_0_1_and_3_3_1_1_and_2_3_1_4_what_was_not_acknowledged_comes
     later.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_4_0_1_and_3_3_1_1_a_connection_that_takes_over_gets_what_the_older_left_open() {
     let harness = Harness::start().await;
     let mut old = Client::online(&harness, kept("c"), false).await;
@@ -79,7 +79,7 @@ async fn v3_mqtt_4_4_0_1_and_3_3_1_1_a_connection_that_takes_over_gets_what_the_
     new.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_3_3_2_and_4_4_0_1_a_qos_2_message_repeated_after_a_reconnect_is_delivered_once()
 {
     let harness = Harness::start().await;
@@ -113,7 +113,7 @@ async fn v3_mqtt_4_3_3_2_and_4_4_0_1_a_qos_2_message_repeated_after_a_reconnect_
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_3_2_2_and_2_3_1_6_a_repeated_qos_1_message_is_acknowledged_and_new() {
     let harness = Harness::start().await;
     let mut subscriber = Client::online(&harness, clean("sub"), false).await;
@@ -129,7 +129,7 @@ async fn v3_mqtt_4_3_2_2_and_2_3_1_6_a_repeated_qos_1_message_is_acknowledged_an
     subscriber.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_10_4_3_a_delivery_that_was_begun_is_finished_after_unsubscribe() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;

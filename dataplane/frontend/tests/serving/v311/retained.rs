@@ -49,7 +49,7 @@ fn was(topic: &str, payload: &str, qos: Qos) -> (String, String, Qos) {
     (topic.to_owned(), payload.to_owned(), qos)
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_5_and_6_and_8_and_9_the_last_of_each_topic_greets_new_subscribers() {
     let harness = Harness::start().await;
     let mut established = Client::online(&harness, clean("sub"), false).await;
@@ -83,7 +83,7 @@ async fn v3_mqtt_3_3_1_5_and_6_and_8_and_9_the_last_of_each_topic_greets_new_sub
     established.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_7_a_retained_qos_0_message_replaces_what_was_retained() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -103,7 +103,7 @@ async fn v3_mqtt_3_3_1_7_a_retained_qos_0_message_replaces_what_was_retained() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_10_and_11_an_empty_retained_message_is_passed_on_deletes_and_is_not_stored()
 {
     let harness = Harness::start().await;
@@ -129,7 +129,7 @@ async fn v3_mqtt_3_3_1_10_and_11_an_empty_retained_message_is_passed_on_deletes_
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_1_12_a_message_without_retain_neither_stores_nor_touches() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -147,7 +147,7 @@ async fn v3_mqtt_3_3_1_12_a_message_without_retain_neither_stores_nor_touches() 
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_8_4_3_the_same_filter_again_replaces_the_subscription_and_sends_retained_again()
 {
     let harness = Harness::start().await;

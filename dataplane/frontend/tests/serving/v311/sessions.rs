@@ -7,7 +7,7 @@ use super::{
 use crate::client::message;
 use crate::harness::Harness;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_4_and_5_and_3_2_2_2_and_3_and_4_1_0_1_and_4_5_0_1_what_came_meanwhile_waits()
 {
     let harness = Harness::start().await;
@@ -47,7 +47,7 @@ async fn v3_mqtt_3_1_2_4_and_5_and_3_2_2_2_and_3_and_4_1_0_1_and_4_5_0_1_what_ca
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_6_and_3_1_4_3_and_3_2_2_1_and_3_clean_session_discards_and_leaves_nothing() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -70,7 +70,7 @@ async fn v3_mqtt_3_1_2_6_and_3_1_4_3_and_3_2_2_1_and_3_clean_session_discards_an
     later.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_7_retained_messages_outlive_the_sessions_that_sent_them() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -92,7 +92,7 @@ async fn v3_mqtt_3_1_2_7_retained_messages_outlive_the_sessions_that_sent_them()
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_3_2_the_client_identifier_names_the_session() {
     let harness = Harness::start().await;
     for client in ["a", "b", "A"] {
@@ -111,7 +111,7 @@ async fn v3_mqtt_3_1_3_2_the_client_identifier_names_the_session() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_4_2_and_3_1_2_8_the_newer_connection_ends_the_older() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
@@ -132,7 +132,7 @@ async fn v3_mqtt_3_1_4_2_and_3_1_2_8_the_newer_connection_ends_the_older() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_4_2_and_3_and_3_1_2_6_taking_over_with_or_from_a_clean_session_begins_anew() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -151,7 +151,7 @@ async fn v3_mqtt_3_1_4_2_and_3_and_3_1_2_6_taking_over_with_or_from_a_clean_sess
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_4_1_0_2_a_session_lasts_as_long_as_its_connection() {
     let harness = Harness::start().await;
     let mut clients = Vec::new();

@@ -7,7 +7,7 @@ use super::{
 use crate::client::message;
 use crate::harness::Harness;
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_5_1_overlapping_subscriptions_deliver_at_the_highest_matching_qos() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -31,7 +31,7 @@ async fn v3_mqtt_3_3_5_1_overlapping_subscriptions_deliver_at_the_highest_matchi
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_8_4_6_the_lower_of_published_and_granted_qos_is_delivered() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -51,7 +51,7 @@ async fn v3_mqtt_3_8_4_6_the_lower_of_published_and_granted_qos_is_delivered() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_2_3_and_4_7_1_2_and_3_and_4_7_2_1_and_4_7_3_4_each_filter_brings_its_topics() {
     let topics = [
         "sport",
@@ -110,7 +110,7 @@ async fn v3_mqtt_3_3_2_3_and_4_7_1_2_and_3_and_4_7_2_1_and_4_7_3_4_each_filter_b
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_8_4_1_and_2_and_4_and_5_and_3_9_3_1_and_2_a_refused_filter_gets_0x80_alone() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -133,7 +133,7 @@ async fn v3_mqtt_3_8_4_1_and_2_and_4_and_5_and_3_9_3_1_and_2_a_refused_filter_ge
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_8_4_4_and_3_the_same_filter_twice_in_one_packet_counts_as_two_in_turn() {
     let harness = Harness::start().await;
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
@@ -150,7 +150,7 @@ async fn v3_mqtt_3_8_4_4_and_3_the_same_filter_twice_in_one_packet_counts_as_two
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_10_4_1_and_2_and_4_and_5_and_6_unsubscribe_ends_the_same_filters_and_no_others()
 {
     let harness = Harness::start().await;
@@ -184,7 +184,7 @@ async fn v3_mqtt_3_10_4_1_and_2_and_4_and_5_and_6_unsubscribe_ends_the_same_filt
 }
 
 /// UNSUBACK of version 3 has no reason codes (3.11).
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_removal_that_is_not_stored_ends_the_connection_without_unsuback() {
     let harness = Harness::start().await;
     let mut client = Client::online(&harness, kept("k"), false).await;

@@ -13,7 +13,7 @@ fn of_3_1(connect: Connect) -> Connect {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v31_a_session_is_kept_though_connack_cannot_say_so() {
     let harness = Harness::start().await;
     let mut first = Client::online(&harness, of_3_1(kept("c")), false).await;
@@ -28,7 +28,7 @@ async fn v31_a_session_is_kept_though_connack_cannot_say_so() {
     back.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v31_a_refused_subscription_gets_0x80_and_ends_no_connection() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
@@ -49,7 +49,7 @@ async fn v31_a_refused_subscription_gets_0x80_and_ends_no_connection() {
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v31_what_is_sent_again_may_carry_dup() {
     let harness = Harness::start().await;
     let mut client = Client::online(&harness, of_3_1(clean("c")), false).await;
@@ -70,7 +70,7 @@ async fn v31_what_is_sent_again_may_carry_dup() {
     client.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v31_an_identifier_of_256_characters_is_accepted_and_none_is_told_0x02() {
     let harness = Harness::start().await;
     for len in [23, 24, 256] {

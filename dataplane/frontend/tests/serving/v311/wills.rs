@@ -1,8 +1,9 @@
 //! Wills of clients whose connections are lost.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tessera_mqtt::Qos;
+use tokio::time::Instant;
 
 use super::{
     AT_LEAST_ONCE, AT_MOST_ONCE, Client, EXACTLY_ONCE, clean, kept, payload_of, retained, topic_of,
@@ -29,7 +30,7 @@ async fn marker(harness: &Harness, watcher: &mut Client) {
     watcher.expect_nothing().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_8_and_9_and_16_and_17_a_lost_clients_will_is_published_as_it_said() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -76,7 +77,7 @@ async fn greets(harness: &Harness, topic: &str, expected: Option<Qos>) {
     late.leave().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_14_4_3_and_3_1_2_8_and_10_a_will_is_not_published_after_disconnect() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -93,7 +94,7 @@ async fn v3_mqtt_3_14_4_3_and_3_1_2_8_and_10_a_will_is_not_published_after_disco
     greets(&harness, "will/polite", None).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_10_and_12_a_will_is_published_once_and_none_without_will_flag() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
@@ -108,7 +109,7 @@ async fn v3_mqtt_3_1_2_10_and_12_a_will_is_published_once_and_none_without_will_
     marker(&harness, &mut watcher).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_1_2_24_and_8_silence_past_the_keep_alive_publishes_the_will() {
     let harness = Harness::start().await;
     let mut watcher = watcher(&harness).await;
