@@ -136,9 +136,9 @@ impl OperatorRequests {
             ClusterRequest::Placement { tenant } => return Ok(json!(self.placement(tenant).await)),
             ClusterRequest::Leave { node } => self.change_member(node, MemberChange::Leave).await?,
             ClusterRequest::Stay { node } => self.change_member(node, MemberChange::Stay).await?,
-            ClusterRequest::Remove { node } => match self.report_of(node).await {
-                Some(_report) => return Err(Refused::Answers),
-                None => self.change_member(node, MemberChange::Remove).await?,
+            ClusterRequest::Remove { node } => match self.is_answering(node).await {
+                true => return Err(Refused::Answers),
+                false => self.change_member(node, MemberChange::Remove).await?,
             },
             ClusterRequest::MoveLeader { range, node } => self.move_leader(range, node).await?,
             ClusterRequest::RaiseLevel { level } => {
@@ -185,6 +185,12 @@ impl OperatorRequests {
     pub(super) async fn report_of(self: &Arc<Self>, node: NodeId) -> Option<MemberReport> {
         let report = timeout(REPORT_MAX, self.send_to(node, MemberRequest::Report)).await;
         serde_json::from_value(report.ok()?.ok()?).ok()
+    }
+
+    /// A removal cannot be taken back, so one lost call must not decide it.
+    async fn is_answering(self: &Arc<Self>, node: NodeId) -> bool {
+        let report = timeout(REPORT_MAX, self.order(node, MemberRequest::Report)).await;
+        matches!(report, Ok(Ok(())))
     }
 
     fn report(&self) -> MemberReport {
