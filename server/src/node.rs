@@ -8,7 +8,7 @@ use std::io::Write as _;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
-use tessera_node::NodeError;
+use tessera_node::{NodeError, PolicyDelays};
 
 #[cfg(test)]
 pub(crate) use self::flags::FILE_HELP;
@@ -55,7 +55,7 @@ impl Args for NodeArgs {
 impl NodeArgs {
     /// Serves until a signal ends the process. `version` is that of the program.
     pub async fn run(self, version: &'static str) -> anyhow::Result<()> {
-        let print_config = self.flags.print_config;
+        let (print_config, short_delays) = (self.flags.print_config, self.flags.short_delays);
         let config = self.effective_config()?;
         if print_config {
             crate::log::filter(config.log.as_deref().unwrap_or_default())?;
@@ -70,13 +70,14 @@ impl NodeArgs {
             traces_percent: config.traces_percent.unwrap_or_default(),
         };
         let (_traces, shutdown) = process.begin("tessera-node", version)?;
-        match tessera_node::run(
-            node_options(config, version)?,
-            notify_ready,
-            Box::pin(shutdown),
-        )
-        .await
-        {
+        let mut options = node_options(config, version)?;
+        if short_delays {
+            tracing::warn!(
+                "--short-delays is only for tests: a node that leaves gives load balancers no time"
+            );
+            options.delays = PolicyDelays::SHORT;
+        }
+        match tessera_node::run(options, notify_ready, Box::pin(shutdown)).await {
             Err(error @ NodeError::MustRestart) => {
                 Err(anyhow::Error::new(restart()).context(error))
             }
@@ -246,7 +247,7 @@ mod tests {
     fn the_file_may_have_every_option_of_the_command_line() {
         for argument in Line::command().get_arguments() {
             let name = argument.get_long().unwrap();
-            if !["config", "print-config"].contains(&name) {
+            if !["config", "print-config", "short-delays"].contains(&name) {
                 let outcome = toml::from_str::<NodeFile>(&format!("{name} = {{}}"));
                 let error = outcome.unwrap_err().to_string();
                 assert!(!error.contains("unknown field"), "{error}");

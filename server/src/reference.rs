@@ -136,7 +136,7 @@ fn options<A: Args>(left_out: &[&str]) -> Vec<Arg> {
     let command = A::augment_args(Command::new("tessera"));
     let options = command
         .get_arguments()
-        .filter(|option| !left_out.contains(&name(option)));
+        .filter(|option| !option.is_hide_set() && !left_out.contains(&name(option)));
     options.cloned().collect()
 }
 

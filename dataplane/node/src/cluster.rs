@@ -407,10 +407,11 @@ impl ClusterMember {
         &self,
         engine: &Engine,
         opening: OpeningStores,
+        leave_notice: Duration,
     ) -> Result<Option<Stores>, ClusterError> {
         tokio::select! {
             stores = opening.until_first_replicas() => Ok(Some(stores)),
-            () = leave::until_left_unstarted(&self.view, engine) => Ok(None),
+            () = leave::until_left_unstarted(&self.view, engine, leave_notice) => Ok(None),
             error = until_excluded(&self.link, &self.membership, || true) => Err(error),
         }
     }
@@ -470,13 +471,17 @@ impl ServingMember {
 
     /// Returns when the node has left its cluster, as an operator has requested, or must not go on. Cancels `ports` when it
     /// takes no more devices.
-    pub(crate) async fn until_over(&self, ports: &CancellationToken) -> Result<(), ClusterError> {
+    pub(crate) async fn until_over(
+        &self,
+        leave_notice: Duration,
+        ports: &CancellationToken,
+    ) -> Result<(), ClusterError> {
         let (membership, level_max) = (&self.requests.membership, self.level_max);
         let (acceptance, mut members) = (&self.requests.serving.acceptance, membership.members());
         let too_high = members.wait_for(|members| layout::level_of(members) > level_max);
         let too_high = too_high.map(|members| members.map(|members| layout::level_of(&members)));
         tokio::select! {
-            () = leave::until_left(&self.requests.serving, membership, ports) => Ok(()),
+            () = leave::until_left(&self.requests.serving, membership, leave_notice, ports) => Ok(()),
             error = until_excluded(&self.requests.link, membership, || is_refused(acceptance)) => Err(error),
             Ok(level) = too_high => Err(ClusterError::LevelTooHigh { level, level_max }),
         }

@@ -69,7 +69,7 @@ pub use cluster::{
 pub use control_plane::ControlPlaneError;
 pub use egress::EgressOptions;
 pub use error::NodeError;
-pub use options::NodeOptions;
+pub use options::{NodeOptions, PolicyDelays};
 pub use recover::{NotAlone, recover_alone};
 pub use run::run;
 pub use salvage::{examine_rows, has_other_members, salvage_journal};

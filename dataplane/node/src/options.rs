@@ -46,6 +46,32 @@ pub struct NodeOptions {
     pub initial_ranges: usize,
     /// How often the node reports what tenants have used.
     pub usage_interval: Duration,
+    /// Only tests shorten these.
+    pub delays: PolicyDelays,
+}
+
+/// Delays on which no promise depends, and for which tests would otherwise wait.
+///
+/// Leases, elections and the detection of failed nodes are not among them: with shorter ones, a busy machine would fail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PolicyDelays {
+    /// How long load balancers have to notice that a node that leaves is not ready.
+    pub(crate) leave_notice: Duration,
+    /// How often the use of limits is measured. A rate is the average over this time.
+    pub(crate) measure_usage_every: Duration,
+}
+
+impl PolicyDelays {
+    /// The delays of the product.
+    pub const DEFAULT: Self = Self {
+        leave_notice: Duration::from_secs(10),
+        measure_usage_every: Duration::from_secs(5),
+    };
+    /// The delays of most tests.
+    pub const SHORT: Self = Self {
+        leave_notice: Duration::from_secs(1),
+        measure_usage_every: Duration::from_secs(1),
+    };
 }
 
 impl NodeOptions {

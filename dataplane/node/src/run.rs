@@ -212,7 +212,8 @@ impl Node {
             &tasks,
         );
         self.start_clean_up(&frontend, &reporter, &tasks);
-        tasks.spawn_until_stop(usage::report(frontend.usage_meter(), reporter.clone()));
+        let (meter, every) = (frontend.usage_meter(), options.delays.measure_usage_every);
+        tasks.spawn_until_stop(usage::report(meter, reporter.clone(), every));
         tasks.spawn_until_stop(credential_uses::report(frontend.clone(), reporter.clone()));
         tasks.spawn(collectors.report_refused(reporter, self.clock.date(), tasks.stop.clone()));
         let (folder, clock) = (options.data_dir.clone(), self.clock.clone());
@@ -228,7 +229,7 @@ impl Node {
         let mut fenced = self.engine.fenced();
         let outcome = tokio::select! {
             () = until_stopped(shutdown, options, member.as_ref()) => Ok(Ending::Stopped),
-            ending = until_over(member.as_ref(), &tasks) => ending,
+            ending = until_over(options, member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
             () = repair::until_repairable(options, self.identity.node, self.engine.damage()) => Err(NodeError::MustRestart),
             () = config_file::until_replaceable(&options.data_dir, &self.config_damage, control_plane) => Err(NodeError::ConfigDisk),
@@ -512,9 +513,14 @@ async fn until_stopped(
 }
 
 /// Returns when this node does not belong to its cluster any more.
-async fn until_over(member: Option<&ServingMember>, tasks: &Tasks) -> Result<Ending, NodeError> {
+async fn until_over(
+    options: &NodeOptions,
+    member: Option<&ServingMember>,
+    tasks: &Tasks,
+) -> Result<Ending, NodeError> {
+    let notice = options.delays.leave_notice;
     match member {
-        Some(member) => member.until_over(&tasks.stopping).await?,
+        Some(member) => member.until_over(notice, &tasks.stopping).await?,
         None => std::future::pending().await,
     }
     Ok(Ending::Left)

@@ -9,15 +9,12 @@ use tracing::debug;
 
 use crate::control_plane::Reporter;
 
-/// How often usage is measured. A rate is the average over this time.
-const MEASURE_EVERY: Duration = Duration::from_secs(5);
-
 /// Never returns. Measuring goes on while the control plane does not answer, because tenants get events from it.
-pub(crate) async fn report(mut meter: UsageMeter, reporter: Reporter) {
+pub(crate) async fn report(mut meter: UsageMeter, reporter: Reporter, measure_every: Duration) {
     let (reports, measured) = (meter.reports(), Notify::new());
     let measuring = async {
         loop {
-            tokio::time::sleep(MEASURE_EVERY).await;
+            tokio::time::sleep(measure_every).await;
             meter.measure().await;
             measured.notify_one();
         }

@@ -156,6 +156,9 @@ pub(super) struct Flags {
     /// How often the node reports what tenants have used: every 1 to 60 seconds. Each report writes rows for each active tenant.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub(super) usage_interval_seconds: u64,
+    /// Shorten the delays on which no promise depends. Only for the tests of Tessera itself.
+    #[arg(long, env = "TESSERA_SHORT_DELAYS", hide = true)]
+    pub(super) short_delays: bool,
     #[command(flatten)]
     pub(super) process: ProcessArgs,
 }

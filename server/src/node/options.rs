@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use tessera_node::{
     Carrier, CertificateFiles, ClusterLevel, ClusterOptions, EgressOptions, JoinOptions, ListenOn,
-    NodeOptions, Role,
+    NodeOptions, PolicyDelays, Role,
 };
 use tessera_tenancy::TenantId;
 
@@ -83,6 +83,7 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
         init_cluster: config.init_cluster.unwrap_or_default(),
         initial_ranges: required(config.initial_ranges, "initial-ranges")?,
         usage_interval: usage_interval(config.usage_interval_seconds)?,
+        delays: PolicyDelays::DEFAULT,
     })
 }
 

@@ -11,8 +11,6 @@ use tracing::info;
 use super::serving::Serving;
 use super::view::ClusterView;
 
-/// How long load balancers have to notice that the node is not ready.
-const NOTICE: Duration = Duration::from_secs(10);
 /// How often the node looks how far it is.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
@@ -21,10 +19,11 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 pub(super) async fn until_left(
     serving: &Serving,
     membership: &Membership,
+    notice: Duration,
     ports: &CancellationToken,
 ) {
     let view = &serving.view;
-    until_notice_is_over(view).await;
+    until_notice_is_over(view, notice).await;
     info!("this node leaves the cluster: it hands over what it has");
     ports.cancel();
     view.draining.cancel();
@@ -39,17 +38,17 @@ pub(super) async fn until_left(
 }
 
 /// The same for a node that still waits for its first replicas. It has no devices, but may vote in another store.
-pub(super) async fn until_left_unstarted(view: &ClusterView, engine: &Engine) {
-    until_notice_is_over(view).await;
+pub(super) async fn until_left_unstarted(view: &ClusterView, engine: &Engine, notice: Duration) {
+    until_notice_is_over(view, notice).await;
     while !view.is_leaving() || !engine.voting_shards().is_empty() {
         sleep(LOOK_EVERY).await;
     }
     info!("this node leaves the cluster before it has served");
 }
 
-async fn until_notice_is_over(view: &ClusterView) {
+async fn until_notice_is_over(view: &ClusterView, notice: Duration) {
     let mut leaving_for = Duration::ZERO;
-    while leaving_for <= NOTICE {
+    while leaving_for <= notice {
         sleep(LOOK_EVERY).await;
         // The request may be taken back.
         leaving_for = if view.is_leaving() {

@@ -56,7 +56,8 @@ impl Node {
             let opening = async {
                 member.open(&engine, options.initial_ranges).await?;
                 let stores = member.open_stores(&engine).await.map_err(not_opened)?;
-                Ok::<_, NodeError>(member.until_first_replicas(&engine, stores).await?)
+                let notice = options.delays.leave_notice;
+                Ok::<_, NodeError>(member.until_first_replicas(&engine, stores, notice).await?)
             };
             let Some(stores) = member.threads.host(opening).await? else {
                 engine.shutdown().await;
