@@ -8,13 +8,15 @@
 )]
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 
-/// Longest time until a host ends after its standard input was closed.
-const END_MAX: Duration = Duration::from_secs(20);
+/// The pause between two checks whether a host has ended.
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
+/// A host has 20 s to end. They are counted in checks, so that a time in which the machine stands still does not count.
+const CHECKS_MAX: u32 = 1_000;
 
 fn tessera_load() -> Command {
     Command::new(env!("CARGO_BIN_EXE_tessera-load"))
@@ -43,6 +45,19 @@ fn check(nodes: u32) {
     }
 }
 
+/// Returns how the host has ended, or `None` if it had to be killed.
+async fn wait_for_end(mut host: Child) -> Option<ExitStatus> {
+    for _ in 0..CHECKS_MAX {
+        if let Some(status) = host.try_wait().unwrap() {
+            return Some(status);
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+    host.kill().unwrap();
+    host.wait().unwrap();
+    None
+}
+
 #[test]
 fn one_node_has_every_write_once_after_kills() {
     check(1);
@@ -53,8 +68,8 @@ fn three_nodes_have_every_write_once_after_kills() {
     check(3);
 }
 
-#[test]
-fn a_host_ends_when_its_standard_input_is_closed() {
+#[tokio::test]
+async fn a_host_ends_when_its_standard_input_is_closed() {
     let folder = tempfile::tempdir().unwrap();
     let mut command = tessera_load();
     command.args(["engine-host", "--nodes", "1", "--folder"]);
@@ -68,9 +83,6 @@ fn a_host_ends_when_its_standard_input_is_closed() {
     output.read_line(&mut port).unwrap();
     assert!(port.trim().parse::<u16>().is_ok(), "{port:?}");
     drop(host.stdin.take());
-    // This returns at the end of the output, which is when the process ends.
-    let began = Instant::now();
-    output.read_line(&mut port).unwrap();
-    assert!(host.wait().unwrap().success());
-    assert!(began.elapsed() < END_MAX);
+    let status = wait_for_end(host).await.expect("the host ends by itself");
+    assert!(status.success(), "{status}");
 }

@@ -149,6 +149,8 @@ async fn a_port_closes_soon_whatever_clients_have_left_half_sent() {
     let last = clients.last_mut().unwrap();
     last.read_exact(&mut response).await.unwrap();
     assert_eq!(&response, b"HTTP/1.1 200 OK");
+    // From here on, time passes only while the port waits for a timer, however slow the machine is.
+    tokio::time::pause();
     stop.cancel();
     let ended = tokio::time::timeout(STOP_LIMIT * 5, serving).await;
     ended.expect("it waits for a client").unwrap();

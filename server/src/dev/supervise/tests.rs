@@ -54,23 +54,27 @@ fn probe(address: String) -> Client {
 
 /// A client of a server that always answers that it is ready.
 async fn ready() -> Client {
+    probe_of(b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n").await
+}
+
+/// A client of a server that never answers. The server holds its port, which that of another test could get otherwise.
+async fn never_ready() -> Client {
+    probe_of(b"").await
+}
+
+/// A client of a server that sends these bytes after each request, and closes the connection.
+async fn probe_of(answer: &'static [u8]) -> Client {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            let mut request = [0; 1024];
-            assert_ne!(stream.read(&mut request).await.unwrap(), 0);
-            let answer = b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
-            stream.write_all(answer).await.unwrap();
+            // A client may have given up meanwhile. The next one must still be served.
+            if let Ok(1..) = stream.read(&mut [0; 1024]).await {
+                stream.write_all(answer).await.unwrap_or_default();
+            }
         }
     });
     probe(address)
-}
-
-/// A client of an address without a server.
-async fn never_ready() -> Client {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    probe(format!("http://{}", listener.local_addr().unwrap()))
 }
 
 impl Supervised {
@@ -78,6 +82,12 @@ impl Supervised {
         match self.events.recv().await.unwrap() {
             Event::Ready { pid, .. } => pid,
             event @ (Event::Ended { .. } | Event::GaveUp { .. }) => panic!("{event:?}"),
+        }
+    }
+
+    async fn until_logged(&self, text: &str) {
+        while log_tail(&self.folder.path().join("node.log")) != text {
+            sleep(CHECK_INTERVAL).await;
         }
     }
 
@@ -125,10 +135,13 @@ async fn a_killed_process_is_restarted_and_can_be_stopped() {
 #[tokio::test]
 async fn a_process_that_ignores_the_stop_signal_is_killed_after_a_second_signal() {
     let mut it = supervised(
-        "trap '' TERM; while :; do read line || :; done",
+        "trap '' TERM; echo ignoring; while :; do read line || :; done",
         ready().await,
     );
     it.ready_pid().await;
+    it.until_logged("ignoring").await;
+    // From here on, only the timers that the supervisor waits for let time pass, however slow the machine is.
+    tokio::time::pause();
     it.stop.send_replace(Stop::Gracefully);
     it.stop.send_replace(Stop::AtOnce);
     let start_time = Instant::now();
