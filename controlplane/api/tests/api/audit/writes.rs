@@ -43,6 +43,9 @@ const EXEMPT: [(&str, &str); 9] = [
     ("sign_up", "a stranger only has a link mailed"),
 ];
 
+/// Stops the date of billing. A limit shows its month, and a credit can be withdrawn only in the month of its grant.
+const CALENDAR: &str = include_str!("../billing/calendar.sql");
+
 const T: &str = "/v1/tenants/acme";
 const O: &str = "/v1/organizations/corp";
 const P: &str = "/v1/platform";
@@ -51,6 +54,7 @@ const NONE: Value = Value::Null;
 #[tokio::test]
 async fn every_write_has_its_entries_and_none_has_a_secret() {
     let setup = Setup::start(|_| {}).await;
+    setup.rig.execute(CALENDAR).await;
     let mut trial = Trial::new(&setup.rig);
     organization_and_tenant(&mut trial).await;
     credentials(&mut trial).await;
