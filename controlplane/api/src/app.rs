@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde_json::Value;
 use tessera_api_types::Endpoint;
 use tessera_api_types::worker::IntegrationKey;
 use tessera_domain::CursorKey;
@@ -87,8 +86,7 @@ pub(crate) struct App {
     pub(crate) oidc: OidcClient,
     pub(crate) cursors: CursorKey,
     pub(crate) audit_sampling: AuditSampling,
-    pub(crate) document: String,
-    pub(crate) contract: Contract,
+    pub(crate) contract: &'static Contract,
     pub(crate) requests: Arc<Semaphore>,
     /// The permits of nodes that have signed the head of their request, and of workers.
     pub(crate) signed_node_requests: Arc<Semaphore>,
@@ -129,7 +127,7 @@ impl App {
         server_key: ServerKey,
         push_key: FrameKey,
         options: &ControlOptions,
-        document: Value,
+        contract: &'static Contract,
     ) -> Result<Self, prometheus::Error> {
         let connections = store.connections_max();
         let cores = Handle::current().metrics().num_workers();
@@ -162,8 +160,7 @@ impl App {
             allowed_networks: options.allowed_networks.clone(),
             public_url: options.public_url.clone(),
             trusted_proxies: options.trusted_proxies.clone(),
-            document: document.to_string(),
-            contract: Contract::new(document),
+            contract,
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             signed_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             unsigned_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),

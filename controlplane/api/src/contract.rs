@@ -27,6 +27,8 @@ const VIOLATIONS_MAX: usize = 20;
 #[derive(Debug)]
 pub(crate) struct Contract {
     document: Value,
+    /// The document as the API serves it.
+    pub(crate) json: String,
     schemas: BTreeMap<String, Schema>,
     texts: BTreeMap<&'static str, TextRule>,
 }
@@ -54,6 +56,7 @@ impl Contract {
         let texts = text_rules().into_iter();
         Self {
             schemas: Schema::read_each(&document["components"]["schemas"]),
+            json: document.to_string(),
             document,
             texts: texts.map(|rule| (rule.name, rule)).collect(),
         }

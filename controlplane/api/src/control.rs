@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -20,6 +20,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::app::App;
 use crate::audit::{Audit, Auditor};
+use crate::contract::Contract;
 use crate::document;
 use crate::edge::{edge, no_method, no_route};
 use crate::mail::smtp::SmtpServer;
@@ -45,6 +46,12 @@ const MIGRATE_AGAIN: Duration = Duration::from_secs(3);
 const STOP_LIMIT: Duration = Duration::from_secs(5);
 /// How long connections to the database may take to end after that.
 const CLOSE_LIMIT: Duration = Duration::from_secs(2);
+
+/// The routes and their document depend on no option. Making them is most of a start, and a test program has hundreds of starts.
+static ROUTES: LazyLock<(Router<Arc<App>>, Contract)> = LazyLock::new(|| {
+    let (router, document) = document::parts();
+    (router, Contract::new(document))
+});
 
 /// A control plane that has its ports and its database, and does not serve yet.
 #[derive(Debug)]
@@ -98,13 +105,13 @@ impl Control {
             bootstrap_platform_key(&store, &server_key, path).await?;
         }
         let hub = Hub::new(head_of(store.config_head().await?));
-        let (router, document) = document::parts();
+        let (router, contract) = &*ROUTES;
         let app = Arc::new(App::new(
-            store, hub, server_key, push_key, &options, document,
+            store, hub, server_key, push_key, &options, contract,
         )?);
         sharing::expect_nodes(&app).await?;
         app.read_gone_nodes().await?;
-        let router = wired(router, &app).layer(Extension(RequestTimes::new()?));
+        let router = wired(router.clone(), &app).layer(Extension(RequestTimes::new()?));
         let router = query_routes::in_front_of(router);
         Ok(Self {
             app,

@@ -51,7 +51,7 @@ impl<T: DeserializeOwned, const LEN_MAX: usize> FromRequest<Arc<App>> for Body<T
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, ApiError> {
         check_content_type(request.headers())?;
-        let contract = &app.contract;
+        let contract = app.contract;
         let operation = contract.operation(request.extensions(), request.method());
         let bytes = read_body(request, LEN_MAX).await?;
         let value = read_json(&bytes, |body| contract.check_body(operation, body))?;

@@ -96,7 +96,7 @@ async fn readyz(State(app): State<Arc<App>>) -> Response {
     responses((status = 200, content_type = "application/json", description = "The OpenAPI document")))]
 async fn openapi(State(app): State<Arc<App>>) -> Response {
     let json = [(header::CONTENT_TYPE, "application/json")];
-    std::future::ready((json, app.document.clone()).into_response()).await
+    std::future::ready((json, app.contract.json.as_str()).into_response()).await
 }
 
 /// Explains an error code: where the `type` of a problem leads.

@@ -98,7 +98,9 @@ impl Rig {
         std::fs::write(files.path().join("push.key"), "11".repeat(32)).unwrap();
         let (process, url) = Process::start(options).await;
         let admin = std::fs::read_to_string(files.path().join("platform.key")).unwrap();
-        let client = Client::builder().no_proxy().build().unwrap();
+        // Reading the system's certificates takes time, and this client speaks only plain HTTP.
+        let client = Client::builder().no_proxy().tls_certs_only([]);
+        let client = client.build().unwrap();
         Self {
             database,
             url,
