@@ -83,7 +83,7 @@ impl ManyTenantsOptions {
         let steady_at = Instant::now() + STEADY_AFTER;
         let pages = pages::time_all(&machines.api, population.tenants, self.history_days).await?;
         sleep_until(steady_at).await;
-        let minute = watch_a_minute(machines.control_plane.database_pid()).await?;
+        let minute = watch_a_minute(machines.control_plane.database_pid()?).await?;
         if let Some(ended) = devices.try_join_next() {
             ended?.context("a device has lost its connection")?;
         }

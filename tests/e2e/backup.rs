@@ -440,7 +440,7 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
         operator.is_refused(disturbing, "is not finished").await;
     }
     let (before, reads) = (dev.ready.clone(), s3.count("GET data-000000"));
-    kill(dev.pids()[0], Signal::KILL);
+    kill(dev.node_pid(), Signal::KILL);
     dev.until_ready_again(&before).await;
     operator.run(RESTORE_FROM_S3).await;
     assert_eq!(

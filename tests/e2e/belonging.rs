@@ -8,9 +8,9 @@ use rustix::process::Signal;
 use tokio::process::{Child, Command};
 
 use crate::clients::{Login, v311};
-use crate::dev::{TESSERA, free_port, kill, until};
+use crate::dev::{TESSERA, free_port, kill, migrated_database, until};
 use crate::figures::get;
-use crate::installation::{DATABASE, Installation, Postgres};
+use crate::installation::Installation;
 
 const OTHER_CLUSTER: &str = "the control plane has accepted the cluster";
 
@@ -86,8 +86,8 @@ fn is_open(port: u16) -> bool {
 
 #[tokio::test]
 async fn only_the_accepted_cluster_serves_devices_and_only_with_the_right_key() {
-    let postgres = Postgres::start().await;
-    let (mut installation, device) = Installation::start_without_node(&postgres).await;
+    let database = migrated_database();
+    let (mut installation, device) = Installation::start_without_node(&database).await;
     let first = Node::start(&installation, "first", "server.key", &device);
     first.serves().await;
     let mut connected = v311::Client::connect(&first.device, "connected", true).await;
@@ -106,7 +106,7 @@ async fn only_the_accepted_cluster_serves_devices_and_only_with_the_right_key() 
         let age = "update node_check_ins set regular_since = now() - interval '1 hour';
             update node_check_ins set checked_in_at = now() - interval '1 minute' where profile ->> 'problem' is null;
             select roster -> 'accepted' ->> 'generation' from cluster_roster";
-        postgres.sql(DATABASE, age).trim() != "1"
+        database.sql(age).unwrap().trim() != "1"
     })
     .await;
     second.serves().await;

@@ -17,14 +17,15 @@ use rumqttc::QoS;
 use rustix::process::Signal;
 use serde_json::Value;
 use tessera_api_types::{Cluster, ClusterMember};
+use tessera_test_postgres::Database;
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
 use crate::cluster::publish;
-use crate::dev::{TESSERA, TIMEOUT, free_port, kill, text, until};
-use crate::installation::{Installation, Postgres};
+use crate::dev::{SHORT_DELAYS, TESSERA, TIMEOUT, free_port, kill, migrated_database, text, until};
+use crate::installation::Installation;
 
 const PAGE: &str = include_str!("../../docs/cluster.md");
 
@@ -37,6 +38,7 @@ struct Operator {
     running: BTreeMap<u8, (Child, Login)>,
     /// Further lines of `node.toml`.
     settings: &'static str,
+    has_short_delays: bool,
     /// What `TENANT_ID` stands for.
     tenant_id: String,
     not_run: BTreeSet<&'static str>,
@@ -48,14 +50,15 @@ fn commands(page: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 impl Operator {
-    async fn new(postgres: &Postgres) -> Self {
-        let (installation, device) = Installation::start_without_node(postgres).await;
+    async fn new(database: &Database) -> Self {
+        let (installation, device) = Installation::start_without_node(database).await;
         Self {
             installation,
             device,
             cluster_port: free_port(),
             running: BTreeMap::new(),
             settings: "",
+            has_short_delays: true,
             tenant_id: String::new(),
             not_run: commands(PAGE).collect(),
             published: Vec::new(),
@@ -86,6 +89,7 @@ impl Operator {
         shell.arg("-c").arg(words.collect::<Vec<_>>().join(" "));
         shell
             .current_dir(self.installation.sandbox.path("."))
+            .env(SHORT_DELAYS, self.has_short_delays.to_string())
             .envs(self.installation.client_environment());
         shell.stdin(Stdio::null()).kill_on_drop(true);
         shell
@@ -362,8 +366,10 @@ impl Drop for Operator {
 
 #[tokio::test]
 async fn every_command_of_the_page_works_and_no_message_is_lost() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
+    // A node that was told to leave must still be there when it is told to stay.
+    operator.has_short_delays = false;
     operator.settings = "cluster-level-max = 1";
     operator.start(1, "--init-cluster").await;
     operator

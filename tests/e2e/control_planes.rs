@@ -10,13 +10,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
 use crate::clients::{Login, v311};
-use crate::dev::{TESSERA, free_port, text, until};
-use crate::installation::{Installation, Postgres};
+use crate::dev::{TESSERA, free_port, migrated_database, text, until};
+use crate::installation::Installation;
 
 #[tokio::test]
 async fn two_control_planes_serve_in_turn_and_one_is_killed() {
-    let postgres = Postgres::start().await;
-    let mut site = Installation::prepare(&postgres);
+    let database = migrated_database();
+    let mut site = Installation::prepare(&database);
     let generate = Command::new(TESSERA).args(["api-key", "generate"]).output();
     std::fs::write(
         site.sandbox.path("admin.key"),

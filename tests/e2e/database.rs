@@ -2,18 +2,21 @@
 //! later changes of an administrator reach them.
 
 use rumqttc::QoS;
+use tessera_test_postgres::{Database, Server, ServerOptions};
 
 use crate::clients::v311;
-use crate::dev::{text, until};
-use crate::installation::{DATABASE, Installation, Postgres};
+use crate::dev::{migrated_database, text, until};
+use crate::installation::Installation;
 
 /// The text that the node logs when it accepts a configuration that does not continue its own one.
 const OTHER_HISTORY: &str = "another history";
+/// The database of the control plane, on servers that replicate each other.
+const DATABASE: &str = "tessera";
 
 #[tokio::test]
 async fn nodes_accept_a_restored_database_without_an_operator() {
-    let postgres = Postgres::start().await;
-    let mut installation = Installation::start(&postgres).await;
+    let database = migrated_database();
+    let mut installation = Installation::start(&database).await;
     let before = installation.device("before").await;
     let mut keeper = v311::Client::connect(&before, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
@@ -21,8 +24,9 @@ async fn nodes_accept_a_restored_database_without_an_operator() {
 
     // Nothing changes between backup and restore, like when the database moves to another server or version.
     installation.stop_control();
-    postgres.dump("all");
-    postgres.restore("all");
+    let dump = installation.sandbox.path("dump").display().to_string();
+    database.run("pg_dump", &["-Fc", "-f", &dump]).unwrap();
+    restore(&database, &dump);
     installation.start_control().await;
     let after = installation.device("after").await;
     let mut publisher = v311::Client::connect(&after, "publisher", true).await;
@@ -35,7 +39,7 @@ async fn nodes_accept_a_restored_database_without_an_operator() {
     );
 
     // Restore the backup while the control plane runs. Later changes are lost.
-    postgres.restore("all");
+    restore(&database, &dump);
     installation.until_ready().await;
     until("a credential that the backup lacks is refused", || async {
         !after.is_accepted().await
@@ -53,14 +57,15 @@ async fn nodes_accept_a_restored_database_without_an_operator() {
 
 #[tokio::test]
 async fn nodes_accept_a_promoted_standby_with_and_without_lost_changes() {
-    let mut first = Postgres::start().await;
-    let installation = Installation::start(&first).await;
+    let first = Server::start(ServerOptions::default()).unwrap();
+    first.database(DATABASE).create_anew().unwrap();
+    let installation = Installation::start(&first.database(DATABASE)).await;
     let device = installation.device("one").await;
 
-    let mut second = first.standby().await;
-    first.stop();
-    second.sql("postgres", "select pg_promote()");
-    installation.use_database(&second);
+    let second = first.standby().unwrap();
+    drop(first);
+    second.sql("select pg_promote()").unwrap();
+    installation.use_database(&second.database(DATABASE));
     installation.until_ready().await;
     installation.device("two").await;
     assert!(
@@ -69,23 +74,21 @@ async fn nodes_accept_a_promoted_standby_with_and_without_lost_changes() {
     );
 
     // The third server stops replication before the last changes.
-    let third = second.standby().await;
-    third.sql(
-        "postgres",
-        "alter system set primary_conninfo = ''; select pg_reload_conf()",
-    );
+    let third = second.standby().unwrap();
+    third.sql("alter system set primary_conninfo = ''").unwrap();
+    third.sql("select pg_reload_conf()").unwrap();
     until("the standby has stopped replication", || async {
         let receivers = "select count(*) from pg_stat_wal_receiver";
-        third.sql("postgres", receivers).trim() == "0"
+        third.sql(receivers).unwrap().trim() == "0"
     })
     .await;
     installation.revoke(&device).await;
     for name in ["three", "four"] {
         installation.device(name).await;
     }
-    second.stop();
-    third.sql("postgres", "select pg_promote()");
-    installation.use_database(&third);
+    drop(second);
+    third.sql("select pg_promote()").unwrap();
+    installation.use_database(&third.database(DATABASE));
     installation.until_ready().await;
     installation.revoke(&device).await;
     installation.device("five").await;
@@ -95,12 +98,11 @@ async fn nodes_accept_a_promoted_standby_with_and_without_lost_changes() {
 
 #[tokio::test]
 async fn nodes_refuse_a_database_without_tenants_until_an_operator_allows_it() {
-    let postgres = Postgres::start().await;
-    let mut installation = Installation::start(&postgres).await;
+    let database = migrated_database();
+    let mut installation = Installation::start(&database).await;
     let device = installation.device("one").await;
     installation.stop_control();
-    let statements = format!("drop database {DATABASE} with (force); create database {DATABASE}");
-    postgres.sql("postgres", &statements);
+    database.create_anew().unwrap();
     installation.start_control().await;
     let rest = installation.rest();
     until("the node says why it refuses the database", || async {
@@ -115,4 +117,10 @@ async fn nodes_refuse_a_database_without_tenants_until_an_operator_allows_it() {
         !device.is_accepted().await
     })
     .await;
+}
+
+/// Replaces the database with the one in a dump.
+fn restore(database: &Database, dump: &str) {
+    database.create_anew().unwrap();
+    database.run("pg_restore", &[dump]).unwrap();
 }

@@ -66,7 +66,7 @@ async fn all_data_of_a_deleted_tenant_is_removed_even_if_the_node_is_killed() {
         || async { figures(&dev, id).is_none_or(|left| left["routes"].as_u64() == Some(0)) };
     until("the node removes its data", has_begun).await;
     let before = dev.ready.clone();
-    kill(dev.pids()[0], Signal::KILL);
+    kill(dev.node_pid(), Signal::KILL);
     dev.until_ready_again(&before).await;
 
     let finished = json(

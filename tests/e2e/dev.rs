@@ -4,11 +4,14 @@ use std::fs;
 use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
+use tessera_test_postgres::Database;
+use tessera_test_postgres::shared::TestDatabase;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
@@ -17,13 +20,18 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The binary under test.
 pub(crate) const TESSERA: &str = env!("CARGO_BIN_EXE_tessera");
-/// The environment with which a control plane waits for the database of a busy machine.
-pub(crate) const LONG_DATABASE_TIMEOUT: [(&str, &str); 1] =
-    [("TESSERA_DATABASE_TIMEOUT_MS", "20000")];
+/// With this environment, a control plane waits for the database of a busy machine, and servers shorten their policy delays.
+pub(crate) const TEST_ENVIRONMENT: [(&str, &str); 2] = [
+    ("TESSERA_DATABASE_TIMEOUT_MS", "20000"),
+    (SHORT_DELAYS, "true"),
+];
+pub(crate) const SHORT_DELAYS: &str = "TESSERA_SHORT_DELAYS";
 
 /// A temporary folder for the files of one `tessera dev`, and its ports. Other users cannot enter the folder.
 pub(crate) struct Sandbox {
     root: TempDir,
+    /// Without it, `dev` starts a PostgreSQL server of its own.
+    database: Option<LazyLock<TestDatabase>>,
     pub(crate) mqtt_port: u16,
     pub(crate) api_port: u16,
 }
@@ -38,13 +46,26 @@ pub(crate) struct Dev {
 }
 
 impl Sandbox {
+    /// Its `dev` gets a migrated database on the shared server, and short policy delays.
     pub(crate) fn new() -> Self {
-        let root = tempfile::tempdir().unwrap();
         Self {
-            root,
+            database: Some(LazyLock::new(migrated_database)),
+            ..Self::with_defaults()
+        }
+    }
+
+    /// Its `dev` runs as a user's does: with its own PostgreSQL server, and the real delays.
+    pub(crate) fn with_defaults() -> Self {
+        Self {
+            root: tempfile::tempdir().unwrap(),
+            database: None,
             mqtt_port: free_port(),
             api_port: free_port(),
         }
+    }
+
+    pub(crate) fn database(&self) -> &Database {
+        self.database.as_ref().unwrap()
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -66,11 +87,14 @@ impl Sandbox {
             .arg(self.path("ready.json"))
             .args(["--mqtt-port", &self.mqtt_port.to_string()])
             .args(["--api-port", &self.api_port.to_string()])
-            .env_remove("DATABASE_URL")
-            .envs(LONG_DATABASE_TIMEOUT)
+            .envs(TEST_ENVIRONMENT)
             .current_dir(self.root.path())
             .stdin(Stdio::null())
             .kill_on_drop(true);
+        match &self.database {
+            Some(database) => command.env("DATABASE_URL", database.url()),
+            None => command.env_remove("DATABASE_URL").env_remove(SHORT_DELAYS),
+        };
         command
     }
 
@@ -144,15 +168,19 @@ impl Dev {
         fs::read_to_string(&self.stdout).unwrap()
     }
 
-    /// Process ids of node, control plane and PostgreSQL.
+    /// The process id of the first node.
+    pub(crate) fn node_pid(&self) -> u32 {
+        pid(&self.ready["node_pids"][0])
+    }
+
+    pub(crate) fn control_pid(&self) -> u32 {
+        pid(&self.ready["control_pid"])
+    }
+
+    /// Process ids of node, control plane and PostgreSQL. The last exists only in [`Sandbox::with_defaults`].
     pub(crate) fn pids(&self) -> [u32; 3] {
-        let ready = &self.ready;
-        [
-            &ready["node_pids"][0],
-            &ready["control_pid"],
-            &ready["postgres_pid"],
-        ]
-        .map(|pid| u32::try_from(pid.as_u64().unwrap()).unwrap())
+        let postgres = pid(&self.ready["postgres_pid"]);
+        [self.node_pid(), self.control_pid(), postgres]
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
@@ -171,6 +199,15 @@ impl Dev {
             .unwrap()
             .unwrap()
     }
+}
+
+fn pid(number: &Value) -> u32 {
+    u32::try_from(number.as_u64().unwrap()).unwrap()
+}
+
+/// A database with all tables, on the server that all tests share.
+pub(crate) fn migrated_database() -> TestDatabase {
+    TestDatabase::migrated().unwrap()
 }
 
 pub(crate) fn kill(pid: u32, signal: Signal) {

@@ -82,7 +82,7 @@ async fn check_all(mut dev: Dev) {
     join_all(VERSIONS.map(|version| settings::check(&product, version))).await;
     if product.nodes() == 1 {
         let before = dev.ready.clone();
-        kill(dev.pids()[0], Signal::KILL);
+        kill(dev.node_pid(), Signal::KILL);
         dev.until_ready_again(&before).await;
         join_all(amounts.iter_mut().map(Amount::after_a_crash)).await;
     }

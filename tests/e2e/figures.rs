@@ -25,7 +25,7 @@ pub(crate) fn get(address: &str, path: &str) -> (u16, String) {
 
 /// The node's admin address.
 pub(crate) fn admin_address(dev: &Dev) -> String {
-    let arguments = arguments_of(dev.pids()[0]);
+    let arguments = arguments_of(dev.node_pid());
     let mut options = arguments.iter();
     options.find(|option| *option == "--admin-listen").unwrap();
     options.next().unwrap().clone()

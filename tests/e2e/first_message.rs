@@ -13,7 +13,7 @@ use crate::dev::{Sandbox, TESSERA, is_running, processes_of, text};
 
 #[tokio::test]
 async fn dev_starts_everything_and_real_clients_exchange_messages() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     check_ready_file(&sandbox, &dev.ready);
 

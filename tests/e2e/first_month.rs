@@ -5,11 +5,11 @@ use std::process::{Output, Stdio};
 
 use rumqttc::QoS;
 use serde_json::{Value, json};
+use tessera_test_postgres::Database;
 use tokio::process::Command;
 
 use crate::clients::{Login, v311};
 use crate::dev::{Sandbox, TESSERA, text, until};
-use crate::installation::{DATABASE, Postgres};
 use crate::mailbox::Mailbox;
 use crate::pages;
 
@@ -23,17 +23,17 @@ const BOB: &str = "bob@orchard.example";
 
 #[tokio::test]
 async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
-    let (postgres, mut mailbox) = tokio::join!(Postgres::start(), Mailbox::start());
+    let mut mailbox = Mailbox::start().await;
     let sandbox = Sandbox::new();
     let mut command = sandbox.command();
     command.args([
         "--database-url",
-        &postgres.url(),
+        &sandbox.database().url(),
         "--smtp-url",
         &mailbox.url(),
     ]);
     let mut dev = sandbox.start_with(command).await;
-    postgres.script(CALENDAR);
+    sandbox.database().sql(CALENDAR).unwrap();
     let [operator, ada, bob] = ["operator", "ada", "bob"].map(|name| Person::new(&sandbox, name));
 
     // The plan costs 5 euros a month, and 30 cents for each message after the first ten.
@@ -96,7 +96,7 @@ async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
     until("the preview has all messages", is_counted).await;
 
     // A day after the month has ended, its invoice is closed. The operator's billing program reads it.
-    close_april(&postgres).await;
+    close_april(sandbox.database()).await;
     let closed = json!({"status": "closed", "waived": 0, "total": 12_700_000});
     assert_eq!(ada.invoice("2100-04").await, closed);
     let all = operator.api("list_platform_invoices month=2100-04").await;
@@ -169,13 +169,14 @@ async fn expect_notice(mailbox: &mut Mailbox, share: &str, spent: &str) {
     }
 }
 
-async fn close_april(postgres: &Postgres) {
+async fn close_april(database: &Database) {
     for (date, condition) in [("05-01", "true"), ("05-02", "finished_at is not null")] {
-        postgres.script(&format!("select set_billing_time('2100-{date}Z')"));
+        let set_date = format!("select set_billing_time('2100-{date}Z')");
+        database.sql(&set_date).unwrap();
         // The job would look only once a minute.
         let hurry = "update jobs set due_at = now() where name = 'close_invoices'";
         let query = format!("{hurry}; select count(*) from invoice_runs where {condition}");
-        let has_run = || async { postgres.sql(DATABASE, &query).trim() == "1" };
+        let has_run = || async { database.sql(&query).unwrap().trim() == "1" };
         until("the job has seen the date", has_run).await;
     }
 }

@@ -115,7 +115,7 @@ async fn a_node_on_a_full_disk_refuses_only_messages_that_must_be_stored() {
     let chosen = sandbox.tessera("tenant set demo over_rate=refuse").await;
     assert!(chosen.status.success(), "{}", text(&chosen.stderr));
     let login = Login::of(&dev.ready, 0);
-    let arguments = arguments_of(dev.pids()[0]);
+    let arguments = arguments_of(dev.node_pid());
     dev.stop().await;
     let mut disk = SmallDisk::new(&sandbox, arguments);
     disk.start(&login).await;

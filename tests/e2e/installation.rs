@@ -1,36 +1,23 @@
-//! Starts PostgreSQL, a control plane and a node separately, as operators do.
+//! Starts a control plane and a node separately, as operators do.
 
 use std::fs;
-use std::os::unix::fs::{MetadataExt as _, symlink};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use rustix::process::Signal;
-use tempfile::TempDir;
 use tessera_api_types::{CredentialCreate, TenantCreate};
 use tessera_sdk::rest::{Client, Wait};
+use tessera_test_postgres::Database;
 use tokio::net::TcpStream;
 
 use crate::clients::Login;
-use crate::dev::{LONG_DATABASE_TIMEOUT, Sandbox, TESSERA, free_port, is_running, kill, until};
-
-/// The database of the control plane.
-pub(crate) const DATABASE: &str = "tessera";
-
-/// Runs a server until standard input closes. That also happens if this process is killed.
-const WATCH: &str = r#""$@" & server=$!; read -r _; kill -INT "$server"; wait "$server""#;
-
-/// A PostgreSQL cluster with a socket of its own; stopped when dropped.
-pub(crate) struct Postgres {
-    folder: TempDir,
-    /// Its TCP port on loopback.
-    port: Option<u16>,
-    server: Option<Child>,
-}
+use crate::dev::{Sandbox, TESSERA, TEST_ENVIRONMENT, free_port, is_running, kill, until};
 
 /// A control plane and a node. The symbolic link `address` in the folder leads to the database.
 pub(crate) struct Installation {
     pub(crate) sandbox: Sandbox,
+    database_url: String,
     control: Option<Process>,
     node: Option<Process>,
 }
@@ -46,196 +33,10 @@ impl Drop for Process {
     }
 }
 
-impl Postgres {
-    pub(crate) async fn start() -> Self {
-        Self::start_on(None).await
-    }
-
-    /// With a port, it also listens on loopback, as the target of an integration must.
-    pub(crate) async fn start_on(port: Option<u16>) -> Self {
-        let mut cluster = Self::folder();
-        cluster.port = port;
-        let data = cluster.data();
-        let made = ["--auth=trust", "--username=tess", "--no-sync", "--pgdata"];
-        cluster.run("initdb", &[&made[..], &[&data]].concat());
-        cluster.serve().await;
-        cluster.sql("postgres", &format!("create database {DATABASE}"));
-        cluster
-    }
-
-    /// Starts a standby that replicates this server.
-    pub(crate) async fn standby(&self) -> Self {
-        let mut standby = Self::folder();
-        let (socket, data) = (self.socket(), standby.data());
-        let copy = [
-            "--username=tess",
-            "--write-recovery-conf",
-            "--checkpoint=fast",
-        ];
-        let places = ["--host", &socket, "--pgdata", &data];
-        standby.run("pg_basebackup", &[&copy[..], &places].concat());
-        standby.serve().await;
-        standby
-    }
-
-    fn folder() -> Self {
-        let folder = tempfile::Builder::new()
-            .prefix("tessera-")
-            .tempdir_in("/tmp");
-        let folder = folder.unwrap();
-        if is_root() {
-            let mut own = Command::new("chown");
-            let owned = own.arg("postgres").arg(folder.path()).status().unwrap();
-            assert!(owned.success(), "there is no user `postgres`");
-        }
-        Self {
-            folder,
-            port: None,
-            server: None,
-        }
-    }
-
-    async fn serve(&mut self) {
-        let log = fs::File::create(self.folder.path().join("log")).unwrap();
-        let mut words = run_as_postgres();
-        words.push(program("postgres").display().to_string());
-        let server = Command::new("sh")
-            .args(["-c", WATCH, "watch"])
-            .args(words)
-            .args([
-                "-h",
-                self.port.map_or("", |_| "127.0.0.1"),
-                "-c",
-                "fsync=off",
-                "-D",
-                &self.data(),
-            ])
-            .args(["-k", &self.socket()])
-            .envs(self.port_variable())
-            .current_dir(self.folder.path())
-            .stdin(Stdio::piped())
-            .stdout(log.try_clone().unwrap())
-            .stderr(log)
-            .spawn();
-        self.server = Some(server.unwrap());
-        let socket = self.socket();
-        let ready = || async { self.output("pg_isready", &["-h", &socket]).status.success() };
-        until("PostgreSQL answers", ready).await;
-    }
-
-    /// Stops the server cleanly, so that its standby gets all changes.
-    pub(crate) fn stop(&mut self) {
-        if let Some(mut server) = self.server.take() {
-            drop(server.stdin.take());
-            server.wait().unwrap();
-        }
-    }
-
-    /// Runs each statement in its own transaction and returns the output.
-    pub(crate) fn sql(&self, database: &str, statements: &str) -> String {
-        let mut command = vec!["-h", self.folder.path().to_str().unwrap(), "-U", "tess"];
-        command.extend(["-v", "ON_ERROR_STOP=1", "-qAt", "-d", database]);
-        for statement in statements.split(';') {
-            command.extend(["-c", statement]);
-        }
-        self.run("psql", &command)
-    }
-
-    /// Runs several statements in one transaction, in the database of the control plane.
-    pub(crate) fn script(&self, statements: &str) {
-        self.run(
-            "psql",
-            &["-v", "ON_ERROR_STOP=1", "-d", &self.url(), "-c", statements],
-        );
-    }
-
-    /// The URL of the database of the control plane.
-    pub(crate) fn url(&self) -> String {
-        format!(
-            "postgres://tess@localhost/{DATABASE}?host={}",
-            self.socket()
-        )
-    }
-
-    /// Writes a backup.
-    pub(crate) fn dump(&self, name: &str) {
-        let (socket, file) = (self.socket(), self.file(name));
-        let options = ["-U", "tess", "-h", &socket, "-Fc", "-f", &file, DATABASE];
-        self.run("pg_dump", &options);
-    }
-
-    /// Fills the empty database from a plain dump of another server.
-    pub(crate) fn load(&self, dump: &[u8]) {
-        let file = self.file("dump.sql");
-        fs::write(&file, dump).unwrap();
-        self.script("create role tessera_app nologin");
-        self.run(
-            "psql",
-            &["-v", "ON_ERROR_STOP=1", "-d", &self.url(), "-f", &file],
-        );
-    }
-
-    /// Replaces the database with the one in a backup.
-    pub(crate) fn restore(&self, name: &str) {
-        let statements =
-            format!("drop database {DATABASE} with (force); create database {DATABASE}");
-        self.sql("postgres", &statements);
-        let (socket, file) = (self.socket(), self.file(name));
-        let options = ["-U", "tess", "-h", &socket, "-d", DATABASE, &file];
-        self.run("pg_restore", &options);
-    }
-
-    fn run(&self, name: &str, arguments: &[&str]) -> String {
-        let output = self.output(name, arguments);
-        let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{name}: {errors}");
-        String::from_utf8(output.stdout).unwrap()
-    }
-
-    fn output(&self, name: &str, arguments: &[&str]) -> Output {
-        let words = run_as_postgres();
-        let program = program(name);
-        let mut command = match words.split_first() {
-            None => Command::new(program),
-            Some((first, rest)) => {
-                let mut command = Command::new(first);
-                command.args(rest).arg(program);
-                command
-            }
-        };
-        command.args(arguments).current_dir(self.folder.path());
-        command.envs(self.port_variable());
-        command.stdin(Stdio::null()).output().unwrap()
-    }
-
-    /// The port is also part of the socket's name.
-    fn port_variable(&self) -> Option<(&'static str, String)> {
-        self.port.map(|port| ("PGPORT", port.to_string()))
-    }
-
-    fn socket(&self) -> String {
-        self.folder.path().display().to_string()
-    }
-
-    fn data(&self) -> String {
-        self.file("data")
-    }
-
-    fn file(&self, name: &str) -> String {
-        self.folder.path().join(name).display().to_string()
-    }
-}
-
-impl Drop for Postgres {
-    fn drop(&mut self) {
-        self.stop();
-    }
-}
-
 impl Installation {
     /// Starts both and creates the tenant `acme`.
-    pub(crate) async fn start(postgres: &Postgres) -> Self {
-        let mut installation = Self::prepare(postgres);
+    pub(crate) async fn start(database: &Database) -> Self {
+        let mut installation = Self::prepare(database);
         installation.start_control().await;
         installation.start_node(&[]).await;
         let acme = TenantCreate {
@@ -251,8 +52,8 @@ impl Installation {
     }
 
     /// Starts only the control plane, and creates the tenant `acme`. Also returns the login of a device, without a port.
-    pub(crate) async fn start_without_node(postgres: &Postgres) -> (Self, Login) {
-        let mut installation = Self::prepare(postgres);
+    pub(crate) async fn start_without_node(database: &Database) -> (Self, Login) {
+        let mut installation = Self::prepare(database);
         installation.start_control().await;
         installation
             .tessera("tenant create acme --plan enterprise")
@@ -295,23 +96,24 @@ impl Installation {
     }
 
     /// Writes the keys, and starts nothing.
-    pub(crate) fn prepare(postgres: &Postgres) -> Self {
+    pub(crate) fn prepare(database: &Database) -> Self {
         let sandbox = Sandbox::new();
         fs::write(sandbox.path("push.key"), "11".repeat(32)).unwrap();
         fs::write(sandbox.path("server.key"), "22".repeat(32)).unwrap();
         let installation = Self {
+            database_url: database.url_through(&sandbox.path("address")),
             sandbox,
             control: None,
             node: None,
         };
-        installation.use_database(postgres);
+        installation.use_database(database);
         installation
     }
 
-    /// Makes the control plane use this database server.
-    pub(crate) fn use_database(&self, postgres: &Postgres) {
+    /// Makes the control plane use the database of the same name on another server.
+    pub(crate) fn use_database(&self, database: &Database) {
         let next = self.sandbox.path("next");
-        symlink(postgres.folder.path(), &next).unwrap();
+        symlink(database.socket_folder(), &next).unwrap();
         fs::rename(next, self.sandbox.path("address")).unwrap();
     }
 
@@ -321,15 +123,10 @@ impl Installation {
     }
 
     pub(crate) fn spawn_control(&self, port: u16) -> Process {
-        let address = self.sandbox.path("address");
-        let database = format!(
-            "postgres://tess@localhost/{DATABASE}?host={}",
-            address.display()
-        );
         let listen = format!("127.0.0.1:{port}");
         let key = self.sandbox.path("admin.key");
         let mut command = self.command("control", &self.sandbox.path("."));
-        command.args(["--database-url", &database, "--listen", &listen]);
+        command.args(["--database-url", &self.database_url, "--listen", &listen]);
         command.arg("--bootstrap-platform-key-file").arg(key);
         Process(command.spawn().unwrap())
     }
@@ -394,7 +191,7 @@ impl Installation {
             .args([what, "--exit-with-parent", "--data-dir"])
             .arg(data)
             .env_remove("DATABASE_URL")
-            .envs(LONG_DATABASE_TIMEOUT)
+            .envs(TEST_ENVIRONMENT)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(log.unwrap());
@@ -466,32 +263,4 @@ impl Installation {
         })
         .await;
     }
-}
-
-fn is_root() -> bool {
-    fs::metadata("/proc/self").unwrap().uid() == 0
-}
-
-/// The command that runs PostgreSQL's programs as the user `postgres` if the test runs as root. The server refuses root.
-fn run_as_postgres() -> Vec<String> {
-    let words = [
-        "setpriv",
-        "--reuid=postgres",
-        "--regid=postgres",
-        "--init-groups",
-    ];
-    let words = if is_root() { &words[..] } else { &[] };
-    words.iter().map(ToString::to_string).collect()
-}
-
-/// A program of the newest PostgreSQL that is installed, or the one on `PATH`.
-fn program(name: &str) -> PathBuf {
-    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
-    let version = |folder: &Path| folder.file_name()?.to_str()?.parse::<u32>().ok();
-    let folders = versions.filter_map(|entry| Some(entry.ok()?.path()));
-    let newest = folders.max_by_key(|folder| version(folder));
-    newest.map_or_else(
-        || PathBuf::from(name),
-        |folder| folder.join("bin").join(name),
-    )
 }

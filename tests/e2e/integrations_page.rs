@@ -5,6 +5,7 @@ use std::fs;
 use rumqttc::QoS;
 use serde_json::{Value, json};
 use tessera_sdk::webhook::{HeaderMap, Verifier};
+use tessera_test_postgres::{Server, ServerOptions, Tcp};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -12,7 +13,6 @@ use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
 use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
-use crate::installation::Postgres;
 use crate::pages::follow_in;
 
 /// Tests run in the folder of their crate.
@@ -25,11 +25,11 @@ type Request = (HeaderMap, Vec<u8>);
 #[tokio::test]
 async fn the_commands_of_the_guide_deliver_messages() {
     let port = free_port();
-    let postgres = Postgres::start_on(Some(port)).await;
-    postgres.sql(
-        "postgres",
-        "create role writer login; create database iot owner writer",
-    );
+    let tcp = Tcp::Plain { port };
+    let postgres = Server::start(ServerOptions { tcp, folder: None }).unwrap();
+    postgres.sql("create role writer login").unwrap();
+    postgres.sql("create database iot owner writer").unwrap();
+    let iot = postgres.database("iot");
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     let old = old_broker(&sandbox).await;
@@ -39,8 +39,8 @@ async fn the_commands_of_the_guide_deliver_messages() {
     follow_in(&sandbox, setup).await;
 
     until("the dead letter is resent", || async {
-        let rows = postgres.sql("iot", "select topic from mqtt_messages order by time");
-        rows == "sensors/1/climate\nmeters/7\n"
+        let rows = iot.sql("select topic from mqtt_messages order by time");
+        rows.unwrap() == "sensors/1/climate\nmeters/7\n"
     })
     .await;
 

@@ -12,7 +12,7 @@ use crate::figures::admin_address;
 
 #[tokio::test]
 async fn a_killed_process_is_restarted_and_the_ready_file_is_updated() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
@@ -49,7 +49,7 @@ async fn a_killed_process_is_restarted_and_the_ready_file_is_updated() {
 
 #[tokio::test]
 async fn after_dev_was_killed_the_next_start_ends_its_processes_and_keeps_the_data() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     // Without `setpriv`, PostgreSQL continues to run until the next start.
     let mut command = sandbox.command();
     command.env("PATH", sandbox.path("no programs"));
@@ -103,7 +103,7 @@ async fn after_dev_was_killed_the_next_start_ends_its_processes_and_keeps_the_da
 /// Clients that send half a request must not delay the stop. A process that takes longer than 10 s is killed.
 #[tokio::test]
 async fn incomplete_requests_do_not_delay_the_stop() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     let api = format!("127.0.0.1:{}", sandbox.api_port);
     let addresses = [api, admin_address(&dev)];
@@ -134,7 +134,7 @@ async fn incomplete_requests_do_not_delay_the_stop() {
 
 #[tokio::test]
 async fn an_ephemeral_dev_removes_its_folder() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let temporary = sandbox.path("tmp");
     std::fs::create_dir(&temporary).unwrap();
     let ephemeral = || {

@@ -61,7 +61,7 @@ struct Step<'a> {
 #[tokio::test]
 async fn the_commands_of_the_pages_print_what_the_pages_show() {
     let clients = installed().await;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     make_clone(&sandbox);
     symlink(clients.join("node_modules"), sandbox.path("node_modules")).unwrap();

@@ -66,7 +66,7 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
         connecting.map(|(at, (id, node))| v311::Client::connect(node, id, at % 2 == 0));
     let devices = join_all(connecting).await;
     let before = dev.ready.clone();
-    kill(dev.pids()[0], Signal::KILL);
+    kill(dev.node_pid(), Signal::KILL);
     drop(devices);
 
     let mut streamed = Vec::new();

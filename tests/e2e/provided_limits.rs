@@ -11,7 +11,7 @@ async fn a_limit_from_the_operators_file_holds_until_the_file_changes() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
-    let mut arguments = arguments_of(dev.pids()[0]);
+    let mut arguments = arguments_of(dev.node_pid());
     dev.stop().await;
 
     let (limits, config) = (sandbox.path("tenants.json"), sandbox.path("node.toml"));

@@ -21,7 +21,7 @@ async fn refused(sandbox: &Sandbox) -> String {
 
 #[tokio::test]
 async fn a_second_dev_is_refused_and_free_ports_replace_ports_in_use() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, sandbox.mqtt_port)).unwrap();
     let mut dev = sandbox.start().await;
     let port = dev.ready["mqtt_port"].as_u64().unwrap();
@@ -50,7 +50,7 @@ async fn a_second_dev_is_refused_and_free_ports_replace_ports_in_use() {
 
 #[tokio::test]
 async fn other_folders_and_newer_formats_are_refused_and_not_changed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     fs::create_dir(sandbox.data()).unwrap();
     fs::write(sandbox.data().join("thesis.tex"), "x").unwrap();
     let text = refused(&sandbox).await;

@@ -66,7 +66,7 @@ async fn the_seeded_user_signs_in_and_a_newcomer_signs_up_after_an_outage_of_mai
     })
     .await;
     assert_eq!(log().matches(OUTAGE).count(), 1);
-    let visible = arguments_of(dev.pids()[1]).concat() + &log();
+    let visible = arguments_of(dev.control_pid()).concat() + &log();
     for secret in ["p%40ss", "p@ss", mail.token()] {
         assert!(!visible.contains(secret), "{secret}");
     }

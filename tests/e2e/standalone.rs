@@ -38,7 +38,7 @@ pub(crate) async fn listens(port: u16) {
 
 #[tokio::test]
 async fn devices_exchange_messages_while_control_plane_and_postgres_are_paused() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     let [_node, control, postgres] = dev.pids();
     let login = Login::of(&dev.ready, 0);
@@ -60,7 +60,7 @@ async fn devices_exchange_messages_while_control_plane_and_postgres_are_paused()
 async fn node_and_control_plane_outlive_sighup() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    let [node, control, _postgres] = dev.pids();
+    let (node, control) = (dev.node_pid(), dev.control_pid());
     let mut device = v311::Client::connect(&Login::of(&dev.ready, 0), "device", true).await;
     device.subscribe("still/#", QoS::AtLeastOnce).await;
     for (pid, log) in [(node, "logs/node.log"), (control, "logs/control.log")] {
@@ -84,13 +84,13 @@ async fn node_and_control_plane_outlive_sighup() {
 
 #[tokio::test]
 async fn a_node_restarts_without_control_plane_and_postgres() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::with_defaults();
     let mut dev = sandbox.start().await;
     let login = Login::of(&dev.ready, 0);
     let mut keeper = v311::Client::connect(&login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;
     drop(keeper);
-    let arguments = arguments_of(dev.pids()[0]);
+    let arguments = arguments_of(dev.node_pid());
     dev.stop().await;
 
     let log = sandbox.path("node.log");
@@ -122,7 +122,7 @@ async fn after_a_node_was_killed_it_publishes_the_wills_of_clients_that_do_not_r
     let mut watcher = v311::Client::connect(&login, "watcher", false).await;
     watcher.subscribe("gone/#", QoS::AtLeastOnce).await;
     drop(watcher);
-    let arguments = arguments_of(dev.pids()[0]);
+    let arguments = arguments_of(dev.node_pid());
     dev.stop().await;
 
     let log = sandbox.path("node.log");

@@ -10,8 +10,8 @@ use rumqttc::QoS;
 use serde_json::Value;
 
 use crate::clients::{Login, v311};
-use crate::dev::until;
-use crate::installation::{Installation, Postgres};
+use crate::dev::{migrated_database, until};
+use crate::installation::Installation;
 
 const EACH_SECOND: [&str; 2] = ["--usage-interval-seconds", "1"];
 const TOPIC: &str = "site/log";
@@ -19,8 +19,8 @@ const PAYLOAD: &str = "21.5";
 
 #[tokio::test]
 async fn usage_is_what_clients_counted_through_kills_and_a_restored_folder() {
-    let postgres = Postgres::start().await;
-    let (mut installation, mut login) = Installation::start_without_node(&postgres).await;
+    let database = migrated_database();
+    let (mut installation, mut login) = Installation::start_without_node(&database).await;
     login.port = installation.sandbox.mqtt_port;
     let folder = installation.sandbox.path("node/usage");
     start_node(&mut installation, &EACH_SECOND).await;

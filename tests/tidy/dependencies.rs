@@ -22,7 +22,7 @@ const ROWS: [&[&str]; 10] = [
     &[
         "events", "login", "settings", "dist", "inbox", "retain", "push", "store",
     ],
-    &["frontend", "sdk"],
+    &["frontend", "sdk", "test-postgres"],
     &["listeners", "test-support", "integrations"],
     &["http"],
     &["node", "sim", "api"],
@@ -32,7 +32,7 @@ const ROWS: [&[&str]; 10] = [
 
 /// For the crates in each folder, the other folders whose crates they may use, also in tests. All crates may use
 /// `libs`, and all tests may use `tests`.
-const FOLDERS: [(&str, &[&str]); 11] = [
+const FOLDERS: [(&str, &[&str]); 12] = [
     ("libs", &[]),
     ("dataplane", &[]),
     ("controlplane", &[]),
@@ -64,6 +64,7 @@ const FOLDERS: [(&str, &[&str]); 11] = [
     ),
     ("loadtests", &["dataplane", "tenant-sdk/rust"]),
     ("examples", &["tenant-sdk/rust"]),
+    ("tests/postgres", &["controlplane/store"]),
     ("tests/support", &["dataplane"]),
     ("tests", &[]),
 ];

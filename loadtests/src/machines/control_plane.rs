@@ -14,6 +14,7 @@ use serde_json::json;
 use tessera_sdk::rest::Client;
 use tessera_sdk::types::OrganizationCreate;
 use tessera_tenancy::encode_hex;
+use tessera_test_postgres::{Folder, Server, ServerOptions, Tcp};
 use tokio::time::{sleep, timeout};
 
 use super::namespaces::run;
@@ -22,19 +23,14 @@ use crate::contract_rounds::tenants;
 
 /// Where the REST API listens, and where nodes connect.
 pub(super) const API: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 7880);
-const DATABASE_URL: &str = "postgres://tessera@127.0.0.1/tessera";
+const DATABASE_PORT: u16 = 5432;
+const DATABASE_URL: &str = "postgres://control@127.0.0.1/tessera";
+const SUPERUSER_URL: &str = "postgres://tessera@127.0.0.1/tessera";
 /// Makes the database, and an owner that is no superuser.
 const SET_UP: [&str; 3] = [
-    "--command=create role tessera_app nologin",
-    "--command=create role tessera login in role tessera_app",
-    "--command=create database tessera owner tessera",
-];
-/// PostgreSQL does not run as root. A change of user clears the signal for the end of the parent, so it is set again.
-const AS_POSTGRES: [&str; 4] = [
-    "--reuid=postgres",
-    "--regid=postgres",
-    "--clear-groups",
-    "--pdeathsig=INT",
+    "create role tessera_app nologin",
+    "create role control login in role tessera_app",
+    "create database tessera owner control",
 ];
 const START_MAX: Duration = Duration::from_mins(1);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -43,7 +39,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub(crate) struct ControlPlane {
     folder: PathBuf,
-    database: Child,
+    database: Server,
     /// `None` while it is stopped.
     process: Option<Child>,
     starts: u32,
@@ -54,7 +50,7 @@ impl ControlPlane {
     pub(super) async fn start(program: &Path, folder: &Path) -> anyhow::Result<Self> {
         let mut this = Self {
             folder: folder.to_owned(),
-            database: start_database(folder).await?,
+            database: start_database(folder)?,
             process: None,
             starts: 0,
         };
@@ -102,8 +98,8 @@ impl ControlPlane {
     }
 
     /// The first process of PostgreSQL, which starts all others.
-    pub(crate) const fn database_pid(&self) -> u32 {
-        self.database.pid
+    pub(crate) fn database_pid(&self) -> anyhow::Result<u32> {
+        self.database.pid()
     }
 
     pub(crate) fn key_file(&self, name: &str) -> PathBuf {
@@ -118,57 +114,36 @@ impl ControlPlane {
         Ok(())
     }
 
+    /// Stops the control plane, and then PostgreSQL.
     pub(super) async fn end(mut self) -> anyhow::Result<()> {
-        self.stop().await?;
-        self.database.stop().await
+        self.stop().await
     }
 }
 
 /// Runs statements in the control plane's database as a superuser, and returns what they have selected.
 pub(crate) async fn sql(statements: &str) -> anyhow::Result<String> {
-    let arguments = [
-        "-XqAt",
-        "-d",
-        "postgres://postgres@127.0.0.1/tessera",
-        "--command",
-        statements,
-    ];
+    let psql = tessera_test_postgres::program("psql")?;
+    let arguments = ["-XqAt", "-d", SUPERUSER_URL, "--command", statements];
     Ok(String::from_utf8(
-        run(&postgres_program("psql"), &arguments).await?,
+        run(&psql.to_string_lossy(), &arguments).await?,
     )?)
 }
 
-async fn start_database(folder: &Path) -> anyhow::Result<Child> {
-    let [initdb, postgres, psql] = ["initdb", "postgres", "psql"].map(postgres_program);
-    let data = folder.join("postgres").display().to_string();
+fn start_database(folder: &Path) -> anyhow::Result<Server> {
     fs::set_permissions(folder, Permissions::from_mode(0o755))?;
-    run("install", &["--directory", "--owner=postgres", &data]).await?;
-    let create = [
-        &initdb,
-        "-D",
-        &data,
-        "-A",
-        "trust",
-        "-E",
-        "UTF8",
-        "--no-sync",
-    ];
-    run("setpriv", &[&AS_POSTGRES[..], &create].concat()).await?;
-    let serve = [&postgres, "-D", &data, "-h", "127.0.0.1", "-k", ""];
-    let (serve, log) = (
-        [&AS_POSTGRES[..], &serve].concat(),
-        folder.join("postgres.log"),
-    );
-    let mut database = Child::start(Path::new("setpriv"), &serve, log)?;
-    let connect = ["-X", "-d", "postgres://postgres@127.0.0.1/postgres"];
-    let ask = [&connect[..], &["--command=select 1"]].concat();
-    let ready = until_ready(&mut database, async || run(&psql, &ask).await.is_ok()).await;
-    ready.context("starting PostgreSQL")?;
-    run(&psql, &[connect, SET_UP].concat()).await?;
-    Ok(database)
+    let server = Server::start(ServerOptions {
+        tcp: Tcp::Plain {
+            port: DATABASE_PORT,
+        },
+        folder: Some(Folder::create(folder.join("postgres"))?),
+    })?;
+    for statement in SET_UP {
+        server.sql(statement)?;
+    }
+    Ok(server)
 }
 
-/// Both servers open their ports before they can serve.
+/// The control plane opens its port before it can serve.
 async fn until_ready(server: &mut Child, is_ready: impl AsyncFn() -> bool) -> anyhow::Result<()> {
     let waiting = async {
         while !is_ready().await {
@@ -178,12 +153,4 @@ async fn until_ready(server: &mut Child, is_ready: impl AsyncFn() -> bool) -> an
         anyhow::Ok(())
     };
     timeout(START_MAX, waiting).await?
-}
-
-/// Debian keeps these programs in a folder for each version. Other systems have them in the search path.
-fn postgres_program(name: &str) -> String {
-    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten();
-    let folders = versions.flatten().map(|version| version.path().join("bin"));
-    let newest = folders.filter(|bin| bin.join("initdb").exists()).max();
-    newest.unwrap_or_default().join(name).display().to_string()
 }

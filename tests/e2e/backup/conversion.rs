@@ -150,10 +150,10 @@ async fn kill_while_loading(operator: &Operator<'_>, dev: &mut Dev) {
         let line = format!("api {operation} tenant=acme client_id=device-0");
         operator.is_refused(&line, "is becoming spread").await;
     }
-    let [node, control, _] = dev.pids();
+    let (node, control) = (dev.node_pid(), dev.control_pid());
     kill(node, Signal::KILL);
     kill(control, Signal::KILL);
-    while dev.pids().iter().any(|pid| [node, control].contains(pid)) {
+    while dev.node_pid() == node || dev.control_pid() == control {
         dev.until_ready_again(&dev.ready.clone()).await;
     }
 }

@@ -9,8 +9,7 @@ use rumqttc::QoS;
 use super::operator::{Operator, retained};
 use super::s3::S3;
 use crate::clients::{Login, v311};
-use crate::dev::{Dev, Sandbox, text};
-use crate::installation::{DATABASE, Postgres};
+use crate::dev::{Sandbox, text};
 
 pub(super) const BACKUP: &str =
     "backup all --to /var/backups/tessera/nightly --keep 7 --recipient age1…";
@@ -28,8 +27,8 @@ const BALLAST: &str =
 #[tokio::test]
 async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation_back() {
     let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
-    let (postgres, s3) = (Postgres::start().await, S3::start().await);
-    let mut dev = start(&sandbox, &postgres).await;
+    let (database, s3) = (sandbox.database(), S3::start().await);
+    let mut dev = sandbox.start().await;
     let mut operator = super::operator(&sandbox, backups.path());
     operator.s3 = Some(&s3);
     let device = Login::of(&dev.ready, 0);
@@ -37,7 +36,7 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
         backups.path(),
         "age-keygen -o other.key; age-keygen -o backup.key; age-keygen -y backup.key",
     );
-    let with_database = |line: &str| format!("{line} --database-url {}", postgres.url());
+    let with_database = |line: &str| format!("{line} --database-url {}", database.url());
     let backup = with_database(
         &BACKUP
             .replace("--keep 7", "--keep 1")
@@ -51,10 +50,10 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
     operator.run(&backup).await;
     let first = only_backup(&operator);
     // This role may connect, so pg_dump fails only after the tenants are written.
-    postgres.script("create role stranger login");
+    database.sql("create role stranger login").unwrap();
     operator
         .is_refused(
-            &backup.replace("//tess@", "//stranger@"),
+            &backup.replace("//tessera@", "//stranger@"),
             "permission denied",
         )
         .await;
@@ -66,7 +65,7 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
     writer
         .publish("large/a", QoS::AtLeastOnce, true, &large)
         .await;
-    postgres.script(BALLAST);
+    database.sql(BALLAST).unwrap();
     let taken = operator.run(&backup).await;
     let second = only_backup(&operator);
     assert_ne!(second, first);
@@ -78,27 +77,14 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
     let restore = with_database(RESTORE_DATABASE);
     operator.is_refused(&restore, "already exists").await;
     fs::remove_dir_all(sandbox.data().join("node")).unwrap();
-    postgres.sql(
-        "postgres",
-        &format!("drop database {DATABASE} with (force); create database {DATABASE}"),
-    );
+    database.create_anew().unwrap();
     operator.run(&restore).await;
-    assert_eq!(
-        postgres
-            .sql(DATABASE, "select count(*) from ballast")
-            .trim(),
-        "66000"
-    );
-    let mut dev = start(&sandbox, &postgres).await;
+    let ballast = database.sql("select count(*) from ballast").unwrap();
+    assert_eq!(ballast.trim(), "66000");
+    let mut dev = sandbox.start().await;
     operator.run(RESTORE_NODE).await;
     assert!(retained(&device, "large").await == [large].into());
     dev.stop().await;
-}
-
-async fn start(sandbox: &Sandbox, postgres: &Postgres) -> Dev {
-    let mut command = sandbox.command();
-    command.env("DATABASE_URL", postgres.url());
-    sandbox.start_with(command).await
 }
 
 fn shell(folder: &Path, script: &str) -> String {

@@ -8,13 +8,12 @@ use rustix::process::Signal;
 use super::Operator;
 use crate::clients::{Login, v311};
 use crate::cluster::publish;
-use crate::dev::{text, until};
-use crate::installation::Postgres;
+use crate::dev::{migrated_database, text, until};
 
 #[tokio::test]
 async fn a_damaged_configuration_loses_no_message_and_brings_no_revoked_credential_back() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.start(1, "--init-cluster").await;
     let revoked = operator.json("credential create acme revoked").await;
     let revoked = Login {

@@ -8,8 +8,7 @@ use rustix::process::Signal;
 use super::{Operator, commands};
 use crate::clients::v311;
 use crate::cluster::publish;
-use crate::dev::{TESSERA, text, until};
-use crate::installation::Postgres;
+use crate::dev::{TESSERA, migrated_database, text, until};
 
 pub(super) const PAGE: &str = include_str!("../../../docs/dedicated-nodes.md");
 
@@ -53,8 +52,8 @@ impl Operator {
 
 #[tokio::test]
 async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.not_run = commands(PAGE).collect();
     operator.start(1, "--init-cluster").await;
     operator.json("tenant create neighbour --plan free").await;
@@ -116,8 +115,8 @@ async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected
 
 #[tokio::test]
 async fn a_tenant_moves_although_a_mistyped_id_has_its_slot() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.start(1, "--init-cluster").await;
     let shown = operator.run(0, "tenant get", &[]).await.unwrap();
     let mut words = shown.split_whitespace();

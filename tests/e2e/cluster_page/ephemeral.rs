@@ -9,15 +9,14 @@ use tokio::net::TcpStream;
 use super::{Operator, commands};
 use crate::clients::v311;
 use crate::cluster::publish;
-use crate::dev::{text, until};
-use crate::installation::Postgres;
+use crate::dev::{migrated_database, text, until};
 
 pub(super) const PAGE: &str = include_str!("../../../docs/autoscaling.md");
 
 #[tokio::test]
 async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.not_run = commands(PAGE).collect();
     operator.settings = "cluster-level-max = 3";
     operator.start(1, "--init-cluster").await;

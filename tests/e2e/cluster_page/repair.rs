@@ -6,11 +6,11 @@ use std::process::Command;
 
 use rumqttc::QoS;
 use rustix::process::Signal;
+use tessera_test_postgres::Database;
 
 use super::Operator;
 use crate::clients::v311;
-use crate::dev::{TESSERA, text, until};
-use crate::installation::Postgres;
+use crate::dev::{TESSERA, migrated_database, text, until};
 
 fn copy(from: &Path, to: &Path) {
     let copied = Command::new("cp")
@@ -47,8 +47,8 @@ fn flip_bits(shards: &Path, stored: &str, bits: u8) {
 }
 
 impl Operator {
-    async fn with_a_keeper(postgres: &Postgres) -> Self {
-        let mut operator = Self::new(postgres).await;
+    async fn with_a_keeper(database: &Database) -> Self {
+        let mut operator = Self::new(database).await;
         operator.start(1, "--init-cluster").await;
         operator
             .keeper()
@@ -93,8 +93,8 @@ impl Operator {
 
 #[tokio::test]
 async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_operator() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::with_a_keeper(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
     operator.add(&[2, 3]).await;
     operator.publish_through_each_node().await;
     operator.settle().await;
@@ -137,8 +137,8 @@ async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_opera
 
 #[tokio::test]
 async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::with_a_keeper(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
     operator.publish_through_each_node().await;
     operator.stop(1, Signal::KILL).await;
     let journal = operator.data_dir(1).join("shards/log.journal");
@@ -165,8 +165,8 @@ async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
 
 #[tokio::test]
 async fn a_salvage_corrects_a_bit_and_resets_a_tenant_with_worse_damage_only_when_told_to() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::with_a_keeper(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
     let shards = operator.data_dir(1).join("shards");
     let salvage = format!(
         "salvage --data-dir {} --yes",
@@ -208,15 +208,15 @@ async fn a_salvage_corrects_a_bit_and_resets_a_tenant_with_worse_damage_only_whe
 
 #[tokio::test]
 async fn a_backup_of_the_only_node_names_the_damaged_tenant_and_has_the_others() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::with_a_keeper(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
     operator.json("tenant create intact").await;
     operator.publish_through_each_node().await;
     let series = operator.installation.sandbox.path("nightly");
     let all = format!(
         "backup all --keep 1 --to {} --database-url {}",
         series.display(),
-        postgres.url()
+        database.url()
     );
     let complete = operator.json(&all).await;
     operator.stop(1, Signal::TERM).await;

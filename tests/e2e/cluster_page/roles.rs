@@ -10,8 +10,7 @@ use tokio::time::timeout;
 use super::Operator;
 use crate::clients::v311;
 use crate::cluster::publish;
-use crate::dev::{TIMEOUT, text, until};
-use crate::installation::Postgres;
+use crate::dev::{TIMEOUT, migrated_database, text, until};
 
 const DEVICES: u8 = 2;
 const INBOX: u8 = 3;
@@ -87,8 +86,8 @@ impl Operator {
 
 #[tokio::test]
 async fn sessions_and_retained_messages_are_only_on_the_nodes_with_their_roles() {
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.separate_the_roles().await;
     for range in operator.cluster().await.ranges {
         assert!(

@@ -8,8 +8,7 @@ use serde_json::Value;
 use super::Operator;
 use crate::clients::{Login, v311};
 use crate::cluster::publish;
-use crate::dev::{text, until};
-use crate::installation::Postgres;
+use crate::dev::{migrated_database, text, until};
 
 const PAGE: &str = include_str!("../../../docs/spread-tenants.md");
 const CREATE: &str = "tenant create fleet --plan free --spread";
@@ -27,8 +26,8 @@ impl Operator {
 #[tokio::test]
 async fn a_spread_tenant_is_on_all_nodes_and_is_backed_up_copied_and_deleted_as_a_whole() {
     assert!(PAGE.contains(CREATE));
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.start(1, "--init-cluster").await;
     assert_eq!(operator.json(CREATE).await["spread"], true);
     let first = operator.logins("fleet").await.remove(0);

@@ -6,8 +6,7 @@ use rumqttc::QoS;
 use rustix::process::Signal;
 
 use super::{Operator, PAGE};
-use crate::dev::{text, until};
-use crate::installation::Postgres;
+use crate::dev::{migrated_database, text, until};
 
 const ZONE_A: &str = r#"zone = "eu-central-1a""#;
 
@@ -25,8 +24,8 @@ impl Operator {
 #[tokio::test]
 async fn every_range_has_its_voters_in_three_zones_and_goes_on_without_one() {
     assert!(PAGE.contains(ZONE_A));
-    let postgres = Postgres::start().await;
-    let mut operator = Operator::new(&postgres).await;
+    let database = migrated_database();
+    let mut operator = Operator::new(&database).await;
     operator.settings = ZONE_A;
     operator.start(1, "--init-cluster").await;
     operator.run(1, "cluster token", &[]).await.unwrap();

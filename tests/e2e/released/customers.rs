@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use rumqttc::QoS;
 use serde_json::Value;
+use tessera_test_postgres::Database;
+use tessera_test_postgres::shared::TestDatabase;
 use tokio::process::{Child, Command};
 
 use super::THIRD;
 use crate::clients::{v5, v311};
 use crate::dev::{Sandbox, TESSERA, text, until};
-use crate::installation::Postgres;
 use crate::standalone::start_node;
 
 const SPREAD_DEVICES: usize = 48;
@@ -43,8 +44,8 @@ pub(super) async fn assert_ban_holds(port: u16) {
 
 /// The log begins with the recorded events, under their recorded cursors, and then tells of the kill.
 pub(super) async fn assert_event_log_goes_on(sandbox: &Sandbox) {
-    let postgres = Postgres::start().await;
-    let _control = start_control_plane(sandbox, &postgres).await;
+    let database = TestDatabase::empty().unwrap();
+    let _control = start_control_plane(sandbox, &database).await;
     let secrets = THIRD.json("secrets.json");
     let key = secrets["keys"]["platform"].as_str().unwrap().trim();
     let list_events = || async {
@@ -75,14 +76,16 @@ pub(super) async fn assert_event_log_goes_on(sandbox: &Sandbox) {
 }
 
 /// Starts it on the recorded database, at the address where the nodes look for it.
-async fn start_control_plane(sandbox: &Sandbox, postgres: &Postgres) -> Child {
+async fn start_control_plane(sandbox: &Sandbox, database: &Database) -> Child {
     let mut unpack = Command::new("gzip");
     unpack.arg("-dc").arg(THIRD.file("database.sql.gz"));
-    postgres.load(&unpack.output().await.unwrap().stdout);
+    let dump = sandbox.path("database.sql");
+    std::fs::write(&dump, unpack.output().await.unwrap().stdout).unwrap();
+    database.psql(&["--file", dump.to_str().unwrap()]).unwrap();
     let arguments = [
         "control".to_owned(),
         format!("--data-dir={}", sandbox.data().join("keys").display()),
-        format!("--database-url={}", postgres.url()),
+        format!("--database-url={}", database.url()),
         format!("--listen=127.0.0.1:{}", sandbox.api_port),
     ];
     start_node(&arguments, &sandbox.path("control.log"), sandbox.api_port).await

@@ -1,13 +1,12 @@
 //! TLS between the control plane and PostgreSQL.
 
-use std::net::TcpListener;
 use std::path::Path;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use tessera_api::Control;
 use tessera_store::MigrateError;
+use tessera_test_postgres::{Server, ServerOptions, Tcp};
 
-use crate::postgres::{Cluster, TlsPort};
 use crate::rig::options;
 
 #[tokio::test]
@@ -18,10 +17,11 @@ async fn the_database_must_show_a_certificate_of_the_named_authority_for_its_hos
         std::fs::write(folder.join(key), "11".repeat(32)).unwrap();
     }
     authority(folder, "other");
-    let tls = tls_port(&authority(folder, "right"));
-    let _server = Cluster::start(Some(&tls));
+    let port = tessera_ports::reserve_for_test().unwrap();
+    let tcp = tls_port(port, &authority(folder, "right"));
+    let _server = Server::start(ServerOptions { tcp, folder: None }).unwrap();
     let start = |host: &str, query: &str| {
-        let url = format!("postgres://tessera@{host}:{}/postgres?{query}", tls.port);
+        let url = format!("postgres://tessera@{host}:{port}/postgres?{query}");
         Control::start(options(folder, url))
     };
     let trusting = |name: &str| {
@@ -66,14 +66,11 @@ fn authority(folder: &Path, name: &str) -> CertifiedIssuer<'static, KeyPair> {
     authority
 }
 
-fn tls_port(authority: &CertifiedIssuer<'_, KeyPair>) -> TlsPort {
+fn tls_port(port: u16, authority: &CertifiedIssuer<'_, KeyPair>) -> Tcp {
     let key = KeyPair::generate().unwrap();
     let names = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
-    // Below the ports that the kernel gives to other tests meanwhile.
-    let first = 10_000 + u16::try_from(std::process::id() % 20_000).unwrap();
-    let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
-    TlsPort {
-        port: (first..32_000).find(is_free).unwrap(),
+    Tcp::Tls {
+        port,
         certificate: names.signed_by(&key, authority).unwrap().pem(),
         key: key.serialize_pem(),
     }

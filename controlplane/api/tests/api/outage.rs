@@ -1,5 +1,6 @@
 //! The database goes away and comes back.
 
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use reqwest::Method;
@@ -9,7 +10,6 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream, UnixStream};
 use tokio::sync::watch;
 
-use crate::postgres::Database;
 use crate::rig::{Call, Rig, TestResponse};
 
 /// How a database that is reached through the line behaves.
@@ -24,21 +24,21 @@ enum Line {
 }
 
 /// Forwards a port to the cluster's socket.
-async fn line() -> (u16, watch::Sender<Line>) {
+async fn line(socket: PathBuf) -> (u16, watch::Sender<Line>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let (state, watching) = watch::channel(Line::Open);
     tokio::spawn(async move {
         loop {
             let (stream, _) = listener.accept().await.unwrap();
-            tokio::spawn(forward(stream, watching.clone()));
+            tokio::spawn(forward(stream, socket.clone(), watching.clone()));
         }
     });
     (port, state)
 }
 
-async fn forward(mut near: TcpStream, mut state: watch::Receiver<Line>) {
-    let mut far = UnixStream::connect(Database::socket()).await.unwrap();
+async fn forward(mut near: TcpStream, socket: PathBuf, mut state: watch::Receiver<Line>) {
+    let mut far = UnixStream::connect(socket).await.unwrap();
     loop {
         let now = *state.borrow_and_update();
         match now {
@@ -83,8 +83,8 @@ async fn a_database_that_takes_no_writes_is_told_as_such() {
 #[tokio::test]
 async fn requests_are_refused_in_time_and_served_again() {
     assert!(DATABASE_LIMIT < Duration::from_secs(2));
-    let (port, state) = line().await;
     let mut rig = Rig::start().await;
+    let (port, state) = line(rig.database.socket()).await;
     rig.tenant("acme").await;
     let url = rig.database.url_through(port);
     rig.restart_with(|options| {

@@ -1,7 +1,7 @@
 //! Control planes behind PgBouncer, which has its default settings but for the pool mode.
 
+use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
@@ -9,9 +9,10 @@ use serde_json::json;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{ConnectOptions as _, Executor as _, Row as _};
 use tessera_store::{Store, StoreOptions};
+use tessera_test_postgres::{Daemon, Folder, Stop};
 
 use crate::control_planes::{start_at_once, work_as_one};
-use crate::postgres::{Database, WATCH, runner};
+use crate::postgres::Database;
 use crate::rig::Rig;
 
 #[tokio::test]
@@ -54,7 +55,7 @@ async fn works_in(mode: &str) -> (Pgbouncer, String) {
     drop(Rig::start().await);
     let database = Database::create().await;
     database.give_to_ordinary_owner().await;
-    let (pooler, url) = Pgbouncer::start(&database, mode).await;
+    let (pooler, url) = Pgbouncer::start(&database, mode);
     let mut planes = start_at_once(&database, &url).await;
     work_as_one(&planes).await;
     has_role_and_time_outs(&planes[0]).await;
@@ -104,52 +105,32 @@ async fn open(url: String) -> Store {
 
 /// It stops when this is dropped.
 struct Pgbouncer {
-    _watch: Child,
+    _daemon: Daemon,
 }
 
 impl Pgbouncer {
     /// Also returns the address for the database's ordinary owner.
-    async fn start(database: &Database, mode: &str) -> (Self, String) {
-        let folder = tempfile::Builder::new()
-            .prefix("tessera-")
-            .tempdir_in("/tmp");
-        let folder = folder.unwrap().keep();
+    fn start(database: &Database, mode: &str) -> (Self, String) {
+        let folder = Folder::temporary().unwrap();
         let (port, name) = (tessera_ports::reserve_for_test().unwrap(), database.name());
-        let socket = Database::socket();
+        let socket = database.socket();
         let settings = format!(
             "[databases]\n{name} = host={}\n[pgbouncer]\npool_mode = {mode}\nlisten_addr = 127.0.0.1\n\
              listen_port = {port}\nunix_socket_dir =\nauth_type = trust\nauth_file = users\n",
             socket.parent().unwrap().display()
         );
-        std::fs::write(folder.join("pgbouncer.ini"), settings).unwrap();
-        std::fs::write(folder.join("users"), format!("\"owner_of_{name}\" \"\"\n")).unwrap();
-        let watch = Command::new("sh")
-            .args(["-c", WATCH, "watch"])
-            .args(runner(&folder))
-            .arg(program())
-            .arg("pgbouncer.ini")
-            .current_dir(&folder)
-            .env("FOLDER", &folder)
-            .stdin(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut turns = tokio::time::interval(Duration::from_millis(10));
-        let listening = async {
-            while tokio::net::TcpStream::connect(("127.0.0.1", port))
-                .await
-                .is_err()
-            {
-                turns.tick().await;
-            }
-        };
-        let started = tokio::time::timeout(Duration::from_secs(60), listening).await;
-        assert!(
-            started.is_ok(),
-            "{:?}",
-            std::fs::read_to_string(folder.join("log"))
-        );
+        let write = |file, text| std::fs::write(folder.path().join(file), text).unwrap();
+        write("pgbouncer.ini", settings);
+        write("users", format!("\"owner_of_{name}\" \"\"\n"));
+        let listens = || TcpStream::connect(("127.0.0.1", port)).is_ok();
+        let daemon = Daemon::start(folder, &program(), &["pgbouncer.ini"], Stop::Kill, listens);
         let url = format!("postgres://owner_of_{name}@127.0.0.1:{port}/{name}");
-        (Self { _watch: watch }, url)
+        (
+            Self {
+                _daemon: daemon.unwrap(),
+            },
+            url,
+        )
     }
 }
 
