@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the stages of .ci/run, and prints the time of each.
+# Runs the further stages of .ci/run, and prints the time of each.
 
 work=$(mktemp -d)
 background=
@@ -34,6 +34,7 @@ finish() {
 }
 
 print_times() {
-    echo "── all stages, the longest first"
+    [ -s "$work/times" ] || return 0
+    echo "── the further stages, the longest first"
     sort -rn "$work/times"
 }

@@ -13,7 +13,14 @@ fail() {
     exit 1
 }
 
-need_debian() {
+# Waits until no other stage installs anything. The lock ends with the subshell that calls this.
+lock_installing() {
+    exec 9>"$cache/installing.lock"
+    flock 9
+}
+
+need_debian() (
+    lock_installing
     local package missing=()
     for package; do
         [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
@@ -22,29 +29,33 @@ need_debian() {
     echo "installing ${missing[*]} through apt-get"
     "${as_root[@]}" apt-get update -qq
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends "${missing[@]}" >/dev/null
-}
+)
 
 # Only unpacks the packages, because installing them would start servers.
 need_debian_servers() {
     local servers=$cache/$1
-    if [ ! -d "$servers" ]; then
+    (
+        lock_installing
+        [ ! -d "$servers" ] || exit 0
         "${as_root[@]}" apt-get update -qq
         mkdir -p "$servers.new"
         (cd "$servers.new" && apt-get download -qq "$@" && printf '%s\n' ./*.deb | xargs -I{} dpkg-deb --extract {} .)
         mv "$servers.new" "$servers"
-    fi
+    )
     PATH=$servers/usr/bin:$PATH
 }
 
 # Sets $conda to the folder that has the packages.
 need_conda() {
     conda=$cache/conda-$(cksum <<<"$*" | cut -d' ' -f1)
-    if [ ! -e "$conda/installed" ]; then
+    (
+        lock_installing
+        [ ! -e "$conda/installed" ] || exit 0
         command -v micromamba >/dev/null || fail "install micromamba: it is needed for $*"
         rm -rf "$conda"
         micromamba create --quiet --yes --prefix "$conda" --override-channels --channel conda-forge "$@"
         touch "$conda/installed"
-    fi
+    )
     PATH=$conda/bin:$PATH
 }
 
@@ -59,12 +70,13 @@ need_node() {
 }
 
 # Installs the packages of the lock file in this folder, unless they are there.
-need_npm_packages() {
+need_npm_packages() (
+    lock_installing
     if ! cmp -s "$1/package-lock.json" "$1/node_modules/installed"; then
         (cd "$1" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error)
         cp "$1/package-lock.json" "$1/node_modules/installed"
     fi
-}
+)
 
 need_go() {
     command -v go >/dev/null || need_conda 'go-nocgo>=1.26'

@@ -4,6 +4,7 @@
 //! - `dependencies`: which crate may use which. `circles`: modules do not import each other in a circle.
 //! - `sources`: the size and the contents of source files. `migrations`: their numbers. `levels`: released ones are frozen.
 //! - `mutants`: the patches of the simulation still apply. `versions`: all packages have the same one.
+//! - `targets`: the build of the tests compiles, lints and runs everything.
 //! - `pages`: the links of pages. `symbols`: the code that pages name exists.
 //! - `repository` finds files and crates for all of these, and `markdown` reads pages.
 
@@ -23,4 +24,5 @@ mod pages;
 mod repository;
 mod sources;
 mod symbols;
+mod targets;
 mod versions;

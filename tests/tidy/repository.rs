@@ -6,6 +6,10 @@ use std::sync::LazyLock;
 
 use cargo_metadata::{MetadataCommand, Package};
 
+/// Folders that builds and package managers write. Other stages may remove them while these tests run.
+const OUTPUT_NAMES: [&str; 4] = ["target", "node_modules", "__pycache__", "test-results"];
+const OUTPUT_PATHS: [&str; 2] = ["tenant-sdk/typescript/build", "tenant-sdk/typescript/dist"];
+
 static ROOT: LazyLock<PathBuf> = LazyLock::new(|| {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     root.canonicalize().unwrap()
@@ -63,7 +67,8 @@ fn add_files(folder: &Path, found: &mut Vec<String>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy();
-        if name.starts_with('.') || name == "target" || name == "node_modules" {
+        let is_output = OUTPUT_NAMES.contains(&&*name) || OUTPUT_PATHS.contains(&&*relative(&path));
+        if name.starts_with('.') || is_output {
             continue;
         }
         if path.is_dir() {
