@@ -1,4 +1,4 @@
-"""The jobs that build and run the Rust tests. A test program starts as soon as it is built, beside the rest of the build."""
+"""The jobs that build and run the Rust tests. The long test programs run while the others are built."""
 
 import json
 import os
@@ -70,7 +70,8 @@ def test_program(line: str) -> Job | None:
     return Job(
         f"{TEST_PREFIX}{os.path.relpath(package, ROOT)} {name if kind == 'test' else kind}",
         (message["executable"], f"--test-threads={threads}"),
-        needs=(PREPARE,),
+        # Tests start the workspace's programs, which Cargo may link later than the test program.
+        needs=(PREPARE, FIRST_BUILD),
         only_computes=only_computes,
         is_long=name in LONG_PROGRAMS,
         folder=package,

@@ -2,12 +2,14 @@
 
 import contextlib
 import io
+import json
 import re
 import unittest
 from unittest import mock
 
 import fixed_set
 import job_queue
+import rust_tests
 from job_queue import CpuTimes, Queue
 from jobs import ROOT, Job
 
@@ -53,6 +55,17 @@ class FixedSetTest(unittest.TestCase):
     def test_the_job_that_a_last_line_announces_is_run(self) -> None:
         build = Job("build", ("echo", "test a"), announced_by=lambda line: shell(line, f"echo '{PASSED}'"))
         self.assertEqual(run(build)[1][-1], "3 tests passed and 0 failed, doc tests included")
+
+    def test_a_test_program_waits_for_the_programs_that_it_starts(self) -> None:
+        message = {
+            "reason": "compiler-artifact",
+            "executable": "e2e",
+            "profile": {"test": True},
+            "target": {"name": "e2e", "kind": ["test"]},
+            "manifest_path": str(ROOT / "server/Cargo.toml"),
+        }
+        job = rust_tests.test_program(json.dumps(message))
+        self.assertIn(rust_tests.FIRST_BUILD, job.needs if job else ())
 
     def test_a_silent_job_is_shown_and_at_last_killed(self) -> None:
         with mock.patch.multiple(job_queue, SILENCE_MAX_SECONDS=0, HANGS_AFTER_SECONDS=1):
