@@ -105,6 +105,10 @@ impl ClusterLevel {
     pub const LAZY_REPLICATION: Self = Self(5);
     /// Small batches of QoS 0 messages travel between nodes without a response of their own.
     pub const ONE_WAY_BATCHES: Self = Self(5);
+    /// Messages of QoS 0 can wait in the backlog of an integration.
+    pub const QUEUED_QOS_0: Self = Self(6);
+    /// The control plane can publish events about integrations.
+    pub const INTEGRATION_EVENTS: Self = Self(6);
     /// The highest level that this version knows.
-    pub const LATEST: Self = Self(5);
+    pub const LATEST: Self = Self(6);
 }

@@ -13,7 +13,7 @@ use crate::rng::Rng;
 use crate::service::topology::{Size, Topology};
 
 /// The levels at which a cluster of the last release can be.
-const RELEASED_LEVELS: [ClusterLevel; 2] = [ClusterLevel(3), ClusterLevel(4)];
+const RELEASED_LEVELS: [ClusterLevel; 3] = [ClusterLevel(3), ClusterLevel(4), ClusterLevel(5)];
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
 /// In a healthy cluster, a request may take as long as so many commits. It needs several, and waits for those of the

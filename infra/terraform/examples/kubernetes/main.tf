@@ -17,7 +17,7 @@ module "tessera" {
   source = "../../modules/kubernetes"
 
   namespace    = "mqtt"
-  image        = "images.example.com/tessera:0.4.0-dev"
+  image        = "images.example.com/tessera:0.5.0-dev"
   nodes        = var.init_cluster ? 1 : 3
   init_cluster = var.init_cluster
   values = {
