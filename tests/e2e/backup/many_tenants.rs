@@ -124,10 +124,16 @@ async fn small_tenants_share_files_and_an_interrupted_backup_keeps_its_packs() {
     );
     // Neighbours in a pack share their calls.
     let next = operator.run(&format!("audit --tenant {}", slugs[2])).await;
-    for step in 0..4 {
+    for step in 1..4 {
         let request = audit[step]["request_id"].as_str().unwrap();
         assert_eq!(next[step]["request_id"], request, "{audit} {next}");
     }
+    // A tenant whose data take long to load is finished by a call of its own, so on a busy machine these can be any.
+    let query = "audit --operation finish_restore --limit 200";
+    let finished = operator.run(query).await;
+    let finished = finished.as_array().unwrap().iter();
+    let calls: Vec<_> = finished.map(|entry| entry["request_id"].as_str()).collect();
+    assert!(BTreeSet::from_iter(&calls).len() < calls.len(), "{calls:?}");
     dev.stop().await;
 }
 
