@@ -1,6 +1,12 @@
-"""What 911f9e46 has added: people, bills, bans, an event log and a spread tenant. All belong to the organization `orchard`."""
+"""People, bills, bans, an event log and a spread tenant. All belong to the organization `orchard`.
 
+d0131bd2 has added the second factor, the parties of the invoice, the credit, the branding and the tenant `portal`.
+"""
+
+import base64
+import hmac
 import json
+import time
 import urllib.request
 from typing import Any
 
@@ -22,6 +28,9 @@ CUSTOMER_PATHS = [
     f"/v1/tenants/logged/invoices/{BILLED_MONTH}",
     "/v1/tenants/logged/bans",
     "/v1/plans/metered/prices",
+    *(f"{ORCHARD}/{name}" for name in ("credits", "second-factor")),
+    *(f"/v1/platform/{name}" for name in ("invoices/1", "reserved-slugs", "second-factor", "seller")),
+    "/v1/branding",
 ]
 
 
@@ -40,17 +49,55 @@ def provision_orchard(dev: Installation) -> dict[str, Login]:
     return {slug: credential(dev, slug, {"username": "device", "labels": {"row": "7"}}) for slug in ("logged", "spread")}
 
 
+def provision_branding(dev: Installation) -> None:
+    """The tenant has no devices, so no node ever looks the webhook's address up."""
+    dev.api("PUT", "/v1/platform/branding", {"product_name": "Fruit Cloud", "support_url": "https://support.invalid"})
+    dev.api("POST", "/v1/tenants", {"slug": "portal", "plan": "pro"})
+    dev.api("PUT", "/v1/tenants/portal/domains/former", {"host": "mqtt.portal.invalid"})
+    webhook = {"url": "https://events.invalid/single", "format": "single", "headers": {"authorization": "Bearer of events"}}
+    dev.api("PUT", "/v1/tenants/portal/event-webhooks/single", webhook)
+
+
+def post_as_user(dev: Installation, path: str, body: dict[str, Any], cookie: str = "") -> tuple[Any, str]:
+    """Returns the answer, and the cookie that it sets."""
+    url = dev.ready["api_url"]
+    headers = {"Origin": url, "Content-Type": "application/json", "Cookie": cookie}
+    with urllib.request.urlopen(urllib.request.Request(url + path, json.dumps(body).encode(), headers)) as response:
+        return json.load(response), response.headers.get("Set-Cookie", "").split(";")[0]
+
+
+def invite(dev: Installation, email: str, role: str) -> Any:
+    return dev.api("POST", f"{ORCHARD}/invitations", {"email": email, "role": role})["link"]["token"]
+
+
+def join(dev: Installation, email: str, role: str, name: str) -> str:
+    """Returns the cookie of the new member's session."""
+    return post_as_user(dev, "/v1/login/link", {"token": invite(dev, email, role), "password": PASSWORD, "name": name})[1]
+
+
+def totp(secret: str) -> str:
+    """What an authenticator app shows now (RFC 6238)."""
+    digest = hmac.digest(base64.b32decode(secret), (int(time.time()) // 30).to_bytes(8, "big"), "sha1")
+    at = digest[-1] & 0x0F
+    return f"{(int.from_bytes(digest[at : at + 4], 'big') & 0x7FFF_FFFF) % 1_000_000:06}"
+
+
+def provision_second_factor(dev: Installation) -> dict[str, Any]:
+    """Creates a member with a second factor, who has used the first recovery code. Returns the secrets."""
+    email = "cleo@orchard.example"
+    cookie = join(dev, email, "admin", "Cleo")
+    key = post_as_user(dev, "/v1/me/second-factor/setup", {}, cookie)[0]["secret"]
+    codes = post_as_user(dev, "/v1/me/second-factor/enable", {"second_factor_code": totp(key)}, cookie)[0]["recovery_codes"]
+    post_as_user(dev, "/v1/login", {"email": email, "password": PASSWORD, "second_factor_code": codes[0]})
+    # On a machine with an earlier date, each code would count as used.
+    dev.sql("update second_factors set last_step = 1")
+    return {"email": email, "password": PASSWORD, "key": key, "recovery_codes": codes}
+
+
 def provision_people(dev: Installation) -> dict[str, str]:
     """Creates an owner who is signed in, an open invitation, a key with scopes and an identity provider. Returns the secrets."""
-
-    def invite(email: str, role: str) -> Any:
-        return dev.api("POST", f"{ORCHARD}/invitations", {"email": email, "role": role})["link"]["token"]
-
-    url, email = dev.ready["api_url"], "ada@orchard.example"
-    body = json.dumps({"token": invite(email, "owner"), "password": PASSWORD, "name": "Ada"}).encode()
-    request = urllib.request.Request(f"{url}/v1/login/link", body, {"Origin": url, "Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as response:
-        session = response.headers["Set-Cookie"].split(";")[0].split("=")[1]
+    email = "ada@orchard.example"
+    session = join(dev, email, "owner", "Ada").split("=")[1]
     key = {"name": "accounts", "role": "tenant-admin", "scopes": ["billing:read"], "expires_at": FAR_FUTURE}
     provider = {"issuer": "https://people.invalid", "client_id": "tessera", "client_secret": "s3cret", "organization": "orchard"}
     dev.api("PUT", "/v1/platform/identity-providers/orchard", provider)
@@ -58,19 +105,26 @@ def provision_people(dev: Installation) -> dict[str, str]:
         "email": email,
         "password": PASSWORD,
         "session": session,
-        "invitation": invite("bob@orchard.example", "developer"),
+        "invitation": invite(dev, "bob@orchard.example", "developer"),
         "billing key": dev.api("POST", f"{ORCHARD}/api-keys", key)["secret"],
     }
 
 
 def close_an_invoice(dev: Installation, login: Login) -> None:
     """Moves real usage into a month that is over, and lets the release close that month."""
+    seller = {"name": "Fruit Cloud Ltd", "address": "2 Harbour Road\nDublin", "tax_id": "IE1234567T", "note": "Payable at once."}
+    dev.api("PUT", "/v1/platform/seller", seller)
+    dev.api("PATCH", ORCHARD, {"billing_address": "Am Markt 1, Bremen", "tax_id": "DE123456789"})
+    dev.api("PUT", "/v1/platform/organizations/orchard/customer-id", {"customer_id": "C-1042"})
+    dev.api("POST", "/v1/platform/organizations/orchard/credits", {"amount": 1_000_000, "description": "Welcome"})
     scale = Client(dev.ready["mqtt_port"], **login, client_id="scale")
     for _ in range(5):
         scale.publish("weight", "180")
     scale.send(0xE0, b"")
-    wait_until(lambda: dev.api("GET", f"{ORCHARD}/invoices/current")["usage_charges"] == 900_000)
-    dev.sql(f"update usage set start = '{BILLED_MONTH}-01Z' where step = '1mo'")
+    wait_until(lambda: dev.sql("select messages_in from usage where step = '1mo' and slug = 'logged'") == "5")
+    month = f"'{BILLED_MONTH}-01Z'"
+    dev.sql(f"update plan_periods set began_at = {month} where slug = 'logged'; update credits set month = {month}")
+    dev.sql(f"update usage set start = {month} where step = '1mo'")
 
     def is_closed() -> bool:
         # The job would wait a day for late usage.
