@@ -1,12 +1,14 @@
 //! One consumer of an integration: keeps its session connected and subscribed, and follows changes of its assignment.
 
 mod backoff;
-mod batch;
 mod dead_letters;
 mod delivery;
-mod halving;
+mod inbound;
+mod reader;
 mod recent;
+mod rule;
 mod session;
+mod window;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -18,13 +20,17 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use self::backoff::Backoff;
-use self::batch::Batch;
+use self::backoff::{Backoff, with_jitter};
 use self::delivery::Delivery;
+use self::inbound::RemoteSession;
 use self::recent::Recent;
-use self::session::{Session, Subscriptions};
-use crate::broker::{Broker, Nodes, Purpose, is_takeover};
+use self::session::{Granted, Plan, Session, Subscriptions};
+use self::window::Window;
+use crate::broker::{
+    Broker, Nodes, PACKET_BYTES_MAX, Purpose, STABLE_AFTER, Stability, is_takeover,
+};
 use crate::egress::Egress;
+use crate::failure::Failure;
 use crate::metrics::{Metrics, Outcome};
 use crate::status::{End, Status};
 use crate::target::Target;
@@ -35,10 +41,8 @@ pub(crate) const TENANT_BYTES_MAX: u32 = 128 << 20;
 const RESERVED_BYTES: u32 = 256 << 10;
 /// Bytes that one consumer holds, unless a single message is larger.
 const CONSUMER_BYTES_MAX: u32 = 4 << 20;
-/// How long a consumer that must stop may take to finish its batch. After that, the broker sends the batch again.
+/// How long a consumer that must stop may take to finish its messages. After that, the broker sends them again.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
-/// A connection that has lasted so long ends a series of failures.
-const STABLE_AFTER: Duration = Duration::from_secs(10);
 
 /// What all consumers of a worker use.
 #[derive(Debug)]
@@ -68,6 +72,7 @@ pub(crate) struct Consumer {
 
 fn receive_budget(tenant_bytes: &BytePool) -> ReceiveBudget {
     ReceiveBudget::new(RESERVED_BYTES, CONSUMER_BYTES_MAX, tenant_bytes)
+        .truncating_above(PACKET_BYTES_MAX)
 }
 
 impl Consumer {
@@ -97,6 +102,7 @@ impl Consumer {
     /// Follows each assignment in turn, until their sender is dropped.
     pub(crate) async fn run(self: Arc<Self>, mut assignments: watch::Receiver<Arc<Assignment>>) {
         let mut recent = Recent::default();
+        let mut remote = RemoteSession::of(&assignments.borrow());
         while assignments.has_changed().is_ok() {
             let assignment = Arc::clone(&assignments.borrow_and_update());
             self.status.follow(&assignment);
@@ -105,7 +111,8 @@ impl Consumer {
                 assignment: &assignment,
                 stop: CancellationToken::new(),
             };
-            let mut work = Box::pin(job.run(&mut recent));
+            let remote = assignment.target.is_inward().then_some(&mut remote);
+            let mut work = Box::pin(job.run(&mut recent, remote));
             tokio::select! {
                 () = &mut work => assignments.changed().await.unwrap_or_default(),
                 _ = assignments.changed() => {
@@ -128,10 +135,8 @@ struct Job<'a> {
 #[derive(Debug)]
 enum Interruption {
     Stopped,
-    TooManyRefusals,
     Closed(Closed),
-    /// The text is for the tenant.
-    Failed(String),
+    Failed(Failure),
 }
 
 impl From<Closed> for Interruption {
@@ -140,43 +145,57 @@ impl From<Closed> for Interruption {
     }
 }
 
-impl From<String> for Interruption {
-    fn from(error: String) -> Self {
-        Self::Failed(error)
+impl From<Failure> for Interruption {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
     }
+}
+
+/// Where a consumer takes its messages from.
+struct Source<'a> {
+    session: Session,
+    stability: Stability,
+    /// Only an inbound bridge has one.
+    remote: Option<&'a mut RemoteSession>,
 }
 
 impl Job<'_> {
     /// Connects again and again. Returns when it is stopped, or when only another assignment can give it work.
-    async fn run(&self, recent: &mut Recent) {
-        let session = self.session();
+    async fn run(&self, recent: &mut Recent, remote: Option<&mut RemoteSession>) {
+        let mut source = Source {
+            session: self.session(),
+            stability: Stability::default(),
+            remote,
+        };
         let mut delivery = Delivery::new(self, recent);
         let mut backoff = Backoff::default();
         loop {
             let started = Instant::now();
             let outcome = match self.assignment.paused {
-                true => self.stay_subscribed(&session).await,
-                false => self.consume(&session, &mut delivery).await,
+                true => self.stay_subscribed(&mut source).await,
+                false => self.consume(&mut source, &mut delivery).await,
             };
             match outcome {
                 Ok(()) | Err(Interruption::Stopped) => return,
-                Err(Interruption::TooManyRefusals) => {
-                    return self.status().halt(ConsumerState::Refused);
+                Err(Interruption::Failed(failure)) => {
+                    self.note_failure(&source.session, &backoff, &failure);
                 }
-                Err(Interruption::Failed(error)) => self.note_failure(&session, &backoff, &error),
                 Err(Interruption::Closed(closed)) => {
                     if started.elapsed() >= STABLE_AFTER {
                         backoff = Backoff::default();
-                    } else if backoff.has_lasted() {
-                        self.status()
-                            .note_failing(End::Source, &session.broker.explain_closed(&closed));
+                    }
+                    source.stability.note_closed(started.elapsed(), &closed);
+                    if source.stability.is_flapping() {
+                        let failure = source.session.broker.explain_flapping(&closed);
+                        self.status().note_failing(End::Source, &failure);
                     }
                     if is_takeover(&closed) {
                         self.until_confirmed().await;
                     }
                 }
             }
-            if self.pause(backoff.next_pause(None)).await.is_err() {
+            let pause = with_jitter(backoff.next_pause(None));
+            if self.pause(pause).await.is_err() {
                 return;
             }
         }
@@ -208,25 +227,49 @@ impl Job<'_> {
         ))
     }
 
-    async fn stay_subscribed(&self, session: &Session) -> Result<(), Interruption> {
-        self.unless_stopped(Box::pin(session.prepare())).await??;
-        self.status().note_subscribed();
+    async fn stay_subscribed(&self, source: &mut Source<'_>) -> Result<(), Interruption> {
+        let (session, remote) = (&source.session, &mut source.remote);
+        let preparing = session.prepare(|acknowledgement| {
+            remote.as_mut().map_or_else(Plan::default, |remote| {
+                remote.note_connected(session, acknowledgement, self.status())
+            })
+        });
+        let granted = self.unless_stopped(Box::pin(preparing)).await??;
+        self.note_subscribed(remote.as_deref_mut(), granted);
+        self.status().note_working(End::Source);
         Ok(())
     }
 
     /// Uses one connection. Returns `Ok` when a removed consumer has ended its session.
     async fn consume(
         &self,
-        session: &Session,
+        source: &mut Source<'_>,
         delivery: &mut Delivery<'_>,
     ) -> Result<(), Interruption> {
-        let connected = self
-            .unless_stopped(session.open(&self.consumer.budget))
-            .await??;
-        let (client, is_resumed) = (connected.client, connected.acknowledgement.session_present);
+        let (session, stability) = (&source.session, &source.stability);
+        let ping_interval = session.broker.is_own().then(|| stability.ping_interval());
+        let opening = session.open(&self.consumer.budget, ping_interval);
+        let connected = self.unless_stopped(opening).await??;
+        let (client, acknowledgement) = (connected.client, connected.acknowledgement);
+        let plan = source.remote.as_mut().map_or_else(Plan::default, |remote| {
+            let mut plan = remote.note_connected(session, &acknowledgement, self.status());
+            plan.uncopied = remote.take_uncopied(&self.assignment.filters);
+            plan
+        });
+        let (copies_retained, remote) = (!plan.uncopied.is_empty(), source.remote.as_deref_mut());
+        let becoming_active = async {
+            let granted = self.subscribe(session, &client, plan).await;
+            self.note_subscribed(remote, granted);
+            if stability.is_flapping() {
+                sleep(STABLE_AFTER).await;
+            }
+            self.status().note_working(End::Source);
+            std::future::pending::<Infallible>().await
+        };
+        let window = Window::new(connected.messages, self.status());
         let outcome = tokio::select! {
-            never = self.subscribe(session, &client, is_resumed) => match never {},
-            outcome = delivery.run(Batch::new(connected.messages, self.status())) => outcome,
+            never = becoming_active => match never {},
+            outcome = delivery.run(window, copies_retained) => outcome,
         };
         client.disconnect().await;
         outcome?;
@@ -236,25 +279,30 @@ impl Job<'_> {
     }
 
     /// Tries until all filters are granted. Meanwhile the others deliver.
-    async fn subscribe(&self, session: &Session, client: &Client, is_resumed: bool) -> Infallible {
-        // In MQTT 3.1.1, each SUBSCRIBE brings all retained messages again.
-        let is_done =
-            is_resumed && session.broker.is_version_3() && self.status().read().subscribed;
+    async fn subscribe(&self, session: &Session, client: &Client, mut plan: Plan) -> Vec<Granted> {
         let mut backoff = Backoff::default();
-        while !is_done && let Err(error) = session.subscribe(client).await {
-            if client.closed().is_none() {
-                self.note_failure(session, &backoff, &error);
+        loop {
+            match session.subscribe(client, &plan).await {
+                Ok(granted) => return granted,
+                Err(_) if client.closed().is_some() => {}
+                Err(failure) => self.note_failure(session, &backoff, &failure),
             }
-            sleep(backoff.next_pause(None)).await;
+            plan.uncopied.clear();
+            sleep(with_jitter(backoff.next_pause(None))).await;
+        }
+    }
+
+    fn note_subscribed(&self, remote: Option<&mut RemoteSession>, granted: Vec<Granted>) {
+        if let Some(remote) = remote {
+            remote.note_subscribed(granted, self.status());
         }
         self.status().note_subscribed();
-        std::future::pending().await
     }
 
     /// A tenant hears of its own broker's failures at once, and of ours if they last.
-    fn note_failure(&self, session: &Session, backoff: &Backoff, error: &str) {
+    fn note_failure(&self, session: &Session, backoff: &Backoff, failure: &Failure) {
         if !session.broker.is_own() || backoff.has_lasted() {
-            self.status().note_failing(End::Source, error);
+            self.status().note_failing(End::Source, failure);
         }
     }
 

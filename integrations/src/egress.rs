@@ -1,6 +1,7 @@
 //! The only ways from the worker to the addresses that customers entered.
 
 pub(crate) mod pace;
+pub(crate) mod tls;
 
 use std::sync::Arc;
 

@@ -2,7 +2,8 @@
 //!
 //! # Contents
 //! - [`run`], [`WorkerOptions`]: the process. `worker` polls the control plane, and keeps the assigned consumers running.
-//! - `consumer`: takes batches from one MQTT session, writes them to the target, and acknowledges them.
+//! - `consumer`: takes messages from one MQTT session, writes them to the target, and acknowledges them. Its `rule` decides what
+//!   follows a `failure`.
 //! - `target`: HTTP, PostgreSQL, Kafka and MQTT. `record`: what they are given. `egress`: the only way to them.
 //! - `broker`: MQTT connections, to the installation's nodes and to a tenant's other broker. `via`: prevents loops between them.
 //! - `status` and `metrics`: what tenants and operators are told.
@@ -10,6 +11,7 @@
 //! # Invariants
 //! - A message is acknowledged only when the target or the queue of dead letters has it, when it would go back to where it
 //!   came from, or when it is counted as dropped.
+//! - A message becomes a dead letter only if it fails alone while the target accepts something else.
 //! - A consumer has one batch in flight, and at most 512 unacknowledged messages. A kill repeats no more than these.
 //! - The bytes of received messages are bounded for each consumer and for each tenant.
 //!
@@ -25,8 +27,10 @@
 mod broker;
 mod consumer;
 mod egress;
+mod failure;
 mod metrics;
 mod options;
+mod quote;
 mod record;
 mod status;
 mod system;

@@ -17,16 +17,19 @@ pub(crate) enum Outcome {
     Delivered,
     DeadLetter,
     Dropped,
-    /// It would have gone back to where it came from, or the target has it already.
-    Skipped,
+    /// It would have gone back to where it came from.
+    Looped,
+    /// It was settled before, but the broker has not got that acknowledgement.
+    Repeated,
 }
 
 impl Outcome {
-    const ALL: [Self; 4] = [
+    const ALL: [Self; 5] = [
         Self::Delivered,
         Self::DeadLetter,
         Self::Dropped,
-        Self::Skipped,
+        Self::Looped,
+        Self::Repeated,
     ];
 
     const fn label(self) -> &'static str {
@@ -34,7 +37,7 @@ impl Outcome {
             Self::Delivered => "delivered",
             Self::DeadLetter => "dead_letter",
             Self::Dropped => "dropped",
-            Self::Skipped => "skipped",
+            Self::Looped | Self::Repeated => "skipped",
         }
     }
 }

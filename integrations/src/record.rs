@@ -1,6 +1,6 @@
 //! A message on its way to a target.
 
-use tessera_sdk::mqtt::{ForwardedProperties, ForwardedProperty, Message};
+use tessera_sdk::mqtt::{ForwardedProperties, ForwardedProperty, Message, Qos};
 use tessera_tenancy::integration::Stamp;
 
 use crate::system::{now_ms, random};
@@ -28,6 +28,9 @@ impl Record {
         let Some(stamp) = take_stamp(&mut message) else {
             return Self::unstamped(id_prefix, message);
         };
+        if stamp.was_qos_0() {
+            message.qos = Qos::AtMostOnce;
+        }
         Self {
             id: [id_prefix, &stamp.id].concat(),
             time_ms: stamp.time_ms,

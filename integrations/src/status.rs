@@ -8,6 +8,7 @@ use tessera_api_types::worker::{
 };
 use tokio::sync::Notify;
 
+use crate::failure::Failure;
 use crate::metrics::{Metrics, Outcome};
 use crate::system::{now_ms, random};
 
@@ -33,6 +34,7 @@ struct Progress {
     status: ConsumerStatus,
     /// For each [`End`].
     is_failing: [bool; 2],
+    notices: [Option<String>; 2],
     /// The state of a consumer that delivers nothing on purpose.
     halted: Option<ConsumerState>,
 }
@@ -54,6 +56,7 @@ impl Status {
             progress: Mutex::new(Progress {
                 status: ConsumerStatus::starting(assignment, random()),
                 is_failing: [false; 2],
+                notices: [None, None],
                 halted: None,
             }),
             target_kind: assignment.target.kind(),
@@ -72,6 +75,7 @@ impl Status {
             progress.status.revision = assignment.revision;
             progress.status.subscribed = false;
             progress.status.notice = None;
+            progress.notices = [None, None];
             progress.is_failing = [false; 2];
             progress.halted = assignment.paused.then_some(ConsumerState::Paused);
         });
@@ -79,33 +83,44 @@ impl Status {
 
     pub(crate) fn note_subscribed(&self) {
         self.change(|progress| progress.status.subscribed = true);
-        self.note_working(End::Source);
     }
 
     pub(crate) fn note_working(&self, end: End) {
         self.change(|progress| progress.is_failing[end as usize] = false);
     }
 
-    pub(crate) fn note_failing(&self, end: End, error: &str) {
-        self.note_error(error);
+    pub(crate) fn note_failing(&self, end: End, failure: &Failure) {
+        self.note_error(failure);
         self.change(|progress| progress.is_failing[end as usize] = true);
     }
 
     /// Notes an error after which the consumer goes on.
-    pub(crate) fn note_error(&self, error: &str) {
-        let error = ConsumerError {
-            at_ms: now_ms(),
-            message: for_tenant(error),
-        };
+    pub(crate) fn note_error(&self, failure: &Failure) {
+        let error = error_now(&failure.to_string(), &failure.summary);
         self.change(|progress| progress.status.last_error = Some(error));
+    }
+
+    /// Notes that messages may be missing, which nobody can count.
+    pub(crate) fn note_possible_loss(&self, text: &str) {
+        let loss = error_now(text, text);
+        self.change(|progress| progress.status.possible_loss = Some(loss));
+    }
+
+    pub(crate) fn count_retained_copies(&self, messages: u64) {
+        self.change(|progress| progress.status.retained_copied += messages);
     }
 
     pub(crate) fn note_resent(&self, order: u64) {
         self.change(|progress| progress.status.resent = order);
     }
 
-    pub(crate) fn set_notice(&self, notice: Option<&str>) {
-        self.change(|progress| progress.status.notice = notice.map(for_tenant));
+    pub(crate) fn set_notice(&self, end: End, notice: Option<String>) {
+        self.change(|progress| {
+            progress.notices[end as usize] = notice;
+            let all = progress.notices.iter().flatten().cloned();
+            let joined = all.reduce(|first, second| format!("{first} {second}"));
+            progress.status.notice = joined.as_deref().map(for_tenant);
+        });
     }
 
     pub(crate) fn halt(&self, state: ConsumerState) {
@@ -123,7 +138,8 @@ impl Status {
                 progress.status.last_delivered_ms = Some(now_ms());
             }
             Outcome::Dropped => progress.status.dropped += messages,
-            Outcome::DeadLetter | Outcome::Skipped => {}
+            Outcome::Looped => progress.status.looped += messages,
+            Outcome::DeadLetter | Outcome::Repeated => {}
         });
     }
 
@@ -135,6 +151,14 @@ impl Status {
         if awaited_part(&progress.status) != before {
             self.news.notify_one();
         }
+    }
+}
+
+fn error_now(message: &str, summary: &str) -> ConsumerError {
+    ConsumerError {
+        at_ms: now_ms(),
+        message: for_tenant(message),
+        summary: Some(for_tenant(summary)),
     }
 }
 
@@ -179,12 +203,15 @@ pub(crate) mod tests {
             Arc::default(),
         );
         assert_eq!(status.read().state, ConsumerState::Starting);
-        status.note_failing(End::Target, "no\0table");
+        let failure = Failure::unreached("no\0table").with_response("21.5".to_owned());
+        status.note_failing(End::Target, &failure);
         status.note_subscribed();
         assert_eq!(status.read().state, ConsumerState::Failing);
         status.note_working(End::Target);
         assert_eq!(status.read().state, ConsumerState::Active);
-        assert_eq!(status.read().last_error.unwrap().message, "no table");
+        let error = status.read().last_error.unwrap();
+        assert_eq!(error.message, "no table. Response: 21.5");
+        assert_eq!(error.summary.unwrap(), "no table");
     }
 
     #[test]

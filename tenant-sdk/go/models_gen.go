@@ -653,7 +653,7 @@ type CustomerIDPut struct {
 type DeadLetter struct {
 	// The client ID of its publisher.
 	ClientID string `json:"client_id,omitzero"`
-	// Why it was refused. For people.
+	// Why it was refused, with the beginning of the target's response. For people.
 	Error string `json:"error"`
 	// The id of the message. A resend keeps it.
 	ID string `json:"id"`
@@ -848,7 +848,10 @@ type Event struct {
 type EventData struct {
 	// Its IP address.
 	Address string `json:"address,omitzero"`
-	// Why a connection has ended or was refused, as a fixed code such as `taken_over`.
+	// `integration.*`: counts the events of this integration from 1. An event that comes again has the same number.
+	AlertNumber *int64 `json:"alert_number,omitzero"`
+	// Why a connection has ended or was refused, or what is wrong with an integration, as a fixed code such as
+	// `taken_over`.
 	Cause string `json:"cause,omitzero"`
 	// The client identifier of the device.
 	ClientID string `json:"client_id,omitzero"`
@@ -858,10 +861,14 @@ type EventData struct {
 	EndedBy string `json:"ended_by,omitzero"`
 	// `session.begun`: how long the session lasts without a connection.
 	ExpirySeconds *int64 `json:"expiry_seconds,omitzero"`
-	// `connection.refused`: what was wrong, and what to do.
+	// `connection.refused` and `integration.*`: what has happened, and what to do.
 	Explanation string `json:"explanation,omitzero"`
 	// `subscription.refused`: the topic filter.
 	Filter string `json:"filter,omitzero"`
+	// `integration.*`: the name of the integration.
+	Integration string `json:"integration,omitzero"`
+	// `integration.*`: its id.
+	IntegrationID string `json:"integration_id,omitzero"`
 	// `limit.reached` and `limit.usage`: the name of the limit.
 	Limit string `json:"limit,omitzero"`
 	// `spend.reached`: whose limit it is, `tenant` or `organization`.
@@ -1129,7 +1136,7 @@ const (
 type IntegrationError struct {
 	// When it happened.
 	At time.Time `json:"at"`
-	// What happened. For people.
+	// What happened. For people. It has the target's own words only if the caller has the scope `messages:read`.
 	Message string `json:"message"`
 }
 
@@ -1176,6 +1183,16 @@ type IntegrationPut struct {
 	Target IntegrationTarget `json:"target"`
 }
 
+// IntegrationQos0 says whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped
+// and counted while the integration is paused, restarts or cannot keep up.
+type IntegrationQos0 string
+
+// The values of [IntegrationQos0]. A newer server may send others.
+const (
+	IntegrationQos0Live  IntegrationQos0 = "live"
+	IntegrationQos0Queue IntegrationQos0 = "queue"
+)
+
 // IntegrationState says what an integration does. `starting`: it has not subscribed with its present settings yet.
 // `active`: it delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process
 // runs integrations.
@@ -1207,12 +1224,18 @@ type IntegrationStatus struct {
 	LastDeliveredAt time.Time `json:"last_delivered_at,omitzero"`
 	// Its latest error, which may be over.
 	LastError *IntegrationError `json:"last_error,omitzero"`
-	// How many it has delivered per second lately.
+	// How many messages a bridge has not passed on, because they had come from its destination. Absent for other targets.
+	Looped *int64 `json:"looped,omitzero"`
+	// How many messages it has delivered per second lately.
 	MessagesPerSecond float64 `json:"messages_per_second"`
 	// What else holds it back, and what to do. For people.
 	Notice string `json:"notice,omitzero"`
 	// When the oldest of them was published.
 	OldestMessageAt time.Time `json:"oldest_message_at,omitzero"`
+	// The last time that an inbound bridge may have missed messages at the other broker, where nobody can count them.
+	PossibleLoss *IntegrationError `json:"possible_loss,omitzero"`
+	// How many retained messages an inbound bridge has copied. Absent for other integrations.
+	RetainedCopied *int64 `json:"retained_copied,omitzero"`
 	// What it does.
 	State IntegrationState `json:"state"`
 }
@@ -1237,7 +1260,8 @@ type IntegrationTarget struct {
 type IntegrationTest struct {
 	// How long it took, in milliseconds.
 	DurationMs int64 `json:"duration_ms"`
-	// What worked, or what is wrong. For people.
+	// What worked, or what is wrong. For people. It has the target's own words only if the caller has the scope
+	// `messages:read`.
 	Message string `json:"message"`
 	// Whether it worked.
 	Ok bool `json:"ok"`
@@ -1389,8 +1413,13 @@ const (
 type KafkaTarget struct {
 	// 1 to 16 bootstrap servers, each as `host:port`.
 	Brokers []string `json:"brokers"`
-	// The CA certificates that verify the brokers, in PEM form. Needed only for a private CA.
+	// The CA certificates that verify the brokers, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+	// server whose own certificate is among them is accepted under any name.
 	CACertificate *string `json:"ca_certificate,omitzero"`
+	// A client certificate with its chain, in PEM form.
+	ClientCertificate *string `json:"client_certificate,omitzero"`
+	// Its private key, in PEM form. Write-only.
+	ClientKey *Secret `json:"client_key,omitzero"`
 	// The SASL password. Write-only.
 	Password *Secret `json:"password,omitzero"`
 	// How to log in; `plain` if it is absent and there is a username.
@@ -1401,6 +1430,9 @@ type KafkaTarget struct {
 	Topic string `json:"topic"`
 	// The SASL username.
 	Username *string `json:"username,omitzero"`
+	// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+	// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+	VerifyCAOnly *bool `json:"verify_ca_only,omitzero"`
 }
 
 // Link is a link that can be used once. It is shown only here.
@@ -1570,7 +1602,8 @@ type MQTTClient struct {
 
 // MQTTTarget is another MQTT broker, which gets the tenant's messages or supplies them.
 type MQTTTarget struct {
-	// The CA certificates that verify the broker, in PEM form. Needed only for a private CA.
+	// The CA certificates that verify the broker, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+	// server whose own certificate is among them is accepted under any name.
 	CACertificate *string `json:"ca_certificate,omitzero"`
 	// A client certificate with its chain, in PEM form.
 	ClientCertificate *string `json:"client_certificate,omitzero"`
@@ -1586,6 +1619,9 @@ type MQTTTarget struct {
 	URL string `json:"url"`
 	// The username at that broker.
 	Username *string `json:"username,omitzero"`
+	// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+	// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+	VerifyCAOnly *bool `json:"verify_ca_only,omitzero"`
 	// The version of MQTT: `5` or `3.1.1`; `5` if it is absent.
 	Version string `json:"version,omitzero"`
 }
@@ -2278,7 +2314,8 @@ type PolicyTest struct {
 
 // PostgresqlTarget is a table in PostgreSQL that gets a row for each message.
 type PostgresqlTarget struct {
-	// The CA certificates that verify the server, in PEM form. Needed only for a private CA.
+	// The CA certificates that verify the server, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+	// server whose own certificate is among them is accepted under any name.
 	CACertificate *string `json:"ca_certificate,omitzero"`
 	// The name of the database.
 	Database string `json:"database"`
@@ -2294,6 +2331,9 @@ type PostgresqlTarget struct {
 	TLS *bool `json:"tls,omitzero"`
 	// The role that inserts the rows.
 	Username string `json:"username"`
+	// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+	// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+	VerifyCAOnly *bool `json:"verify_ca_only,omitzero"`
 }
 
 // Price says what one kind of usage costs.
@@ -3148,6 +3188,9 @@ type TenantPlacement struct {
 type TenantSettings struct {
 	// Records when clients connect and disconnect, and when each was last seen.
 	EventLog EventLog `json:"event_log,omitzero"`
+	// Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted while the
+	// integration is paused, restarts or cannot keep up.
+	IntegrationQos0 IntegrationQos0 `json:"integration_qos0,omitzero"`
 	// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size and the
 	// client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
 	MaxInflight MaxInflight `json:"max_inflight,omitzero"`
@@ -3182,6 +3225,7 @@ type TenantSettings struct {
 // TenantSettingsPatch is settings to change, by name. One that is null goes back to its default.
 type TenantSettingsPatch struct {
 	EventLog                       Nullable[EventLog]                       `json:"event_log,omitzero"`
+	IntegrationQos0                Nullable[IntegrationQos0]                `json:"integration_qos0,omitzero"`
 	MaxInflight                    Nullable[MaxInflight]                    `json:"max_inflight,omitzero"`
 	MaximumQoS                     Nullable[MaximumQoS]                     `json:"maximum_qos,omitzero"`
 	OverRate                       Nullable[OverRate]                       `json:"over_rate,omitzero"`

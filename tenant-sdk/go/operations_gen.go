@@ -2501,7 +2501,8 @@ type ListEventsParams struct {
 	// Only those that came after the event with this `cursor`.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string
@@ -2597,7 +2598,8 @@ type StreamEventsParams struct {
 	// Begins after the event with this `cursor`. Without it, the stream begins now.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string
@@ -2635,7 +2637,8 @@ type StreamOrganizationEventsParams struct {
 	// Begins after the event with this `cursor`. Without it, the stream begins now.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string
@@ -2726,7 +2729,8 @@ func (c *Client) GetIntegration(ctx context.Context, tenant string, integration 
 
 // GetIntegrationStatus gets the state of an integration, with its backlog, its rate and its last error.
 //
-// What was delivered is counted a few seconds later.
+// What was delivered is counted a few seconds later. Errors have the target's own words only with the scope
+// `messages:read`.
 //
 // It calls GET /v1/tenants/{tenant}/integrations/{integration}/status.
 //
@@ -3146,7 +3150,7 @@ func (c *Client) GetPlatformMetrics(ctx context.Context, opts ...Option) (io.Rea
 // GetTenantMetrics gets a tenant's metrics, in the text format of Prometheus.
 //
 // For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least once a
-// minute.
+// minute. With the scope `tenants:read`, also the state and the backlog of each integration.
 //
 // It calls GET /v1/tenants/{tenant}/metrics. The caller must close the result.
 //

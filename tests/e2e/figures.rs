@@ -66,6 +66,8 @@ async fn the_figures_of_a_tenant_count_its_sessions_and_messages() {
     let none = json!({
         "expired": 0,
         "not_authorized": 0,
+        "not_stored": 0,
+        "offline": 0,
         "outbox_full": 0,
         "queue_full": 0,
         "rate_limited": 0,

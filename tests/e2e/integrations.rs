@@ -1,22 +1,20 @@
-//! The worker of `tessera dev` delivers to an HTTP endpoint, and exchanges messages with a second tenant as another broker.
+//! The worker of `tessera dev` delivers to an HTTP endpoint. The modules have the other targets.
 
+mod bridges;
 mod endpoint;
+mod postgresql;
+mod rig;
 
+use std::cell::Cell;
 use std::future::ready;
 
-use serde_json::{Value, json};
-use tessera_api_types::context::{Context, Login};
-use tessera_api_types::{IntegrationPut, IntegrationState, IntegrationStatus};
-use tessera_sdk::mqtt::{
-    self, ConnectOptions, Connected, ForwardedProperties, ForwardedProperty, Message, Qos,
-    SubscribeFilter, SubscriptionOptions,
-};
-use tessera_sdk::rest::Client;
-use tokio::time::timeout;
+use serde_json::json;
+use tessera_api_types::IntegrationState;
+use tessera_sdk::mqtt::{self, Qos};
 
 use self::endpoint::{Endpoint, POISON};
-use crate::dev::{Dev, Sandbox, TIMEOUT, text, until};
-use crate::figures::get;
+use self::rig::{Rig, publish};
+use crate::dev::{text, until};
 
 #[tokio::test]
 async fn an_endpoint_gets_each_message_through_refusals_pauses_and_changes() {
@@ -27,11 +25,19 @@ async fn an_endpoint_gets_each_message_through_refusals_pauses_and_changes() {
         .await;
     assert_eq!(rig.call("test_integration", "hook").await["ok"], true);
     check_dead_letters(&rig, &device, &mut endpoint).await;
-    check_refusals_in_a_row(&rig, &device, &mut endpoint).await;
+    check_broken_device(&rig, &device, &mut endpoint).await;
+    check_wrong_secret(&rig, &device, &mut endpoint).await;
 
+    rig.call("pause_integration", "hook").await;
+    let is_paused_in_worker = || ready(rig.worker_metrics().contains(r#"{state="paused"} 1"#));
+    until("the worker has paused", is_paused_in_worker).await;
     publish(&device, "a/1", &["queued"]).await;
-    rig.until("hook", "the message waits", |status| {
-        status.backlog_messages == Some(1)
+    device
+        .publish_to("a/1", "of QoS 0", Qos::AtMostOnce)
+        .await
+        .unwrap();
+    rig.until("hook", "the messages wait", |status| {
+        status.backlog_messages == Some(2)
     })
     .await;
     rig.put(
@@ -41,9 +47,20 @@ async fn an_endpoint_gets_each_message_through_refusals_pauses_and_changes() {
     .await;
     publish(&device, "a/1", &["unwanted"]).await;
     publish(&device, "b/1", &["wanted"]).await;
-    assert_eq!(endpoint.payloads(2).await, ["queued", "wanted"]);
+    for (payload, qos) in [("queued", 1), ("of QoS 0", 0), ("wanted", 1)] {
+        let message = endpoint.next().await;
+        assert_eq!(
+            (message.payload.as_deref(), message.qos),
+            (Some(payload), qos)
+        );
+    }
+    assert_eq!(
+        rig.account_for("hook", 5 + 103 + 3 + 3).await.dead_letters,
+        Some(102)
+    );
 
-    check_qos_0(&rig, &device, &mut endpoint).await;
+    check_sum_behind_a_suspect(&rig, &device, &mut endpoint).await;
+    check_live_qos_0(&rig, &device).await;
     check_fewer_consumers(&rig, &device, &mut endpoint).await;
     rig.dev.stop().await;
 }
@@ -51,8 +68,13 @@ async fn an_endpoint_gets_each_message_through_refusals_pauses_and_changes() {
 async fn check_dead_letters(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
     publish(device, "a/1", &["1", "2", POISON, "3", "4"]).await;
     assert_eq!(endpoint.payloads(4).await, ["1", "2", "3", "4"]);
+    rig.until("hook", "one is set aside", |status| {
+        status.dead_letters == Some(1)
+    })
+    .await;
     let letters = rig.call("list_dead_letters", "hook").await.to_string();
-    assert!(letters.contains("status 422"), "{letters}");
+    let has_response = letters.contains("status 422") && letters.contains("Response: not wanted");
+    assert!(has_response, "{letters}");
 
     endpoint.answer_poison_with(200);
     rig.call("resend_dead_letters", "hook").await;
@@ -69,47 +91,84 @@ async fn check_dead_letters(rig: &Rig, device: &mqtt::Client, endpoint: &mut End
     .await;
 }
 
-/// Leaves the integration paused.
-async fn check_refusals_in_a_row(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
+async fn check_broken_device(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
     endpoint.answer_poison_with(400);
-    publish(device, "a/1", &[POISON; 102]).await;
-    let is_paused = |status: &IntegrationStatus| status.state == IntegrationState::Paused;
-    rig.until("hook", "it pauses itself", |status| {
-        is_paused(status) && (status.dead_letters, status.backlog_messages) == (Some(100), Some(2))
+    let broken = rig.client("demo", "broken").await.client;
+    publish(&broken, "a/2", &[POISON; 102]).await;
+    publish(device, "a/1", &["good"]).await;
+    assert_eq!(endpoint.payloads(1).await, ["good"]);
+    rig.until("hook", "all are set aside", |status| {
+        (status.state, status.dead_letters) == (IntegrationState::Active, Some(102))
     })
     .await;
-    endpoint.answer_poison_with(200);
-    rig.call("resume_integration", "hook").await;
-    assert_eq!(endpoint.payloads(2).await, [POISON; 2]);
-    rig.until("hook", "it is active again", |status| {
-        status.state == IntegrationState::Active
-    })
-    .await;
-    rig.call("pause_integration", "hook").await;
-    let is_paused_in_worker = || ready(rig.worker_metrics().contains(r#"{state="paused"} 1"#));
-    until("the worker has paused", is_paused_in_worker).await;
 }
 
-async fn check_qos_0(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
-    endpoint.answer_poison_with(503);
-    publish(device, "b/1", &[POISON]).await;
+/// Receivers answer a wrong signature with 400, like bad content.
+async fn check_wrong_secret(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
+    endpoint.answer_others_with(400);
+    publish(device, "a/1", &["1", "2", "3"]).await;
     rig.until("hook", "it fails", |status| {
         status.state == IntegrationState::Failing
     })
     .await;
+    endpoint.answer_others_with(endpoint::CUT_OFF);
+    // A witness may overtake, if the receiver is mended just before it.
+    let mut payloads = endpoint.payloads(3).await;
+    payloads.sort_unstable();
+    assert_eq!(payloads, ["1", "2", "3"]);
+    rig.until("hook", "the status alone confirms them", |status| {
+        status.backlog_messages == Some(0)
+    })
+    .await;
+    endpoint.answer_others_with(200);
+}
+
+/// The witness is delivered, but its acknowledgement waits behind the suspect, which needs two more of them.
+async fn check_sum_behind_a_suspect(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
+    let target = json!({"http": {"url": endpoint.url}});
+    rig.put("sum", json!({"filters": ["sum/#"], "target": target}))
+        .await;
+    endpoint.answer_poison_with(409);
+    publish(device, "sum/1", &[POISON]).await;
+    publish(device, "sum/2", &["witness"]).await;
+    assert_eq!(endpoint.payloads(1).await, ["witness"]);
+    let taken_at = rig.status("sum").await.last_error.map(|error| error.at);
+    rig.until("sum", "it has failed again", |status| {
+        status.last_error.as_ref().map(|error| error.at) > taken_at
+    })
+    .await;
+    let status = rig.status("sum").await;
+    assert_eq!(Some(2 - status.delivered), status.backlog_messages);
+    endpoint.answer_poison_with(200);
+    assert_eq!(endpoint.payloads(1).await, [POISON]);
+    assert_eq!(rig.account_for("sum", 2).await.delivered, 2);
+}
+
+async fn check_live_qos_0(rig: &Rig, device: &mqtt::Client) {
+    let mut endpoint = Endpoint::start().await;
+    rig.run("tenant set demo integration_qos0=live").await;
+    let target = json!({"http": {"url": endpoint.url}});
+    rig.put("live", json!({"filters": ["b/#"], "target": target}))
+        .await;
+    endpoint.answer_poison_with(503);
+    publish(device, "b/1", &[POISON]).await;
+    rig.until("live", "it fails", |status| {
+        status.state == IntegrationState::Failing
+    })
+    .await;
+    let sent = Cell::new(1);
     until("the worker drops QoS 0", || async {
         device
             .publish_to("b/1", "0".repeat(200_000), Qos::AtMostOnce)
             .await
             .unwrap();
-        rig.status("hook").await.dropped > Some(0)
+        sent.set(sent.get() + 1);
+        rig.status("live").await.dropped > Some(0)
     })
     .await;
     endpoint.answer_poison_with(200);
     assert_eq!(endpoint.payloads(1).await, [POISON]);
-    // Messages of QoS 0 may still follow, so the next check has an endpoint of its own.
-    rig.call("delete_integration", "hook").await;
-    *endpoint = Endpoint::start().await;
+    rig.account_for("live", sent.get()).await;
 }
 
 async fn check_fewer_consumers(rig: &Rig, device: &mqtt::Client, endpoint: &mut Endpoint) {
@@ -131,181 +190,5 @@ async fn check_fewer_consumers(rig: &Rig, device: &mqtt::Client, endpoint: &mut 
     .await;
     publish(device, "c/1", &["later"; 20]).await;
     assert_eq!(endpoint.payloads(20).await, ["later"; 20]);
-    rig.until("group", "nothing is left", |status| {
-        (status.backlog_messages, status.dropped) == (Some(0), Some(0))
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn two_brokers_share_topics_without_a_loop() {
-    let mut rig = Rig::start().await;
-    for (name, version) in [("five", "5"), ("three", "3.1.1")] {
-        let (mut here, mut there) = (rig.device("demo").await, rig.device("tiny").await);
-        let options = SubscriptionOptions {
-            no_local: true,
-            retain_as_published: true,
-            ..SubscriptionOptions::new(Qos::AtLeastOnce)
-        };
-        for device in [&here, &there] {
-            let filter = SubscribeFilter::new(name.try_into().unwrap(), options);
-            device.client.subscribe_all(vec![filter]).await.unwrap();
-        }
-        rig.bridge(name, version).await;
-        // An echo or a loop would come before the message of the next round.
-        for round in 0..3 {
-            pass(&here, &mut there, name, &format!("out {round}"), version).await;
-            if version != "5" {
-                assert_eq!(next(&mut here).await.payload, format!("out {round}"));
-            }
-            pass(&there, &mut here, name, &format!("in {round}"), version).await;
-        }
-    }
-    rig.dev.stop().await;
-}
-
-async fn pass(from: &Connected, to: &mut Connected, topic: &str, payload: &str, version: &str) {
-    let properties = [
-        ForwardedProperty::ContentType("text/plain"),
-        ForwardedProperty::User("unit", "bar"),
-    ];
-    let mut sent = Message::new(topic.try_into().unwrap(), payload.to_owned());
-    (sent.qos, sent.retain) = (Qos::AtLeastOnce, true);
-    sent.properties = ForwardedProperties::from_properties(properties).unwrap();
-    from.client.publish(sent).await.unwrap();
-    let received = next(to).await;
-    assert_eq!(text(&received.payload), payload);
-    if version == "5" {
-        assert!(
-            received.retain && received.properties.iter().take(2).eq(properties),
-            "{received:?}"
-        );
-    }
-}
-
-async fn next(device: &mut Connected) -> Message {
-    timeout(TIMEOUT, device.messages.next())
-        .await
-        .unwrap()
-        .unwrap()
-        .message
-}
-
-/// Publishes without pauses, so that the messages share batches.
-async fn publish(device: &mqtt::Client, topic: &str, payloads: &[&'static str]) {
-    let mut pending = Vec::new();
-    for payload in payloads {
-        let mut message = Message::new(topic.try_into().unwrap(), *payload);
-        message.qos = Qos::AtLeastOnce;
-        pending.push(device.start_publish(message).await);
-    }
-    for message in pending {
-        message.acknowledged().await.unwrap();
-    }
-}
-
-struct Rig {
-    dev: Dev,
-    sandbox: Sandbox,
-    context: Context,
-    rest: Client,
-}
-
-impl Rig {
-    async fn start() -> Self {
-        let sandbox = Sandbox::new();
-        let dev = sandbox.start().await;
-        let context = Context::read(&sandbox.data().join("dev.json"))
-            .unwrap()
-            .unwrap();
-        let rest = Client::builder(&context.api_url)
-            .api_key(context.platform_api_key.expose())
-            .build()
-            .unwrap();
-        Self {
-            dev,
-            sandbox,
-            context,
-            rest,
-        }
-    }
-
-    fn worker_metrics(&self) -> String {
-        let state = std::fs::read(self.sandbox.data().join("state.json")).unwrap();
-        let state: Value = serde_json::from_slice(&state).unwrap();
-        get(
-            &format!("127.0.0.1:{}", state["worker_admin_port"]),
-            "/metrics",
-        )
-        .1
-    }
-
-    fn login(&self, tenant: &str) -> &Login {
-        &self.context.tenant(Some(tenant)).unwrap().credentials[0]
-    }
-
-    async fn device(&self, tenant: &str) -> Connected {
-        let Login { username, password } = self.login(tenant);
-        let options = ConnectOptions::new("127.0.0.1", self.context.mqtt_port)
-            .client_id("device")
-            .timeout(TIMEOUT);
-        Box::pin(mqtt::connect(options.login(username, password.expose())))
-            .await
-            .unwrap()
-    }
-
-    /// Shares a topic between `demo` and `tiny`, in both directions.
-    async fn bridge(&self, topic: &str, version: &str) {
-        let Login { username, password } = self.login("tiny");
-        let url = format!("mqtt://127.0.0.1:{}", self.context.mqtt_port);
-        for direction in ["out", "in"] {
-            let name = format!("{topic}-{direction}");
-            let target = json!({
-                "url": url, "direction": direction, "version": version, "username": username, "password": password.expose(),
-            });
-            self.put(
-                &name,
-                json!({"filters": [topic], "target": {"mqtt": target}}),
-            )
-            .await;
-            let test = self.call("test_integration", &name).await;
-            assert_eq!(test["ok"], true, "{test}");
-        }
-    }
-
-    async fn put(&self, name: &str, integration: Value) {
-        self.put_without_waiting(name, integration).await;
-        self.until(name, "it is active", |status| {
-            status.state == IntegrationState::Active
-        })
-        .await;
-    }
-
-    async fn put_without_waiting(&self, name: &str, integration: Value) {
-        let put: IntegrationPut = serde_json::from_value(integration).unwrap();
-        self.rest
-            .api()
-            .put_integration("demo", name, &put)
-            .await
-            .unwrap();
-    }
-
-    async fn status(&self, name: &str) -> IntegrationStatus {
-        self.rest
-            .api()
-            .get_integration_status("demo", name)
-            .await
-            .unwrap()
-    }
-
-    async fn until(&self, name: &str, what: &str, holds: impl Fn(&IntegrationStatus) -> bool) {
-        until(what, || async { holds(&self.status(name).await) }).await;
-    }
-
-    async fn call(&self, operation: &str, name: &str) -> Value {
-        let line = format!("api {operation} tenant=demo integration={name}");
-        let done = self.sandbox.tessera(&line).await;
-        assert!(done.status.success(), "{line}: {}", text(&done.stderr));
-        serde_json::from_slice(&done.stdout).unwrap_or_default()
-    }
+    assert_eq!(rig.account_for("group", 60).await.delivered, 60);
 }

@@ -168,7 +168,7 @@ async fn old_broker(sandbox: &Sandbox) -> Login {
     }
 }
 
-async fn web_service() -> (String, mpsc::Receiver<Request>) {
+pub(crate) async fn web_service() -> (String, mpsc::Receiver<Request>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let (sender, requests) = mpsc::channel(16);

@@ -27,6 +27,7 @@ mod full_disk;
 mod http_messages;
 mod import;
 mod installation;
+mod integration_alerts;
 mod integrations;
 mod integrations_page;
 mod isolation;

@@ -31,11 +31,11 @@ const QUEUE_BYTES: usize = 128 * 1_024;
 
 /// A webhook on loopback.
 #[derive(Default)]
-struct Receiver {
+pub(crate) struct Receiver {
     /// It takes one event in each request, and only with its key.
     is_single: bool,
     fails: AtomicBool,
-    accepted: Mutex<Vec<Event>>,
+    pub(crate) accepted: Mutex<Vec<Event>>,
 }
 
 #[tokio::test]
@@ -180,7 +180,7 @@ fn by_client(events: &[Event]) -> BTreeMap<String, Vec<&Event>> {
 }
 
 /// Runs a command that must succeed, and returns its JSON if it prints any.
-async fn run(sandbox: &Sandbox, line: &str) -> Value {
+pub(crate) async fn run(sandbox: &Sandbox, line: &str) -> Value {
     let done = sandbox.tessera(line).await;
     assert!(done.status.success(), "{line}: {}", text(&done.stderr));
     serde_json::from_slice(&done.stdout).unwrap_or_default()
@@ -188,7 +188,7 @@ async fn run(sandbox: &Sandbox, line: &str) -> Value {
 
 impl Receiver {
     /// Starts one, and makes it a webhook of the tenant `demo`.
-    async fn add(sandbox: &Sandbox, name: &str) -> Arc<Self> {
+    pub(crate) async fn add(sandbox: &Sandbox, name: &str) -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/events", listener.local_addr().unwrap());
         let is_single = name == "single";

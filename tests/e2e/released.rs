@@ -17,8 +17,10 @@ use crate::standalone::start_node;
 
 mod backup;
 mod cluster;
+mod control_plane;
 mod customers;
 mod devices;
+mod integrations;
 #[path = "../released/9e0f034/program.rs"]
 #[expect(
     clippy::wildcard_enum_match_arm,
@@ -29,6 +31,7 @@ mod program;
 const FIRST: Release = Release("9e0f034");
 const SECOND: Release = Release("3d58365");
 const THIRD: Release = Release("911f9e46");
+const FOURTH: Release = Release("d0131bd2");
 const CONNACK: u8 = 0x20;
 const PUBREC: u8 = 0x50;
 const PUBREL: u8 = 0x62;

@@ -11,16 +11,17 @@ import signal
 import socket
 import sys
 import time
-from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import Any
 from urllib.error import HTTPError
 
+from bridges import huge_message, lost_session, many_retained, odd_properties, shared_login, version_3
 from installation import Installation
 from targets import (
     CHANGING_NAME,
     FORBIDDEN_HOST,
     FORBIDDEN_PORT,
+    KAFKA_REQUEST_BYTES_MAX,
     MESSAGE_BYTES_MAX,
     SECRET,
     Json,
@@ -34,45 +35,11 @@ from targets import (
 )
 from tenant import Device, Integration, Tenant
 from waiting import wait_for
+from world import World
 
 KILLS = 21
 MESSAGES_PER_KILL = 1_000
 DUPLICATES_PER_KILL_MAX = 512
-
-
-@dataclass
-class World:
-    dev: Installation
-    nginx: Nginx
-    postgresql: Postgresql
-    kafka: Kafka
-    mosquitto: Mosquitto
-
-    @property
-    def servers(self) -> list[Server]:
-        return [self.nginx, self.postgresql, self.mosquitto, self.kafka]
-
-    def pids(self) -> Any:
-        """The worker's process id, and those of the nodes."""
-        try:
-            ready = json.loads(self.dev.ready_file.read_text())
-        except FileNotFoundError:
-            return None
-        return [ready["worker_pid"], *ready["node_pids"]]
-
-    def kill_process(self, index: int) -> None:
-        """Returns when `tessera dev` has started it again."""
-        pid = self.pids()[index]
-        os.kill(pid, signal.SIGKILL)
-        wait_for(True, lambda: pid not in (self.pids() or [pid]), "the process is restarted")
-
-    def kill_servers(self) -> None:
-        for server in self.servers:
-            server.kill()
-
-    def start_servers(self) -> None:
-        for server in self.servers:
-            server.start()
 
 
 def drain(integrations: list[Integration]) -> None:
@@ -123,6 +90,8 @@ def kills(world: World) -> None:
     assert sorted(set(shared)) == expected
     duplicates["three consumers"] = len(shared) - len(expected)
     print(f"{len(expected)} messages, {KILLS} kills, duplicates: {duplicates}")
+    for integration in integrations:
+        integration.assert_sum(len(expected), delivered=len(expected))
     assert duplicates["postgresql"] == 0
     assert max(duplicates.values()) <= KILLS * DUPLICATES_PER_KILL_MAX
 
@@ -143,10 +112,12 @@ def silence(world: World) -> None:
         device.publish("neighbour", 1_000)
         device.wait()
         drain(integrations)
-        for server in world.servers:
+        for server, integration in zip(world.servers, integrations, strict=True):
             assert_arrived(server, "neighbour", list(range(1_000)))
+            integration.assert_sum(1_000)
         for integration in stuck:
             integration.wait_for(state="failing", backlog_messages=50, delivered=0, dropped=0)
+            integration.assert_sum(50)
             world.dev.api("DELETE", integration.path)
 
 
@@ -170,6 +141,8 @@ def poison(world: World) -> None:
     integrations[world.postgresql].post("dead-letters/resend")
     integrations[world.postgresql].wait_for(dead_letters=0)
     assert_arrived(world.postgresql, "poison", accepted + refused)
+    for integration in integrations.values():
+        integration.assert_sum(1_000)
 
 
 def overflow(world: World) -> None:
@@ -185,6 +158,68 @@ def overflow(world: World) -> None:
     for server, integration in zip(world.servers, integrations, strict=True):
         delivered, dropped = len(set(server.numbers("overflow"))), integration.status()["dropped"]
         assert dropped > 0 and delivered + dropped == 2_000, f"{server.kind}: {delivered} delivered, {dropped} dropped"
+        integration.assert_sum(2_000)
+
+
+def frozen_node(world: World) -> None:
+    """Integrations go on while a node is frozen."""
+    tenant = Tenant(world.dev, "frozen")
+    integrations = [tenant.integrate(world.postgresql, f"frozen{index}") for index in range(6)]
+    device = tenant.device()
+    # The device is connected to the first node, and consumers to each in turn.
+    frozen = world.pids()[3]
+    os.kill(frozen, signal.SIGSTOP)
+    start = time.monotonic()
+    try:
+        device.publish("frozen", 100)
+        device.wait()
+        acknowledged = time.monotonic()
+        for index in range(6):
+            wait_for(100, partial(world.postgresql.count, f"frozen{index}"), "rows while the node is frozen")
+        print(f"acknowledged after {acknowledged - start:.1f} s, and delivered after {time.monotonic() - start:.1f} s")
+    finally:
+        os.kill(frozen, signal.SIGCONT)
+    for integration in integrations:
+        integration.assert_sum(100)
+
+
+def qos_0(world: World) -> None:
+    """Messages of QoS 0 wait while the worker is killed and the targets are down."""
+    tenant = Tenant(world.dev, "zero")
+    integrations = [tenant.integrate(server) for server in world.servers]
+    world.kill_servers()
+    device = tenant.device()
+    device.publish("zero", 300, qos=0)
+    device.publish("zero", 1)
+    device.wait()
+    world.kill_process(0)
+    world.start_servers()
+    drain(integrations)
+    for server, integration in zip(world.servers, integrations, strict=True):
+        assert_arrived(server, "zero", list(range(301)))
+        integration.assert_sum(301)
+
+
+def kafka_limits(world: World) -> None:
+    """Kafka knows a client by its certificate, closes the connection at a large request, and has a quota."""
+    tenant, kafka = Tenant(world.dev, "limits"), world.kafka
+    kafka.create("limits", {})
+    settings = kafka.settings("limits", "127.0.0.1", kafka.mutual_port, SECRET)
+    anonymous = {name: settings[name] for name in ("brokers", "topic", "ca_certificate")}
+    assert_test_fails(tenant, "mutual", {"kafka": anonymous}, "client certificate")
+    identity = {"client_certificate": Path("cert.pem").read_text(), "client_key": Path("key.pem").read_text()}
+    integration = tenant.put("mutual", {"kafka": anonymous | identity})
+    device = tenant.device()
+    device.publish("limits", 1, size=KAFKA_REQUEST_BYTES_MAX + 1)
+    device.publish("limits", 9)
+    integration.wait_for(backlog_messages=0, dead_letters=1, delivered=9)
+    kafka.set_quota(20_000)
+    device.publish("limits", 400, size=1_000)
+    wait_for(True, lambda: "quota" in integration.status().get("notice", ""), "the notice of the quota")
+    integration.wait_for(backlog_messages=0)
+    kafka.set_quota(None)
+    assert assert_arrived(kafka, "limits", list(range(1, 410))) == 0
+    integration.assert_sum(410)
 
 
 def assert_test_fails(tenant: Tenant, name: str, target: Json, *words: str) -> None:
@@ -211,6 +246,7 @@ def mistakes(world: World) -> None:
         integration.wait_for(state="failing", backlog_messages=100, dead_letters=0)
         tenant.put(name, server.target(tenant.slug)).wait_for(state="active", backlog_messages=0)
         assert_arrived(server, tenant.slug, list(range(100)))
+        integration.assert_sum(100)
 
 
 def forbidden_network(world: World) -> None:
@@ -233,7 +269,9 @@ def forbidden_network(world: World) -> None:
         assert_test_fails(tenant, "metadata", world.kafka.target("forbidden", port=world.kafka.misleading_port), FORBIDDEN_HOST)
         tenant.device().publish("forbidden", 1)
         for found in world.dev.api("GET", f"{tenant.path}/integrations")["data"]:
-            Integration(world.dev, f"{tenant.path}/integrations/{found['name']}", found).wait_for(state="failing")
+            integration = Integration(world.dev, f"{tenant.path}/integrations/{found['name']}", found)
+            integration.wait_for(state="failing", backlog_messages=1)
+            integration.assert_sum(1)
         assert not select.select([listener], [], [], 0)[0], "the forbidden listener has got a connection"
 
 
@@ -254,7 +292,9 @@ def secrets(world: World) -> None:
 
 
 def main(binary: str, *chosen: str) -> None:
-    proofs = {proof.__name__: proof for proof in (mistakes, poison, overflow, forbidden_network, silence, kills, secrets)}
+    of_bridges = (odd_properties, many_retained, lost_session, shared_login, huge_message, version_3)
+    of_all = (mistakes, poison, overflow, qos_0, kafka_limits, forbidden_network, silence, frozen_node, kills, secrets)
+    proofs = {proof.__name__: proof for proof in (*of_bridges, *of_all)}
     make_certificate()
     Path("dev").mkdir()
     with Installation(Path(binary), Path.cwd() / "dev", "--nodes", "3") as dev:

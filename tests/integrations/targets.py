@@ -23,6 +23,8 @@ Json = dict[str, Any]
 SECRET = "marked-secret-5f1c9e"
 # All servers refuse larger messages.
 MESSAGE_BYTES_MAX = 150_000
+# Kafka closes the connection at a larger request, without a response.
+KAFKA_REQUEST_BYTES_MAX = 900_000
 # An address of the test's own network namespace that `tessera dev` does not allow.
 FORBIDDEN_HOST, FORBIDDEN_PORT = "10.0.0.254", 9443
 # A name in the certificate, whose address a proof changes.
@@ -167,19 +169,23 @@ class Postgresql(Server):
         additions = f"add arrival bigserial, add check (length(payload) <= {MESSAGE_BYTES_MAX})"
         self.sql(f"{integration['create_table_sql']}; alter table {name} {additions}")
 
+    def count(self, name: str) -> int:
+        return int(self.sql(f"select count(*) from {name}"))
+
     def numbers(self, name: str) -> list[int]:
         return [number_of(topic) for topic in self.sql(f"select topic from {name} order by arrival").split()]
 
 
 class Kafka(Server):
-    """Its topics have one partition, so that all their records have an order. The next three ports are its too."""
+    """Its topics have one partition, so that all their records have an order. The next four ports are its too."""
 
     kind = "kafka"
 
     def set_up(self) -> list[str | Path]:
-        own, self.plain, misleading, controller = (f"127.0.0.1:{self.port + index}" for index in range(4))
+        own, self.plain, misleading, controller, mutual = (f"127.0.0.1:{self.port + index}" for index in range(5))
         # This listener advertises the forbidden address.
         self.misleading_port = self.port + 2
+        self.mutual_port = self.port + 4
         (self.folder / "store.pem").write_text(Path("key.pem").read_text() + Path("cert.pem").read_text())
         module = "scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;"
         properties = self.folder / "server.properties"
@@ -187,9 +193,9 @@ class Kafka(Server):
             process.roles=broker,controller
             node.id=1
             log.dirs={self.folder}/data
-            listeners=OWN://{own},PLAINTEXT://{self.plain},MISLEADING://{misleading},CONTROLLER://{controller}
-            advertised.listeners=OWN://{own},PLAINTEXT://{self.plain},MISLEADING://{FORBIDDEN_HOST}:{FORBIDDEN_PORT}
-            listener.security.protocol.map=OWN:SASL_SSL,PLAINTEXT:PLAINTEXT,MISLEADING:SASL_SSL,CONTROLLER:PLAINTEXT
+            listeners=OWN://{own},PLAINTEXT://{self.plain},MISLEADING://{misleading},CONTROLLER://{controller},MUTUAL://{mutual}
+            advertised.listeners=OWN://{own},PLAINTEXT://{self.plain},MISLEADING://{FORBIDDEN_HOST}:{FORBIDDEN_PORT},MUTUAL://{mutual}
+            listener.security.protocol.map=OWN:SASL_SSL,PLAINTEXT:PLAINTEXT,MISLEADING:SASL_SSL,CONTROLLER:PLAINTEXT,MUTUAL:SSL
             controller.listener.names=CONTROLLER
             controller.quorum.voters=1@{controller}
             sasl.enabled.mechanisms=SCRAM-SHA-512
@@ -197,9 +203,20 @@ class Kafka(Server):
             listener.name.misleading.{module}
             ssl.keystore.type=PEM
             ssl.keystore.location={self.folder}/store.pem
+            ssl.truststore.type=PEM
+            ssl.truststore.location={Path.cwd()}/cert.pem
+            listener.name.mutual.ssl.client.auth=required
+            socket.request.max.bytes={KAFKA_REQUEST_BYTES_MAX}
             message.max.bytes={MESSAGE_BYTES_MAX}
             """)
-        java = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{os.environ['KAFKA_JARS']}/*"]
+        self.java = java = [
+            "java",
+            "-Xmx512m",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-cp",
+            f"{os.environ['KAFKA_JARS']}/*",
+        ]
         user = f"SCRAM-SHA-512=[name=customer,password={SECRET}]"
         run(*java, "kafka.tools.StorageTool", "format", "-t", "dGVzc2VyYS10ZXN0LTAwMA", "-c", properties, "--add-scram", user)
         return [*java, "kafka.Kafka", properties]
@@ -210,6 +227,21 @@ class Kafka(Server):
     def create(self, name: str, integration: Json) -> None:
         wait_for(True, lambda: "leader 1" in run("kcat", "-b", self.plain, "-m", "60", "-L", "-t", name), f"the topic {name}")
 
+    def set_quota(self, bytes_per_second: int | None) -> None:
+        """Limits the client ID of the workers."""
+        change = (
+            f"--add-config=producer_byte_rate={bytes_per_second}" if bytes_per_second else "--delete-config=producer_byte_rate"
+        )
+        run(
+            *self.java,
+            "org.apache.kafka.tools.ConfigCommand",
+            "--bootstrap-server",
+            self.plain,
+            "--alter",
+            "--client=tessera",
+            change,
+        )
+
     def numbers(self, name: str) -> list[int]:
         return [number_of(key) for key in run("kcat", "-b", self.plain, "-m", "60", "-Ceq", "-t", name, "-f", "%k ").split()]
 
@@ -219,11 +251,16 @@ class Mosquitto(Server):
 
     kind = "mqtt"
 
+    def __init__(self, port: int, *options: str) -> None:
+        """The options follow the listener with TLS."""
+        self.options = options
+        super().__init__(port)
+
     def set_up(self) -> list[str | Path]:
         run("mosquitto_passwd", "-b", "-c", self.folder / "passwords", "customer", SECRET)
         lines = ["user root", "log_type all", f"password_file {self.folder}/passwords", "max_queued_messages 100000"]
         lines += [f"message_size_limit {MESSAGE_BYTES_MAX}", f"listener {self.port + 1} 127.0.0.1"]
-        lines += [f"listener {self.port} 127.0.0.1", "certfile cert.pem", "keyfile key.pem"]
+        lines += [f"listener {self.port} 127.0.0.1", "certfile cert.pem", "keyfile key.pem", *self.options]
         self.plain_port = self.port + 1
         (self.folder / "mosquitto.conf").write_text("\n".join(lines) + "\n")
         return ["mosquitto", "-c", self.folder / "mosquitto.conf"]

@@ -38,10 +38,10 @@ class Device:
     def count_acknowledgement(self, *_: object) -> None:
         self.acknowledged += 1
 
-    def publish(self, destination: str, count: int, qos: int = 1, size: int = 256) -> None:
+    def publish(self, destination: str, count: int, qos: int = 1, size: int = 256, retain: bool = False) -> None:
         """Publishes the next numbers, without waiting."""
         for _ in range(count):
-            self.client.publish(f"{destination}/{self.sent}", json.dumps({"number": self.sent}).ljust(size), qos)
+            self.client.publish(f"{destination}/{self.sent}", json.dumps({"number": self.sent}).ljust(size), qos, retain)
             self.sent += 1
 
     def wait(self, outstanding: int = 0) -> None:
@@ -66,6 +66,17 @@ class Integration:
             return expected if expected.items() <= status.items() else status
 
         wait_for(expected, read, self.path)
+
+    def assert_sum(self, matched: int, delivered: int | None = None) -> None:
+        """Each message is delivered, waiting, a dead letter or dropped. After a worker's crash, only the target knows `delivered`."""
+
+        def read() -> object:
+            status = self.status()
+            counts = [status.get(name) for name in ("backlog_messages", "dead_letters", "dropped")]
+            counts.append(status["delivered"] if delivered is None else delivered)
+            return matched if None not in counts and sum(counts) == matched else status
+
+        wait_for(matched, read, f"the sum of {self.path}")
 
 
 class Tenant:

@@ -91,6 +91,8 @@ const HOMES: [(&str, &[&str]); 13] = [
             // It has a test server.
             "egress",
             "api",
+            // It verifies the certificates of databases that sqlx refuses.
+            "store",
             "sdk",
             "cli",
             // It measures brokers over TLS.

@@ -75,7 +75,7 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub ended_by: Option<String>,
-    /// Why a connection has ended or was refused, as a fixed code such as `taken_over`.
+    /// Why a connection has ended or was refused, or what is wrong with an integration, as a fixed code such as `taken_over`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub cause: Option<String>,
@@ -83,7 +83,7 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reason: Option<String>,
-    /// `connection.refused`: what was wrong, and what to do.
+    /// `connection.refused` and `integration.*`: what has happened, and what to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub explanation: Option<String>,
@@ -127,6 +127,18 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub stopped: Option<bool>,
+    /// `integration.*`: the name of the integration.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub integration: Option<String>,
+    /// `integration.*`: its id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub integration_id: Option<String>,
+    /// `integration.*`: counts the events of this integration from 1. An event that comes again has the same number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub alert_number: Option<u64>,
 }
 
 /// Whether a client is connected, and when it was last seen.

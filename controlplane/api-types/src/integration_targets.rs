@@ -1,6 +1,7 @@
 //! The systems with which integrations exchange messages.
 //!
-//! Requests and responses share these types. A response has every default filled in, and no secret.
+//! Requests and responses share these types. A response has no secret, and every default filled in but that of
+//! `verify_ca_only`: a control plane before 0.5.0 refuses that member, so what was read could not be written back.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -136,9 +137,14 @@ pub struct PostgresqlTarget {
     /// Whether to use TLS and verify the server's certificate; true if it is absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<bool>,
-    /// The CA certificates that verify the server, in PEM form. Needed only for a private CA.
+    /// The CA certificates that verify the server, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+    /// server whose own certificate is among them is accepted under any name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_certificate: Option<String>,
+    /// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+    /// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verify_ca_only: Option<bool>,
 }
 
 impl PostgresqlTarget {
@@ -198,9 +204,14 @@ pub struct KafkaTarget {
     /// Whether to use TLS and verify the brokers' certificates; true if it is absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<bool>,
-    /// The CA certificates that verify the brokers, in PEM form. Needed only for a private CA.
+    /// The CA certificates that verify the brokers, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+    /// server whose own certificate is among them is accepted under any name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_certificate: Option<String>,
+    /// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+    /// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verify_ca_only: Option<bool>,
     /// How to log in; `plain` if it is absent and there is a username.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -211,6 +222,12 @@ pub struct KafkaTarget {
     /// The SASL password. Write-only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<Secret>,
+    /// A client certificate with its chain, in PEM form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_certificate: Option<String>,
+    /// Its private key, in PEM form. Write-only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_key: Option<Secret>,
 }
 
 impl KafkaTarget {
@@ -258,9 +275,14 @@ pub struct MqttTarget {
     /// Its password. Write-only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<Secret>,
-    /// The CA certificates that verify the broker, in PEM form. Needed only for a private CA.
+    /// The CA certificates that verify the broker, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+    /// server whose own certificate is among them is accepted under any name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_certificate: Option<String>,
+    /// Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca` does.
+    /// Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is true.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verify_ca_only: Option<bool>,
     /// A client certificate with its chain, in PEM form.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_certificate: Option<String>,

@@ -152,7 +152,15 @@ pub struct IntegrationStatus {
     pub dead_letters: Option<u64>,
     /// How many messages it has delivered. The last seconds before the crash of a worker may be missing from this count.
     pub delivered: u64,
-    /// How many it has delivered per second lately.
+    /// How many messages a bridge has not passed on, because they had come from its destination. Absent for other targets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub looped: Option<u64>,
+    /// How many retained messages an inbound bridge has copied. Absent for other integrations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub retained_copied: Option<u64>,
+    /// How many messages it has delivered per second lately.
     pub messages_per_second: f64,
     /// When it last delivered one.
     #[serde(
@@ -166,6 +174,10 @@ pub struct IntegrationStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub last_error: Option<IntegrationError>,
+    /// The last time that an inbound bridge may have missed messages at the other broker, where nobody can count them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub possible_loss: Option<IntegrationError>,
     /// What else holds it back, and what to do. For people.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -179,7 +191,7 @@ pub struct IntegrationError {
     /// When it happened.
     #[serde(with = "time::serde::rfc3339")]
     pub at: OffsetDateTime,
-    /// What happened. For people.
+    /// What happened. For people. It has the target's own words only if the caller has the scope `messages:read`.
     pub message: String,
 }
 
@@ -196,7 +208,8 @@ impl IntegrationError {
 pub struct IntegrationTest {
     /// Whether it worked.
     pub ok: bool,
-    /// What worked, or what is wrong. For people.
+    /// What worked, or what is wrong. For people. It has the target's own words only if the caller has the scope
+    /// `messages:read`.
     pub message: String,
     /// How long it took, in milliseconds.
     pub duration_ms: u64,
@@ -226,7 +239,7 @@ pub struct DeadLetter {
     pub time: OffsetDateTime,
     /// Its topic.
     pub topic: String,
-    /// Why it was refused. For people.
+    /// Why it was refused, with the beginning of the target's response. For people.
     pub error: String,
     /// The length of the whole payload, in bytes.
     pub size: u64,

@@ -143,6 +143,9 @@ pub struct Assignment {
     pub login: MqttLogin,
     /// For consumer 0, until it reports the number as `resent`.
     pub resend: Option<ResendOrder>,
+    /// Whether this consumer has had a session. An inbound bridge that finds none has then lost it.
+    #[serde(default)]
+    pub has_session: bool,
 }
 
 /// What a consumer sends in its CONNECT. It selects the tenant under any host name.
@@ -176,7 +179,7 @@ pub enum ConsumerState {
     Failing,
     /// Its assignment is paused.
     Paused,
-    /// It has stopped after too many refusals in a row. The control plane pauses the integration.
+    /// It has stopped after too many refusals in a row. Only workers before 0.5.0 do that.
     Refused,
     /// A removed consumer has unsubscribed, delivered its queue and ended its session. It is no longer assigned.
     Ended,
@@ -202,14 +205,23 @@ pub struct ConsumerStatus {
     /// How many messages the worker itself has dropped in this run.
     #[serde(default)]
     pub dropped: u64,
+    /// How many messages a bridge has not passed on in this run, because they had come from its destination.
+    #[serde(default)]
+    pub looped: u64,
+    /// How many retained messages an inbound bridge has copied in this run.
+    #[serde(default)]
+    pub retained_copied: u64,
     /// Since its last status. A consumer that becomes idle reports 0 once.
     pub messages_per_second: f64,
     /// In Unix milliseconds.
     pub last_delivered_ms: Option<u64>,
     /// The latest of this run.
     pub last_error: Option<ConsumerError>,
-    /// What else holds it back.
+    /// What else holds it back. It never quotes the target.
     pub notice: Option<String>,
+    /// The latest time in this run that messages may have been lost where nobody can count them: at the other broker.
+    #[serde(default)]
+    pub possible_loss: Option<ConsumerError>,
     /// The number of the last [`ResendOrder`] that it has completed, or 0.
     pub resent: u64,
 }
@@ -226,10 +238,13 @@ impl ConsumerStatus {
             subscribed: false,
             delivered: 0,
             dropped: 0,
+            looped: 0,
+            retained_copied: 0,
             messages_per_second: 0.0,
             last_delivered_ms: None,
             last_error: None,
             notice: None,
+            possible_loss: None,
             resent: 0,
         }
     }
@@ -240,8 +255,11 @@ impl ConsumerStatus {
 pub struct ConsumerError {
     /// In Unix milliseconds.
     pub at_ms: u64,
-    /// For the customer.
+    /// For the customer. It may quote the target, which may quote a payload.
     pub message: String,
+    /// The same without the target's own words. Workers before 0.5.0 do not send it.
+    #[serde(default)]
+    pub summary: Option<String>,
 }
 
 /// An order to try a target, also that of a paused integration.
@@ -258,8 +276,11 @@ pub struct TestOrder {
 pub struct TestResult {
     /// That of the order.
     pub id: u64,
-    /// What the caller is told.
+    /// What the caller is told. Its message may quote the target, which may quote a payload.
     pub result: IntegrationTest,
+    /// That message without the target's own words. Workers before 0.5.0 do not send it.
+    #[serde(default)]
+    pub summary: Option<String>,
 }
 
 /// What a dead letter was. Its JSON is the last user property that the worker gives the dead letter.

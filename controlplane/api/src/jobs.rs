@@ -1,4 +1,4 @@
-//! Background jobs: ending overrides, deleting expired rows and those of deleted tenants, and billing.
+//! Background jobs: ending overrides, deleting expired rows and those of deleted tenants, checking integrations, and billing.
 //!
 //! Every control plane offers to do every job, without a leader. The database lets one of them do each step
 //! ([`tessera_store::jobs`]). A new job is a variant of [`Job`]; it needs no migration.
@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
 use crate::audit::{Audit, Auditor};
-use crate::integrations::recovery;
+use crate::integrations::{alert_events, alerts, recovery};
 use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
@@ -32,17 +32,19 @@ enum Job {
     Prune,
     ResealSecondFactors,
     ResealIntegrations,
+    CheckIntegrations,
     EnforceSpendLimits,
     CloseInvoices,
 }
 
 impl Job {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 8] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
         Self::ResealSecondFactors,
         Self::ResealIntegrations,
+        Self::CheckIntegrations,
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
     ];
@@ -55,6 +57,7 @@ impl Job {
             Self::Prune => "prune",
             Self::ResealSecondFactors => "reseal_second_factors",
             Self::ResealIntegrations => "reseal_integrations",
+            Self::CheckIntegrations => "check_integrations",
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
         }
@@ -63,9 +66,10 @@ impl Job {
     /// The pause after a step that has left nothing to do.
     const fn interval(self) -> Duration {
         match self {
-            Self::EndOverrides | Self::PurgeDeletedTenants | Self::EnforceSpendLimits => {
-                Duration::from_secs(1)
-            }
+            Self::EndOverrides
+            | Self::PurgeDeletedTenants
+            | Self::CheckIntegrations
+            | Self::EnforceSpendLimits => Duration::from_secs(1),
             Self::Prune
             | Self::ResealSecondFactors
             | Self::ResealIntegrations
@@ -81,6 +85,7 @@ impl Job {
             Self::Prune => tx.prune().await,
             Self::ResealSecondFactors => second_factor::reseal(tx, app).await,
             Self::ResealIntegrations => recovery::reseal(tx, app).await,
+            Self::CheckIntegrations => alerts::check_integrations(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
         }
@@ -111,6 +116,7 @@ pub(crate) fn start(app: &Arc<App>, smtp_server: Option<SmtpServer>) {
         spawn(app, mail_delivery::run(app.clone(), server));
     }
     spawn(app, spend_events::run(app.clone()));
+    spawn(app, alert_events::run(app.clone()));
     spawn(app, app.clone().watch_database());
     for job in Job::ALL {
         spawn(app, run(app.clone(), job));

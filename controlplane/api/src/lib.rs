@@ -29,7 +29,7 @@
 //! - `query_routes`: aliases of routes, with the names that devices choose in the query.
 //! - [`time_limits`]: how long a request may take. `long_requests`: more time for those that sum or search many tenants.
 //! - `sharing`: what several control planes learn from each other through the database.
-//! - `integrations`: their sealed secrets, what workers are assigned, and what they report.
+//! - `integrations`: their sealed secrets, what workers are assigned, what they report, and the alerts that follow.
 //! - `invoice_job`: closes months, and has their invoices mailed. `billing_mail`: the mails about invoices and credit limits.
 //! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
 //! - `spend_job`: the job that enforces spend limits, and its notices. `spend_events` takes them to the nodes.

@@ -9,10 +9,11 @@ use prometheus::{
     Error, Gauge, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGaugeVec,
     Opts, Registry, TextEncoder,
 };
-use tessera_api_types::{QuotaDetails, TenantQuotas};
+use tessera_api_types::{IntegrationState, IntegrationStatus, TenantQuotas};
 use tessera_push::{Hub, NodeView};
 use tessera_store::MailBacklog;
-use tessera_tenancy::{LimitCode, Revision, TenantSlug};
+use tessera_tenancy::{LimitCode, ObjectName, Revision, TenantSlug};
+use time::OffsetDateTime;
 
 /// Upper bounds in seconds. A write that waits for the nodes takes up to seven.
 const REQUEST_BUCKETS: [f64; 9] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 2.5, 10.0];
@@ -40,6 +41,47 @@ const TOTALS: [(LimitCode, &str, &str); 4] = [
         LimitCode::RetainedBytes,
         "tessera_retain_bytes",
         "bytes of these messages",
+    ),
+];
+
+/// The values of the label `state` of an integration.
+const INTEGRATION_STATES: [(IntegrationState, &str); 5] = [
+    (IntegrationState::Starting, "starting"),
+    (IntegrationState::Active, "active"),
+    (IntegrationState::Failing, "failing"),
+    (IntegrationState::Paused, "paused"),
+    (IntegrationState::NoWorker, "no_worker"),
+];
+
+/// Reads a figure of a status. `None`: it is not known.
+type Figure = fn(&IntegrationStatus) -> Option<u64>;
+
+/// The gauges of an integration, with the name and the help of each. `dropped` is no counter, because it can fall.
+const INTEGRATION_GAUGES: [(&str, &str, Figure); 5] = [
+    (
+        "tessera_tenant_integration_backlog_messages",
+        "messages that wait for the integration",
+        |status| status.backlog_messages,
+    ),
+    (
+        "tessera_tenant_integration_backlog_bytes",
+        "bytes of these messages",
+        |status| status.backlog_bytes,
+    ),
+    (
+        "tessera_tenant_integration_backlog_age_seconds",
+        "the age of the oldest of these messages",
+        backlog_age_seconds,
+    ),
+    (
+        "tessera_tenant_integration_dropped_messages",
+        "messages that were dropped since the integration was created",
+        |status| status.dropped,
+    ),
+    (
+        "tessera_tenant_integration_dead_letters",
+        "messages that are kept because the target has refused them",
+        |status| status.dead_letters,
     ),
 ];
 
@@ -172,7 +214,11 @@ impl PlatformFigures {
 }
 
 /// A tenant's page. A quota has no series for what is unlimited, or is not measured.
-pub(crate) fn tenant_page(tenant: &TenantSlug, quotas: &TenantQuotas) -> Result<String, Error> {
+pub(crate) fn tenant_page(
+    tenant: &TenantSlug,
+    quotas: &TenantQuotas,
+    integrations: &[(ObjectName, IntegrationStatus)],
+) -> Result<String, Error> {
     let page = Registry::new();
     let options = |name, help| Opts::new(name, help).const_label("tenant", tenant.as_str());
     let gauges = |name, help| add(&page, IntGaugeVec::new(options(name, help), &["quota"])?);
@@ -187,18 +233,63 @@ pub(crate) fn tenant_page(tenant: &TenantSlug, quotas: &TenantQuotas) -> Result<
     );
     let exceeded = add(&page, IntCounterVec::new(exceeded, &["quota"])?)?;
     for quota in &quotas.data {
-        set(&limits, quota, quota.limit);
-        set(&usages, quota, quota.usage);
+        set(&limits, &quota.name, quota.limit);
+        set(&usages, &quota.name, quota.usage);
         if let Some(count) = quota.exceeded {
             exceeded.with_label_values(&[&quota.name]).inc_by(count);
         }
     }
+    add_integrations(&page, tenant, integrations)?;
     TextEncoder::new().encode_to_string(&page.gather())
 }
 
-fn set(gauges: &IntGaugeVec, quota: &QuotaDetails, value: Option<u64>) {
+fn add_integrations(
+    page: &Registry,
+    tenant: &TenantSlug,
+    integrations: &[(ObjectName, IntegrationStatus)],
+) -> Result<(), Error> {
+    let options = |name, help| Opts::new(name, help).const_label("tenant", tenant.as_str());
+    let states = options(
+        "tessera_tenant_integration_state",
+        "1 for the state that the integration has, and 0 for the others",
+    );
+    let states = add(page, IntGaugeVec::new(states, &["integration", "state"])?)?;
+    let delivered = options(
+        "tessera_tenant_integration_delivered_total",
+        "messages that the integration has delivered",
+    );
+    let delivered = add(page, IntCounterVec::new(delivered, &["integration"])?)?;
+    for (name, status) in integrations {
+        for (state, label) in INTEGRATION_STATES {
+            let gauge = states.with_label_values(&[name.as_str(), label]);
+            gauge.set(i64::from(state == status.state));
+        }
+        let counter = delivered.with_label_values(&[name.as_str()]);
+        counter.inc_by(status.delivered);
+    }
+    for (metric, help, figure) in INTEGRATION_GAUGES {
+        let gauges = add(
+            page,
+            IntGaugeVec::new(options(metric, help), &["integration"])?,
+        )?;
+        for (name, status) in integrations {
+            set(&gauges, name.as_str(), figure(status));
+        }
+    }
+    Ok(())
+}
+
+/// Zero for an empty backlog.
+fn backlog_age_seconds(status: &IntegrationStatus) -> Option<u64> {
+    let now = OffsetDateTime::now_utc();
+    let age = now - status.oldest_message_at.unwrap_or(now);
+    let seconds = u64::try_from(age.whole_seconds()).unwrap_or(0);
+    status.backlog_messages.and(Some(seconds))
+}
+
+fn set(gauges: &IntGaugeVec, label: &str, value: Option<u64>) {
     if let Some(value) = value {
-        let gauge = gauges.with_label_values(&[&quota.name]);
+        let gauge = gauges.with_label_values(&[label]);
         gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
     }
 }

@@ -183,7 +183,9 @@ const fn changes_data(kind: &NodeRequestKind) -> bool {
             request: StoredRequest::DropQueued { .. }
                 | StoredRequest::PurgeRetained { dry_run: false, .. }
         } | NodeRequestKind::Events {
-            request: EventRequest::Resend { .. } | EventRequest::ReportSpend(_)
+            request: EventRequest::Resend { .. }
+                | EventRequest::ReportSpend(_)
+                | EventRequest::ReportIntegration { .. }
         }
     )
 }

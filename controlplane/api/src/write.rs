@@ -62,6 +62,8 @@ pub(crate) struct Write {
     pub(crate) caller: Caller,
     precondition: Precondition,
     idempotency_key: Option<IdempotencyKey>,
+    /// See [`Self::harmless_twice`].
+    is_harmless_twice: bool,
     wait: Option<Wait>,
     method: Method,
     target: String,
@@ -122,6 +124,7 @@ impl Write {
             caller,
             precondition: Precondition::read(parts)?,
             idempotency_key: idempotency_key(parts)?,
+            is_harmless_twice: false,
             wait,
             method: parts.method.clone(),
             target: parts.uri.to_string(),
@@ -139,6 +142,13 @@ impl Write {
     /// Whether the caller has asked for `wait=applied`.
     pub(crate) const fn waits(&self) -> bool {
         self.wait.is_some()
+    }
+
+    /// For a request that does no harm twice, and whose response can be far larger than its audit entry. That response is
+    /// stored only as far as the budget for responses allows.
+    pub(crate) const fn harmless_twice(mut self) -> Self {
+        self.is_harmless_twice = true;
+        self
     }
 
     /// Gives the database its whole time again, after the request has waited for something else.
@@ -471,7 +481,8 @@ impl Write {
         let text = serde_json::to_vec(&answer).unwrap_or_default();
         // A request with an entry has paid for that. Any other has changed nothing, so it is safe to repeat without its response.
         let charge = Charge::new(&self.caller, view, BudgetKind::Responses, IfUsedUp::Skip);
-        if !tx.has_audit_entry() && !charge.pay(tx, (ROW_BYTES + text.len()) as u64).await? {
+        let is_paid = tx.has_audit_entry() && !self.is_harmless_twice;
+        if !is_paid && !charge.pay(tx, (ROW_BYTES + text.len()) as u64).await? {
             return Ok(());
         }
         let (server, salt) = (&self.app.server_key, random_bytes()?);

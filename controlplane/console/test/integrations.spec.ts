@@ -1,7 +1,9 @@
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { rootCertificates } from "node:tls";
 import type { Page } from "@playwright/test";
 import { verifyIntegrationRequest } from "tessera-sdk";
 import { expectAccessible } from "./support/checks";
@@ -159,12 +161,29 @@ test("the forms for Kafka and a bridge save their settings, and a viewer finds t
   await press(page, "Save and test");
   await expect(page.getByLabel("Bootstrap")).toHaveAttribute("aria-invalid", "true");
   await expectAccessible(page);
+  const [certificate = ""] = rootCertificates;
+  const bundle = `${certificate}\n`.repeat(170_000 / certificate.length);
+  const key = String(generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
   await fill(page, { Bootstrap: service.host });
+  await page.getByRole("textbox", { name: /^CA certificate/ }).fill(bundle);
+  await page.getByLabel("Verify only the CA").check();
+  await page.getByRole("textbox", { name: /^Client certificate/ }).fill(certificate);
+  await page.getByRole("textbox", { name: /^Private key/ }).fill(key);
   await press(page, "Save and test");
   await expect(page.getByText("Test failed")).toBeVisible();
   expect((await platform.getIntegration(customer.tenant, "stream")).data).toMatchObject({
-    target: { kafka: { brokers: [service.host], topic: "readings", sasl_mechanism: "scram_sha_512", tls: true } },
-    stored_secrets: ["password"],
+    target: {
+      kafka: {
+        brokers: [service.host],
+        topic: "readings",
+        sasl_mechanism: "scram_sha_512",
+        tls: true,
+        ca_certificate: bundle,
+        verify_ca_only: true,
+        client_certificate: certificate,
+      },
+    },
+    stored_secrets: ["password", "client_key"],
   });
 
   await platform.createCredential(customer.tenant, { username: "bridge", password: PASSWORD }, { wait: "applied" });
@@ -184,5 +203,7 @@ test("the forms for Kafka and a bridge save their settings, and a viewer finds t
   await page.getByRole("combobox").fill("from-o");
   await page.getByRole("option", { name: /from-old.*integration/ }).click();
   await expect(page.getByText("Kept by the other broker")).toBeVisible();
+  await expect(fact(page, "Retained copied")).toHaveText("0 messages");
+  await expect(fact(page, "Loops stopped")).toContainText("0 messages");
   await expect(page.getByRole("button", { name: "Pause delivery" })).toBeDisabled();
 });

@@ -48,7 +48,7 @@ pub struct Definition {
 pub enum Pause {
     /// Its owner wants it.
     Requested,
-    /// Its target has refused too many messages in a row.
+    /// Its target has refused too many messages in a row. Only control planes before 0.5.0 pause for that.
     Refused,
     /// It comes from a backup, which has no secrets.
     Restored,
@@ -135,4 +135,11 @@ pub fn worker_of(workers: &[u64], integration: ObjectId, consumer: u8) -> Option
         .concat();
         *Checksum::of(&input).as_bytes()
     })
+}
+
+/// A number that changes whenever a worker comes or goes. `workers` is in the order of their ids.
+pub fn fingerprint_of(workers: &[u64]) -> u64 {
+    let input: Vec<u8> = workers.iter().flat_map(|id| id.to_be_bytes()).collect();
+    let [a, b, c, d, e, f, g, h, ..] = *Checksum::of(&input).as_bytes();
+    u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }

@@ -10,7 +10,8 @@
 //! - [`delivery`]: why a client would not get a message. [`trace`]: puts the nodes' records of a trace together.
 //! - [`text`]: labels, names for people, reserved slugs; [`text_rule`]: the same for the API document.
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
-//! - [`integration`]: what is stored of an integration, and which worker runs it.
+//! - [`integration`]: what is stored of an integration, and which worker runs it. [`integration_health`]: when its customer
+//!   gets an alert.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
 //! - [`browser_sign_in`]: the code and the bounds of a sign-in that a user approves in a browser.
@@ -59,6 +60,7 @@ pub mod delivery;
 pub mod explain;
 pub mod idempotency;
 pub mod integration;
+pub mod integration_health;
 pub mod labels;
 pub mod login;
 pub mod object;

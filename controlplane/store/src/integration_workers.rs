@@ -122,19 +122,31 @@ impl Tx {
         Ok(self.workers().await?.iter().map(|row| row.id).collect())
     }
 
-    /// At most `limit` integrations of all tenants whose id comes after `after`, by id.
+    /// The integrations of all tenants whose id comes after `after`, by id: at most `limit`, and none after the one that
+    /// takes their definitions beyond `bytes`. If more may follow, it also returns the `after` for those.
     pub async fn all_integrations(
         &mut self,
         after: Option<ObjectId>,
         limit: u32,
-    ) -> Result<Vec<IntegrationRow>, StoreError> {
-        let ids = sqlx::query_scalar!(
-            "select integration_id from integrations where integration_id > $1 order by integration_id limit $2",
+        bytes: usize,
+    ) -> Result<(Vec<IntegrationRow>, Option<ObjectId>), StoreError> {
+        let sizes = sqlx::query!(
+            r#"select integration_id, octet_length(definition) as "bytes!" from integrations
+            where integration_id > $1 order by integration_id limit $2"#,
             after.as_ref().map_or(&[][..], |id| &id.as_bytes()[..]),
             i64::from(limit)
         );
-        let ids = ids.fetch_all(&mut *self.sql).await?;
-        self.integrations_at(&ids).await
+        let (mut ids, mut sum, mut next) = (Vec::new(), 0, None);
+        for row in sizes.fetch_all(&mut *self.sql).await? {
+            let id = ObjectId::from_bytes(id_bytes(&row.integration_id)?);
+            ids.push(row.integration_id);
+            sum += row.bytes.unsigned_abs() as usize;
+            if sum > bytes || ids.len() == limit as usize {
+                next = Some(id);
+                break;
+            }
+        }
+        Ok((self.integrations_at(&ids).await?, next))
     }
 
     /// The slug of each tenant of these integrations that is not suspended.

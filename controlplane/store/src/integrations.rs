@@ -113,13 +113,32 @@ impl Tx {
         &mut self,
         ids: &[ObjectId],
     ) -> Result<Vec<IntegrationRow>, StoreError> {
+        let locked = self.lock_integration_ids(ids).await?;
+        self.integrations_with_ids(&locked).await
+    }
+
+    /// The same without reading them. With their CA certificates, many may be too large to be read at once.
+    pub async fn lock_integration_ids(
+        &mut self,
+        ids: &[ObjectId],
+    ) -> Result<Vec<ObjectId>, StoreError> {
         let ids: Vec<Vec<u8>> = ids.iter().map(|id| id.as_bytes().to_vec()).collect();
         let locked = sqlx::query_scalar!(
             "select integration_id from integrations where integration_id = any($1) order by integration_id for update",
             &ids
         );
         let locked = locked.fetch_all(&mut *self.sql).await?;
-        self.integrations_at(&locked).await
+        let locked = locked.iter().map(|id| id_bytes(id));
+        locked.map(|id| id.map(ObjectId::from_bytes)).collect()
+    }
+
+    /// Those of these integrations that exist, in their order.
+    pub async fn integrations_with_ids(
+        &mut self,
+        ids: &[ObjectId],
+    ) -> Result<Vec<IntegrationRow>, StoreError> {
+        let ids: Vec<Vec<u8>> = ids.iter().map(|id| id.as_bytes().to_vec()).collect();
+        self.integrations_at(&ids).await
     }
 
     /// At most `limit` integrations of a tenant whose name comes after `after`, by name.
@@ -298,6 +317,7 @@ impl Tx {
             id.as_bytes()
         ))
         .await?;
+        self.order_checks(&[(id, 0)]).await?;
         self.set_integration_definition(id, definition).await
     }
 

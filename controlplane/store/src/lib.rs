@@ -4,11 +4,13 @@
 //! - [`Store`]: the pool, as the restricted role; [`Tx`]: one transaction. Its [`View`] says which rows it may
 //!   see.
 //! - [`migrate()`]: brings a database up to date, as its owner. `pooler`: what PgBouncer needs.
+//! - `connect`: the first connection. For certificates that sqlx cannot verify, it uses `tls_relay` and `tls_client`.
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
 //!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved, `credential_uses` when they were
 //!   last used. [`credential_imports`] creates many at once, and [`credential_search`] finds them by a filter.
 //!   `tenant_search` does the same for tenants. `totals`: how many tenants there are, and what they use together.
-//! - [`integrations`], each with its managed credential; [`integration_workers`]: who runs them.
+//! - [`integrations`], each with its managed credential; [`integration_workers`]: who runs them; [`integration_alerts`]:
+//!   how their customers hear of trouble.
 //! - People: [`users`], [`user_sessions`], [`members`], [`links`]. [`attempts`] counts what may happen only so often.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
 //!   configuration at one revision.
@@ -76,6 +78,7 @@ mod event_logs;
 pub mod forwarded;
 pub mod idempotency;
 pub mod identity_providers;
+pub mod integration_alerts;
 pub mod integration_workers;
 pub mod integrations;
 pub mod jobs;
@@ -113,10 +116,13 @@ pub mod user_sessions;
 pub mod users;
 mod write_budgets;
 
+mod connect;
 mod convert;
 mod pooler;
 mod tenant_search;
+mod tls_client;
 mod tls_files;
+mod tls_relay;
 mod totals;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
@@ -140,6 +146,7 @@ pub use error::StoreError;
 pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
 pub use identity_providers::{IdentityOwner, IdentityRow, ProviderRow, ProviderSettings};
+pub use integration_alerts::{ClaimedAlert, DueCheck, FinishedCheck};
 pub use integration_workers::WorkerRow;
 pub use integrations::{IntegrationNew, IntegrationRow, SecretsAtRest};
 pub use jobs::ClaimedJob;

@@ -1,12 +1,9 @@
 //! Brings a database up to date, as its owner, before the restricted role opens it.
 
-use std::io::ErrorKind;
+use sqlx::{Connection as _, Executor as _, PgConnection, Row as _};
 
-use sqlx::postgres::PgConnectOptions;
-use sqlx::{ConnectOptions as _, Connection as _, Executor as _, PgConnection, Row as _};
-
+use crate::connect::{ConnectError, connect};
 use crate::error::StoreError;
-use crate::store::connect_options;
 
 /// The oldest major version of PostgreSQL that the migrations run on.
 const MAJOR_MIN: i32 = 14;
@@ -78,11 +75,10 @@ impl From<sqlx::migrate::MigrateError> for MigrateError {
 /// `url` names the owner of the database: a role that may create tables and roles, or create tables
 /// where the role `tessera_app` exists and is granted to it.
 pub async fn migrate(url: &str) -> Result<(), MigrateError> {
-    let options = connect_options(url)?;
-    let mut owner = match options.connect().await {
-        Ok(owner) => owner,
-        Err(error) if is_about_tls(&error, &options) => return Err(MigrateError::Tls(error)),
-        Err(error) => return Err(error.into()),
+    let (mut owner, _route) = match Box::pin(connect(url)).await {
+        Ok(connected) => connected,
+        Err(ConnectError::Tls(error)) => return Err(MigrateError::Tls(error)),
+        Err(ConnectError::Other(error)) => return Err(error.into()),
     };
     // Behind a pooler, only a transaction stays in one session, with its lock and its prepared statements. The names of
     // those are the same for every client, so none may be found in the session, or be left there.
@@ -118,18 +114,6 @@ fn is_lock_timeout(error: &sqlx::migrate::MigrateError) -> bool {
         return false;
     };
     cause.code().is_some_and(|code| code == LOCK_NOT_AVAILABLE)
-}
-
-/// sqlx reports a refused certificate, and a file that it cannot read, as errors of I/O.
-fn is_about_tls(error: &sqlx::Error, options: &PgConnectOptions) -> bool {
-    let sqlx::Error::Io(error) = error else {
-        return matches!(error, sqlx::Error::Tls(_));
-    };
-    // The missing file may also be the socket of a server that still starts.
-    let has_socket = options.get_socket().is_some() || options.get_host().starts_with('/');
-    let is_about_a_file =
-        [ErrorKind::NotFound, ErrorKind::PermissionDenied].contains(&error.kind());
-    error.kind() == ErrorKind::InvalidData || (is_about_a_file && !has_socket)
 }
 
 async fn check_server(owner: &mut PgConnection) -> Result<(), MigrateError> {

@@ -94,6 +94,7 @@ impl Tx {
             }
             Report::Usage { tenants } => {
                 self.note_usage(tenants).await?;
+                self.order_drop_counts(tenants).await?;
                 Ok(Vec::new())
             }
             Report::CredentialUses { uses } => {

@@ -4,17 +4,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use sqlx::postgres::{PgArguments, PgConnectOptions, PgPoolOptions};
+use sqlx::postgres::{PgArguments, PgPoolOptions};
 use sqlx::query::Query;
 use sqlx::{
-    AssertSqlSafe, ConnectOptions as _, Connection as _, Executor as _, PgConnection, PgPool,
-    Postgres, Row as _,
+    AssertSqlSafe, Connection as _, Executor as _, PgConnection, PgPool, Postgres, Row as _,
 };
 use tessera_tenancy::{HistoryPoint, KeyId, OrganizationId, TenantId, encode_hex};
 
+use crate::connect::connect;
 use crate::error::StoreError;
 use crate::pooler::{Statements, is_behind_pooler};
-use crate::tls_files;
+use crate::tls_relay::Relay;
 
 /// The role that the product runs as.
 const ROLE: &str = "tessera_app";
@@ -65,6 +65,8 @@ impl Timeouts {
 pub struct Store {
     /// Its connections are the owner's, whom row security does not bind: only a [`Tx`] may touch a table.
     pub(crate) pool: PgPool,
+    /// The pool connects through it, if there is one.
+    _relay: Option<Arc<Relay>>,
     /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
     has_pooler: Arc<AtomicBool>,
     timeouts: Timeouts,
@@ -98,8 +100,7 @@ pub struct Tx {
 impl Store {
     /// Opens the pool and makes sure that row security binds its role.
     pub async fn open(options: StoreOptions) -> Result<Self, StoreError> {
-        let connect = connect_options(&options.url)?;
-        let mut first = connect.connect().await?;
+        let (mut first, route) = Box::pin(connect(&options.url)).await?;
         let is_pooled = is_behind_pooler(&mut first).await?;
         first.close().await?;
         let mut connections_max = options.connections_max;
@@ -125,9 +126,10 @@ impl Store {
             // Asked instead of the pool's own test, which costs as much.
             .test_before_acquire(false)
             .before_acquire(|connection, _| Box::pin(is_reusable(connection)))
-            .connect_lazy_with(connect);
+            .connect_lazy_with(route.options);
         let store = Self {
             pool,
+            _relay: route.relay.map(Arc::new),
             has_pooler,
             timeouts: Timeouts::new(options.timeout),
         };
@@ -294,10 +296,4 @@ async fn is_reusable(connection: &mut PgConnection) -> Result<bool, sqlx::Error>
     let query =
         "select not pg_is_in_recovery() and transaction_timestamp() = statement_timestamp()";
     connection.fetch_one(query).await?.try_get(0)
-}
-
-/// They have no start-up parameter that PgBouncer refuses.
-pub(crate) fn connect_options(url: &str) -> Result<PgConnectOptions, StoreError> {
-    let options = tls_files::options_of(url)?.extra_float_digits(None);
-    Ok(options.application_name("tessera-control"))
 }

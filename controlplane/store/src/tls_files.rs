@@ -5,18 +5,52 @@
 
 use sqlx::ConnectOptions as _;
 use sqlx::postgres::PgConnectOptions;
+use sqlx_core::Url;
+use sqlx_core::net::tls::CertificateInput;
 use tessera_pem::{PemError, certificates, encode_certificates, is_strict};
 
+/// The spellings of each parameter that sqlx accepts.
+const AUTHORITIES: &[&str] = &["sslrootcert", "ssl-root-cert", "ssl-ca"];
+const CHAIN: &[&str] = &["sslcert", "ssl-cert"];
+const KEY: &[&str] = &["sslkey", "ssl-key"];
+
+/// The files as sqlx finds them, which does not give them out. A variable may hold a key itself, so there is no `Debug`.
+pub(crate) struct TlsFiles {
+    pub(crate) authorities: Option<CertificateInput>,
+    pub(crate) chain: Option<CertificateInput>,
+    pub(crate) key: Option<CertificateInput>,
+}
+
+impl TlsFiles {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "sqlx reads these variables, and both must use the same files"
+    )]
+    pub(crate) fn of(url: &Url) -> Self {
+        let find = |names: &[&str], variable: &str| {
+            let given = url
+                .query_pairs()
+                .filter(|(name, _)| names.contains(&&**name));
+            let given = given.map(|(_, path)| CertificateInput::File(path.into_owned().into()));
+            let of_variable = || std::env::var(variable).ok().map(CertificateInput::from);
+            given.last().or_else(of_variable)
+        };
+        Self {
+            authorities: find(AUTHORITIES, "PGSSLROOTCERT"),
+            chain: find(CHAIN, "PGSSLCERT"),
+            key: find(KEY, "PGSSLKEY"),
+        }
+    }
+}
+
 /// The options of an address. Reads the files in it, which blocks.
-pub(crate) fn options_of(address: &str) -> Result<PgConnectOptions, sqlx::Error> {
-    let url = address.parse();
-    let url = url.map_err(|error| sqlx::Error::Configuration(Box::new(error)))?;
-    let mut options = PgConnectOptions::from_url(&url)?;
+pub(crate) fn options_of(url: &Url) -> Result<PgConnectOptions, sqlx::Error> {
+    let mut options = PgConnectOptions::from_url(url)?;
     for (name, path) in url.query_pairs() {
         let repair = match &*name {
-            "sslrootcert" | "ssl-root-cert" | "ssl-ca" => authorities,
-            "sslcert" | "ssl-cert" => chain,
-            "sslkey" | "ssl-key" => key,
+            name if AUTHORITIES.contains(&name) => authorities,
+            name if CHAIN.contains(&name) => chain,
+            name if KEY.contains(&name) => key,
             _ => continue,
         };
         // sqlx reports a file that cannot be read, if it needs it.

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 use tessera_tenancy::CLIENT_ID_LEN_MAX;
-use tessera_tenancy::event_request::SpendReached;
+use tessera_tenancy::event_request::{Alert, AlertDetails, AlertKind, SpendReached};
 
 /// Characters of a text that a device chose. The rest is cut off. Every client identifier fits: receivers tell devices
 /// apart by it.
@@ -103,6 +103,12 @@ pub enum Event {
     },
     /// A spend limit of the tenant or of its organization has reached 50, 80 or 100 percent.
     SpendReached(SpendReached),
+    /// An integration has failed for five minutes.
+    IntegrationFailing(AlertDetails),
+    /// An integration has lost messages, or may have.
+    IntegrationDropping(AlertDetails),
+    /// An integration that was failing or dropping works again.
+    IntegrationRecovered(AlertDetails),
     /// Messages came from devices.
     MessagesReceived {
         /// How many since the last event of this type.
@@ -185,6 +191,9 @@ impl Event {
             Self::LimitReached { .. } => "tessera.limit.reached.v1",
             Self::LimitUsage { .. } => "tessera.limit.usage.v1",
             Self::SpendReached(_) => "tessera.spend.reached.v1",
+            Self::IntegrationFailing(_) => "tessera.integration.failing.v1",
+            Self::IntegrationDropping(_) => "tessera.integration.dropping.v1",
+            Self::IntegrationRecovered(_) => "tessera.integration.recovered.v1",
             Self::MessagesReceived { .. } => "tessera.messages.received.v1",
             Self::MessagesRetained { .. } => "tessera.messages.retained.v1",
             Self::MessagesDelivered { .. } => "tessera.messages.delivered.v1",
@@ -216,11 +225,24 @@ impl Event {
             Self::LimitReached { .. }
             | Self::LimitUsage { .. }
             | Self::SpendReached(_)
+            | Self::IntegrationFailing(_)
+            | Self::IntegrationDropping(_)
+            | Self::IntegrationRecovered(_)
             | Self::MessagesReceived { .. }
             | Self::MessagesRetained { .. }
             | Self::MessagesDelivered { .. }
             | Self::MessagesDropped { .. }
             | Self::EventsDropped { .. } => None,
+        }
+    }
+}
+
+impl From<Alert> for Event {
+    fn from(Alert { kind, details }: Alert) -> Self {
+        match kind {
+            AlertKind::Failing => Self::IntegrationFailing(details),
+            AlertKind::Dropping => Self::IntegrationDropping(details),
+            AlertKind::Recovered => Self::IntegrationRecovered(details),
         }
     }
 }

@@ -3,13 +3,14 @@
 //!
 //! `remove_ended` removes the routes and rows of ended sessions. `ended` builds the event that reports such an end.
 //! `remove_purged` removes the retained messages of purged credentials, and `remove_integrations` the sessions of deleted integrations.
-//! `resume` takes up what a restart has interrupted.
+//! `resume` takes up what a restart has interrupted. `store_drops` stores how many messages for integrations this node has dropped.
 
 pub(crate) mod ended;
 mod remove_ended;
 pub(crate) mod remove_integrations;
 pub(crate) mod remove_purged;
 pub(crate) mod resume;
+pub(crate) mod store_drops;
 
 use std::time::Duration;
 

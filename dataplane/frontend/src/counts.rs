@@ -1,5 +1,7 @@
-//! Counts the messages and bytes of each tenant. `tally` turns the counts into its usage.
+//! Counts the messages and bytes of each tenant. `tally` turns the counts into its usage, and `integration_drops` keeps what
+//! the inbox has to add to the drops of integrations.
 
+pub(crate) mod integration_drops;
 mod tally;
 
 use std::collections::{BTreeMap, HashMap};
@@ -10,9 +12,11 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_events::{Events, TenantEvents};
 use tessera_limits::{Refusal, TenantLimits};
-use tessera_mqtt::ReasonCode;
+use tessera_mqtt::{ClientId, ReasonCode, TopicName};
+use tessera_tenancy::integration::owner_of;
 use tessera_tenancy::{LimitCode, Meters, TenantId};
 
+use self::integration_drops::IntegrationDrops;
 use self::tally::Tally;
 use crate::clock::Clock;
 use crate::diagnostics::{Affected, Diagnostics, Loss};
@@ -31,12 +35,15 @@ pub(crate) struct TenantCounts {
     /// Among them: those that a policy denied.
     denied: Counter,
     delivered: Counter,
+    /// Among them: those that are not billed.
+    unbilled: Counter,
     bytes_received: Counter,
     bytes_sent: Counter,
     dropped: Drops,
     retained: Counter,
     tally: Mutex<Tally>,
     metrics: Arc<Metrics>,
+    integration_drops: Arc<IntegrationDrops>,
     pub(crate) work: Arc<TenantWork>,
     /// The CONNECTs that wait for the tenant's rate. Nothing else of the tenant is loaded for them.
     pub(crate) connect_line: Line,
@@ -90,7 +97,7 @@ impl TenantCounts {
     fn counters(&self) -> Meters {
         Meters {
             messages_in: self.received().saturating_sub(self.denied.get()),
-            messages_out: self.delivered(),
+            messages_out: self.delivered().saturating_sub(self.unbilled.get()),
             messages_dropped: DropReason::ALL.map(|of| self.dropped(of)).iter().sum(),
             bytes_in: self.bytes_received(),
             bytes_out: self.bytes_sent(),
@@ -110,6 +117,11 @@ impl TenantCounts {
         self.metrics.direct_delivery_times.add(time, more);
     }
 
+    /// A message is not billed. It counts as delivered too, when its connection takes it.
+    pub(crate) fn add_unbilled(&self) {
+        self.unbilled.add(1);
+    }
+
     pub(crate) fn add_bytes_received(&self, more: u64) {
         self.bytes_received.add(more);
         self.metrics.bytes_received.add(more);
@@ -127,6 +139,28 @@ impl TenantCounts {
             self.count_dropped(reason, more);
             self.diagnostics
                 .note_loss(Loss::Dropped(reason), more, affected);
+        }
+    }
+
+    /// Messages for this session of an integration are dropped, and no queue counts them. It counts them for the tenant too.
+    #[cold]
+    pub(crate) fn add_dropped_of_integration(
+        &self,
+        reason: DropReason,
+        more: u64,
+        client: &ClientId,
+        topic: Option<&TopicName>,
+    ) {
+        self.add_to_backlog_drops(client, more);
+        let client = Some(client);
+        self.add_dropped(reason, more, Affected { client, topic });
+    }
+
+    /// The same for messages that are counted for the tenant already. It does nothing for the session of a device.
+    pub(crate) fn add_to_backlog_drops(&self, client: &ClientId, more: u64) {
+        if let Some(integration) = owner_of(client.as_bytes()).filter(|_| more > 0) {
+            let partition = self.limits.tenant().partition_of(client.as_bytes());
+            self.integration_drops.add((partition, integration), more);
         }
     }
 
@@ -190,6 +224,7 @@ pub(crate) struct AllCounts {
     deleted: Mutex<Vec<Arc<TenantCounts>>>,
     /// The nanoseconds of connection time that released tenants have left. Without them, short connections would never add up.
     rests: Mutex<HashMap<TenantId, u32>>,
+    pub(crate) integration_drops: Arc<IntegrationDrops>,
     metrics: Arc<Metrics>,
     events: Events,
     clock: Clock,
@@ -201,6 +236,7 @@ impl AllCounts {
             tenants: Mutex::default(),
             deleted: Mutex::default(),
             rests: Mutex::default(),
+            integration_drops: Arc::default(),
             metrics,
             events,
             clock,
@@ -216,6 +252,7 @@ impl AllCounts {
                 received: Counter::default(),
                 denied: Counter::default(),
                 delivered: Counter::default(),
+                unbilled: Counter::default(),
                 bytes_received: Counter::default(),
                 bytes_sent: Counter::default(),
                 dropped: Drops::default(),
@@ -228,6 +265,7 @@ impl AllCounts {
                 clock: self.clock,
                 limits: Arc::clone(limits),
                 metrics: Arc::clone(&self.metrics),
+                integration_drops: Arc::clone(&self.integration_drops),
             })
         });
         Arc::clone(counts)

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::active_limits::ActiveLimits;
-use crate::background::{Background, remove_integrations, remove_purged, resume};
+use crate::background::{Background, remove_integrations, remove_purged, resume, store_drops};
 use crate::clock::{Clock, Environment};
 use crate::cluster;
 use crate::connected::credential_uses::CredentialUses;
@@ -114,6 +114,7 @@ impl Frontend {
             .tasks
             .spawn(remove_integrations::run(Arc::clone(&state)));
         state.tasks.spawn(remove_purged::run(Arc::clone(&state)));
+        state.tasks.spawn(store_drops::run(Arc::clone(&state)));
         state
             .tasks
             .spawn(system_topics::publish(Arc::clone(&state)));
@@ -255,6 +256,7 @@ impl Frontend {
         {
             tracing::warn!("some connections have not ended within {SHUTDOWN_MAX:?}");
         }
+        store_drops::store_last(&self.state).await;
         if self.state.peers.is_some() {
             cluster::end_own_sessions(&self.state).await;
         }
@@ -324,6 +326,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         clock,
         environment,
         tasks: TaskTracker::new(),
+        runtime: tokio::runtime::Handle::current(),
         shutdown: CancellationToken::new(),
         next_connection: AtomicU64::new(1),
         next_stream: AtomicU64::new(1),

@@ -168,11 +168,16 @@ pub enum DropReason {
     RetainedFull,
     /// The message was still queued when its session or shared subscription ended.
     SessionEnded,
+    /// The message has QoS 0 and is for an integration whose consumer was not connected, or lost its connection before
+    /// the message was written.
+    Offline,
+    /// The message has QoS 0 and is for the backlog of an integration, but the disk was full or the store did not respond.
+    NotStored,
 }
 
 impl DropReason {
     /// All reasons, in the order of [`Drops`].
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::QueueFull,
         Self::OutboxFull,
         Self::TooLarge,
@@ -182,6 +187,8 @@ impl DropReason {
         Self::RateLimited,
         Self::RetainedFull,
         Self::SessionEnded,
+        Self::Offline,
+        Self::NotStored,
     ];
 
     /// The name in figures and metrics.
@@ -196,6 +203,8 @@ impl DropReason {
             Self::RateLimited => "rate_limited",
             Self::RetainedFull => "retained_full",
             Self::SessionEnded => "session_ended",
+            Self::Offline => "offline",
+            Self::NotStored => "not_stored",
         }
     }
 }

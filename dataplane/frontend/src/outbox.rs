@@ -17,6 +17,7 @@
 //!   twice.
 //! - `large` sends large payloads in parts, and `buffers` lends buffers for reading and writing.
 //! - `keep_alive` ends connections whose clients are silent for too long. `traffic` counts their messages.
+//! - `integration` counts the messages of QoS 0 that an integration loses here.
 
 pub(crate) mod bounds;
 pub(crate) mod buffers;
@@ -26,6 +27,7 @@ mod end_reason;
 mod filter;
 mod held;
 mod ids;
+mod integration;
 pub(crate) mod keep_alive;
 mod large;
 mod live_topics;
@@ -56,6 +58,7 @@ use tokio::sync::Notify;
 
 use self::filter::PolicyFilter;
 use self::held::HeldPublishers;
+use self::integration::UnwrittenQos0;
 use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
@@ -137,6 +140,8 @@ struct Extras {
     live_topics: Option<Box<LiveTopics>>,
     /// Set once a persistent session has got a will.
     wills: Option<Box<RecentWills>>,
+    /// Set for an integration.
+    unwritten_qos0: Option<Box<UnwrittenQos0>>,
 }
 
 impl Extras {
@@ -147,6 +152,7 @@ impl Extras {
             && self.filter.is_none()
             && self.live_topics.is_none()
             && self.wills.is_none()
+            && self.unwritten_qos0.is_none()
     }
 }
 

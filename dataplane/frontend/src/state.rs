@@ -88,6 +88,8 @@ pub(crate) struct FrontendState {
     pub(crate) environment: Environment,
     /// The tasks of connections, and what they still have to do after the connection ended.
     pub(crate) tasks: TaskTracker,
+    /// Where they run. A thread of the engine needs it to start one.
+    pub(crate) runtime: tokio::runtime::Handle,
     pub(crate) shutdown: CancellationToken,
     pub(crate) next_connection: AtomicU64,
     /// The number of the next stream of batches to another node.

@@ -69,6 +69,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::Client { .. }
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Backlog { .. }
+            | NodeRequestKind::Backlogs { .. }
             | NodeRequestKind::Serves
             | NodeRequestKind::KeepsSessions
             | NodeRequestKind::Diagnosis { .. }

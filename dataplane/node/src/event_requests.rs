@@ -75,6 +75,10 @@ impl EventRequests<'_> {
                     .await?;
                 EventResponse::Done
             }
+            EventRequest::ReportIntegration { alert } => {
+                frontend.note_alert(tenant, alert).await?;
+                EventResponse::Done
+            }
             EventRequest::Unknown => EventResponse::Unknown,
         })
     }

@@ -1,6 +1,6 @@
 //! What a filter subscribes to, and how a subscription changes the messages that it gets.
 
-use tessera_mqtt::{FilterSpec, Qos, RetainHandling};
+use tessera_mqtt::{FilterSpec, Qos, RetainHandling, SubscriptionOptions};
 
 /// How EMQX begins a shared subscription without the name of a group.
 pub const QUEUE_PREFIX: &[u8] = b"$queue/";
@@ -21,6 +21,19 @@ pub(crate) fn unsupported(spec: &FilterSpec) -> Option<&'static str> {
         }
         b"$exclusive" => Some("exclusive subscriptions are not supported"),
         _ => None,
+    }
+}
+
+/// The options that a bridge of MQTT 3 cannot ask for. Without them, its own messages come back to its broker, and
+/// others are not retained there. A shared subscription cannot have No Local (MQTT-3.8.3-4).
+pub(crate) const fn bridge_options(
+    asked: SubscriptionOptions,
+    is_shared: bool,
+) -> SubscriptionOptions {
+    SubscriptionOptions {
+        no_local: !is_shared,
+        retain_as_published: true,
+        ..asked
     }
 }
 

@@ -21,20 +21,24 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// Notes a failure. Up to a quarter of the pause is left out, so that consumers do not return together.
+    /// Notes a failure.
     pub(super) fn next_pause(&mut self, asked: Option<Duration>) -> Duration {
         let pause = match self.failures {
             SHORT_PAUSES.. => LONG_PAUSE,
             failures => SHORT_PAUSE_MAX.min(FIRST_PAUSE * 2_u32.saturating_pow(failures)),
         };
         self.failures = self.failures.saturating_add(1);
-        let jitter = pause / 1_024 * u32::from(random().to_le_bytes()[0]);
-        (pause - jitter).max(asked.unwrap_or_default().min(ASKED_PAUSE_MAX))
+        pause.max(asked.unwrap_or_default().min(ASKED_PAUSE_MAX))
     }
 
     pub(super) const fn has_lasted(&self) -> bool {
         self.failures >= PASSING_FAILURES
     }
+}
+
+/// Adds up to an eighth, so that consumers do not return together.
+pub(super) fn with_jitter(pause: Duration) -> Duration {
+    pause + pause / 2_048 * u32::from(random().to_le_bytes()[0])
 }
 
 #[cfg(test)]

@@ -6,13 +6,14 @@ use std::time::Duration;
 use tessera_api_types::worker::{Assignment, DeadLetterNote};
 use tessera_sdk::mqtt::{
     Client, Connected, ForwardedProperties, ForwardedProperty, Message, Qos, ReasonCode,
-    ReceiveBudget, SubscriptionOptions,
+    ReceiveBudget, RequestError, SubscriptionOptions,
 };
 use tessera_tenancy::integration::{dead_letter_client_id, dead_letter_topic};
 use tokio::time::timeout;
 
-use super::session::{Session, Subscriptions};
-use crate::broker::{Broker, Nodes, Purpose, is_fault_of_message};
+use super::session::{Plan, Session, Subscriptions};
+use crate::broker::{Broker, Nodes, Purpose};
+use crate::failure::{Cause, Failure};
 use crate::metrics::Outcome;
 use crate::record::{Record, USER_PROPERTIES_MAX, take_last_property, take_stamp};
 use crate::status::for_tenant;
@@ -38,6 +39,7 @@ impl DeadLetters {
             subscriptions: Subscriptions {
                 wanted: vec![topic.clone()],
                 unwanted: Vec::new(),
+                covered: Vec::new(),
                 options: SubscriptionOptions::new(Qos::AtLeastOnce),
             },
         };
@@ -51,43 +53,61 @@ impl DeadLetters {
     }
 
     /// Returns when the broker has the dead letter, or can never take it. After an error, try again.
-    pub(super) async fn store(&mut self, record: &Record, error: &str) -> Result<Outcome, String> {
+    pub(super) async fn store(&mut self, record: &Record, error: &str) -> Result<Outcome, Failure> {
         let Some(letter) = wrap(&self.topic, record, error) else {
             return Ok(Outcome::Dropped);
         };
         self.ensure_session().await?;
         let client = match self.connection.take() {
             Some(client) if client.closed().is_none() => client,
-            Some(_) | None => self.publisher.connect_publisher().await?.client,
+            Some(_) | None => {
+                self.publisher
+                    .connect_as_guest(&|options| options)
+                    .await?
+                    .client
+            }
         };
         match timeout(STORE_TIMEOUT, client.publish(letter)).await {
             Ok(Ok(ReasonCode::NoMatchingSubscribers)) | Err(_) => {
                 self.has_session = false;
-                Err("a dead letter could not be stored yet".to_owned())
+                Err(Failure::unreached("a dead letter could not be stored yet"))
             }
             Ok(Ok(_)) => {
                 self.connection = Some(client);
                 Ok(Outcome::DeadLetter)
             }
-            Ok(Err(error)) if is_fault_of_message(&error) => Ok(Outcome::Dropped),
-            Ok(Err(error)) => Err(self.publisher.explain("a dead letter", &error)),
+            Ok(Err(error)) => {
+                let failure = self.publisher.explain("a dead letter", &error);
+                // The credential's policy may not have reached the node yet.
+                let is_forbidden = matches!(
+                    error,
+                    RequestError::Refused {
+                        reason: ReasonCode::NotAuthorized,
+                        ..
+                    }
+                );
+                match failure.cause == Cause::Content && !is_forbidden {
+                    true => Ok(Outcome::Dropped),
+                    false => Err(failure),
+                }
+            }
         }
     }
 
     /// Connects to their queue.
-    pub(super) async fn open(&mut self, budget: &ReceiveBudget) -> Result<Connected, String> {
+    pub(super) async fn open(&mut self, budget: &ReceiveBudget) -> Result<Connected, Failure> {
         // Later, this would take the session over from the connection that is returned.
         self.ensure_session().await?;
-        self.session.open(budget).await
+        self.session.open(budget, None).await
     }
 
     pub(super) fn disconnect(&mut self) {
         self.connection = None;
     }
 
-    async fn ensure_session(&mut self) -> Result<(), String> {
+    async fn ensure_session(&mut self) -> Result<(), Failure> {
         if !self.has_session {
-            self.session.prepare().await?;
+            self.session.prepare(|_| Plan::default()).await?;
             self.has_session = true;
         }
         Ok(())

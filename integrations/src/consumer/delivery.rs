@@ -1,69 +1,90 @@
-//! Writes batches to the target until each message is delivered or a dead letter.
+//! Does what the rule says, until each message is delivered or a dead letter.
 
-use std::time::Duration;
+use std::ops::Range;
+use std::time::{Duration, Instant};
 
 use tessera_api_types::worker::ResendOrder;
-use tessera_sdk::mqtt::{Message, Qos};
+use tessera_sdk::mqtt::Message;
 
-use super::backoff::Backoff;
-use super::batch::Batch;
+use super::backoff::{Backoff, with_jitter};
 use super::dead_letters::{self, DeadLetters};
-use super::halving::Halving;
+use super::inbound::RetainedCopy;
+use super::reader::Reader;
 use super::recent::Recent;
-use super::session::{WINDOW, is_removed};
+use super::rule::{Rule, Step, Written};
+use super::session::is_removed;
+use super::window::Window;
 use super::{Interruption, Job, receive_budget};
+use crate::failure::Failure;
 use crate::metrics::Outcome;
 use crate::record::Record;
 use crate::status::End;
-use crate::target::{Target, TargetError};
-use crate::via::Via;
+use crate::target::Target;
 
-/// After so many dead letters in a row, the target is wrong rather than the messages.
-const REFUSALS_MAX: u32 = 100;
 /// After so long without a message, a consumer closes its connections to the target and frees its buffers.
 const IDLE_AFTER: Duration = Duration::from_mins(1);
 /// MQTT does not say that a queue is empty. One that is silent for so long counts as empty. A mistake loses nothing.
 const EMPTY_AFTER: Duration = Duration::from_secs(5);
 
+const NOT_RETAINED: &str = "Retained messages of the remote broker were delivered but not retained, \
+    because the tenant is at its limit of retained messages.";
+
 /// What a consumer keeps from one connection to the next.
 pub(super) struct Delivery<'a> {
     job: &'a Job<'a>,
     target: Target,
+    rule: Rule,
     dead_letters: DeadLetters,
-    recent: &'a mut Recent,
-    refusals_in_a_row: u32,
+    intake: Intake<'a>,
     /// What is left of the order.
     resend: Option<ResendOrder>,
+}
+
+/// Makes records of the messages that arrive.
+struct Intake<'a> {
+    job: &'a Job<'a>,
+    reader: Reader,
+    recent: &'a mut Recent,
+    retained_copy: Option<RetainedCopy>,
+    is_resending: bool,
 }
 
 impl<'a> Delivery<'a> {
     pub(super) fn new(job: &'a Job<'a>, recent: &'a mut Recent) -> Self {
         let resent = job.status().read().resent;
+        let target = job.consumer.shared.target(job.assignment);
         Self {
             job,
-            target: job.consumer.shared.target(job.assignment),
+            rule: Rule::new(target.batch_messages_max()),
+            target,
             dead_letters: DeadLetters::new(&job.consumer.shared.nodes, job.assignment),
-            recent,
-            refusals_in_a_row: 0,
+            intake: Intake {
+                job,
+                reader: Reader::new(job),
+                recent,
+                retained_copy: None,
+                is_resending: false,
+            },
             resend: job.assignment.resend.filter(|order| order.number != resent),
         }
     }
 
     /// Delivers the messages of one connection. Returns `Ok` when a removed consumer has none left.
-    pub(super) async fn run(&mut self, mut batch: Batch<'_>) -> Result<(), Interruption> {
+    pub(super) async fn run(
+        &mut self,
+        mut window: Window<'_>,
+        copies_retained: bool,
+    ) -> Result<(), Interruption> {
         let job = self.job;
         Box::pin(self.resend_dead_letters()).await?;
-        self.recent.note_new_connection();
-        let reader = Reader::new(job);
+        self.rule.forget_suspect();
+        self.intake.recent.note_new_connection();
+        self.intake.retained_copy = copies_retained.then(RetainedCopy::default);
         let is_removed = is_removed(job.assignment);
         let patience = if is_removed { EMPTY_AFTER } else { IDLE_AFTER };
         loop {
-            if job.unless_stopped(batch.wait(patience)).await?? {
-                let (messages_max, recent) = (self.batch_messages_max(), &*self.recent);
-                batch
-                    .fill(messages_max, &|message| reader.record(message, recent))
-                    .await;
-                Box::pin(self.deliver(&mut batch)).await?;
+            if job.unless_stopped(window.wait(patience)).await?? {
+                Box::pin(self.deliver(&mut window)).await?;
             } else if is_removed && job.status().read().subscribed {
                 return Ok(());
             } else {
@@ -72,17 +93,12 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    fn batch_messages_max(&self) -> usize {
-        self.target
-            .batch_messages_max()
-            .clamp(1, WINDOW.get().into())
-    }
-
     fn rest(&mut self) {
-        self.target = self.job.consumer.shared.target(self.job.assignment);
+        self.target.disconnect();
         self.dead_letters.disconnect();
-        *self.recent = Recent::default();
+        *self.intake.recent = Recent::default();
         self.job.status().note_working(End::Target);
+        self.show_notice();
     }
 
     /// Those that are refused again go to the end of their queue, beyond the count of the order.
@@ -95,147 +111,160 @@ impl<'a> Delivery<'a> {
         let connected = job
             .unless_stopped(self.dead_letters.open(&budget))
             .await??;
-        let mut batch = Batch::new(connected.messages, job.status());
-        while order.messages > 0 && job.unless_stopped(batch.wait(EMPTY_AFTER)).await?? {
-            let left = usize::try_from(order.messages).unwrap_or(usize::MAX);
-            let messages_max = self.batch_messages_max().min(left);
-            order.messages -= batch.fill(messages_max, &dead_letters::restore).await as u64;
-            self.deliver(&mut batch).await?;
+        let mut window = Window::new(connected.messages, job.status());
+        window.intake_left = order.messages;
+        self.rule = Rule::for_dead_letters(self.target.batch_messages_max());
+        self.intake.is_resending = true;
+        while order.messages > 0 && job.unless_stopped(window.wait(EMPTY_AFTER)).await?? {
+            let delivered = self.deliver(&mut window).await;
+            order.messages = window.intake_left + window.waiting.len() as u64;
             self.resend = Some(order);
+            delivered?;
         }
         connected.client.disconnect().await;
-        self.resend = None;
+        self.rule = Rule::new(self.target.batch_messages_max());
+        (self.resend, self.intake.is_resending) = (None, false);
         job.status().note_resent(order.number);
         Ok(())
     }
 
-    async fn deliver(&mut self, batch: &mut Batch<'_>) -> Result<(), Interruption> {
-        let mut halving = Halving::new(batch.records().len());
-        while let Some(part) = halving.next_part() {
-            let outcome = match self.write(batch, part).await? {
-                Verdict::Taken => Outcome::Delivered,
-                Verdict::Halve => {
-                    halving.halve(part);
-                    continue;
+    /// Returns when no message waits.
+    async fn deliver(&mut self, window: &mut Window<'_>) -> Result<(), Interruption> {
+        let (job, wanted) = (self.job, self.rule.batch_messages());
+        window
+            .gather(wanted, &mut |message| self.intake.record(message))
+            .await;
+        loop {
+            if !job.stop.is_cancelled() {
+                window.take_arrived(&mut |message| self.intake.record(message));
+            }
+            if window.waiting.is_empty() {
+                self.intake
+                    .retained_copy
+                    .iter_mut()
+                    .for_each(RetainedCopy::note_idle);
+                return Ok(());
+            }
+            window.check_open()?;
+            // Another broker does not say how many messages it sends before it waits for acknowledgements.
+            let is_full = window.is_full()
+                || job.consumer.budget.is_used_up()
+                || job.assignment.target.is_inward();
+            match self.rule.next(Instant::now(), &mut window.waiting, is_full) {
+                Step::Write(range) => self.write(window, range).await,
+                Step::Probe => {
+                    let probed = self.target.probe().await;
+                    self.rule.note_probe(probed.as_ref().err());
                 }
-                Verdict::Refused(error) => self.set_aside(batch, &error).await?,
-            };
+                Step::SetAside(failure) => self.set_aside(window, failure).await?,
+                Step::BackOff(pause, failure) => {
+                    job.status().note_failing(End::Target, &failure);
+                    job.pause(with_jitter(pause)).await?;
+                }
+                Step::Throttle(pause) => job.pause(pause).await?,
+            }
+            if let Some(pause) = self.target.asked_pause() {
+                job.pause(pause).await?;
+            }
+        }
+    }
+
+    async fn write(&mut self, window: &mut Window<'_>, range: Range<usize>) {
+        let (first, began) = (range.start, Instant::now());
+        let records = window.waiting[range].iter().map(|one| &one.record);
+        let batch = self.target.batch(records);
+        let failure = self.target.write(&batch).await.err();
+        let taken = batch.into_taken();
+        let mut retained = 0;
+        window.settle((first, &taken), Outcome::Delivered, |record, may_repeat| {
+            retained += u64::from(record.message.retain);
+            self.intake.note_settled(record, may_repeat);
+        });
+        self.count_retained(retained);
+        let is_complete = failure.is_none();
+        let written = Written {
+            began,
+            messages: taken.len(),
+            taken: taken.iter().filter(|is_taken| **is_taken).count(),
+            failure,
+        };
+        self.rule
+            .note_write(Instant::now(), written, &mut window.waiting);
+        if is_complete && !self.rule.is_in_trouble() {
             self.job.status().note_working(End::Target);
-            for record in batch.settle(part, outcome) {
-                if record.message.qos != Qos::AtMostOnce {
-                    self.recent.note(record.id);
-                }
-            }
-            // That dead letters are refused again says nothing against the target.
-            let counts = outcome != Outcome::Delivered && self.resend.is_none();
-            self.refusals_in_a_row = if counts {
-                self.refusals_in_a_row + 1
-            } else {
-                0
-            };
-            if self.refusals_in_a_row >= REFUSALS_MAX {
-                return Err(Interruption::TooManyRefusals);
-            }
         }
-        Ok(())
+        self.show_notice();
     }
 
-    /// Writes the first records until the target has taken or refused them.
-    async fn write(&mut self, batch: &Batch<'_>, records: usize) -> Result<Verdict, Interruption> {
-        let (job, mut backoff) = (self.job, Backoff::default());
-        loop {
-            batch.check_open()?;
-            // A target that was too slow for a batch asks for smaller ones.
-            if records > self.batch_messages_max() {
-                return Ok(Verdict::Halve);
-            }
-            let written = self.target.write(&batch.records()[..records]).await;
-            job.status().set_notice(self.target.notice().as_deref());
-            match written {
-                Ok(()) => return Ok(Verdict::Taken),
-                Err(TargetError::Refused(_)) if records > 1 => return Ok(Verdict::Halve),
-                Err(TargetError::Refused(error)) => return Ok(Verdict::Refused(error)),
-                Err(TargetError::Unavailable {
-                    message,
-                    retry_after,
-                }) => {
-                    job.status().note_failing(End::Target, &message);
-                    job.pause(backoff.next_pause(retry_after)).await?;
-                }
+    fn count_retained(&mut self, delivered: u64) {
+        if delivered > 0 && self.job.assignment.target.is_inward() {
+            let (status, refused) = (self.job.status(), self.target.take_not_retained());
+            status.count_retained_copies(delivered.saturating_sub(refused));
+            if refused > 0 {
+                status.note_possible_loss(NOT_RETAINED);
             }
         }
     }
 
-    /// Makes a dead letter of the first record.
-    async fn set_aside(&mut self, batch: &Batch<'_>, error: &str) -> Result<Outcome, Interruption> {
-        let (job, mut backoff) = (self.job, Backoff::default());
-        loop {
-            batch.check_open()?;
-            match self.dead_letters.store(&batch.records()[0], error).await {
-                Ok(Outcome::Dropped) => {
-                    job.status().note_error(&format!("a message was dropped, because it is too large or malformed for a dead letter: {error}"));
-                    return Ok(Outcome::Dropped);
-                }
-                Ok(outcome) => {
-                    job.status().note_error(error);
-                    return Ok(outcome);
-                }
-                Err(fault) if backoff.has_lasted() => {
-                    job.status().note_failing(End::Target, &fault);
-                }
+    fn show_notice(&self) {
+        let limit = self.rule.rate_limit(Instant::now());
+        let notice = self.target.notice().or_else(|| {
+            limit.map(|rate| format!("The target takes only about {rate} messages a second."))
+        });
+        self.job.status().set_notice(End::Target, notice);
+    }
+
+    /// Makes a dead letter of the first message.
+    async fn set_aside(
+        &mut self,
+        window: &mut Window<'_>,
+        mut failure: Failure,
+    ) -> Result<(), Interruption> {
+        let (status, mut backoff) = (self.job.status(), Backoff::default());
+        let outcome = loop {
+            window.check_open()?;
+            let record = &window.waiting[0].record;
+            match self.dead_letters.store(record, &failure.to_string()).await {
+                Ok(outcome) => break outcome,
+                Err(fault) if backoff.has_lasted() => status.note_failing(End::Target, &fault),
                 Err(_passing) => {}
             }
-            job.pause(backoff.next_pause(None)).await?;
+            self.job
+                .pause(with_jitter(backoff.next_pause(None)))
+                .await?;
+        };
+        if outcome == Outcome::Dropped {
+            let preface =
+                "a message was dropped, because it is too large or malformed for a dead letter: ";
+            failure.summary.insert_str(0, preface);
         }
+        if self.rule.is_in_trouble() {
+            status.note_failing(End::Target, &failure);
+        } else {
+            status.note_error(&failure);
+            status.note_working(End::Target);
+        }
+        window.settle((0, &[true]), outcome, |record, may_repeat| {
+            self.intake.note_settled(record, may_repeat);
+        });
+        Ok(())
     }
 }
 
-enum Verdict {
-    Taken,
-    /// Several messages were refused together, or are too many.
-    Halve,
-    /// A single message was refused.
-    Refused(String),
-}
-
-/// Makes records of the messages that the target must get.
-struct Reader {
-    id_prefix: String,
-    is_inward: bool,
-    via: Option<Via>,
-    /// An outward integration that leads back to its own tenant is known by this, also in MQTT 3.1.1.
-    outward_client_id: Option<String>,
-}
-
-impl Reader {
-    fn new(job: &Job<'_>) -> Self {
-        let assignment = job.assignment;
-        let mqtt = assignment.target.mqtt.as_ref();
-        let other = job.other_broker().filter(|broker| broker.is_version_3());
-        Self {
-            id_prefix: format!("{}-", assignment.integration),
-            is_inward: assignment.target.is_inward(),
-            via: mqtt.map(|settings| Via::new(assignment.tenant, settings)),
-            // A device may have the same client identifier as one that the tenant has entered.
-            outward_client_id: other
-                .filter(|_| mqtt.is_some_and(|settings| settings.client_id.is_none()))
-                .map(|broker| broker.client_id),
+impl Intake<'_> {
+    fn record(&mut self, message: Message) -> Result<Record, Outcome> {
+        if self.is_resending {
+            return dead_letters::restore(message).ok_or(Outcome::Dropped);
         }
+        let status = self.job.status();
+        self.retained_copy
+            .take_if(|copy| !copy.note_message(message.retain, status));
+        self.reader.record(message, self.recent)
     }
 
-    fn record(&self, message: Message, recent: &Recent) -> Option<Record> {
-        if self
-            .via
-            .as_ref()
-            .is_some_and(|via| via.would_return(&message))
-        {
-            return None;
+    fn note_settled(&mut self, record: Record, may_repeat: bool) {
+        if may_repeat {
+            self.recent.note(record.id);
         }
-        if self.is_inward {
-            return Some(Record::unstamped(&self.id_prefix, message));
-        }
-        let record = Record::stamped(&self.id_prefix, message);
-        let is_own = record.client_id.is_some() && record.client_id == self.outward_client_id;
-        (!is_own && !recent.is_repeated(&record.id)).then_some(record)
     }
 }

@@ -6,13 +6,14 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tessera_api_types::worker::Assignment;
 use tessera_sdk::mqtt::{
-    Client, Connected, Qos, ReasonCode, ReceiveBudget, RequestError, RetainHandling,
+    Client, ConnAck, Connected, Qos, ReasonCode, ReceiveBudget, RequestError, RetainHandling,
     SubscriptionOptions,
 };
 use tessera_tenancy::integration::share_group;
 use tokio::time::timeout;
 
 use crate::broker::Broker;
+use crate::failure::Failure;
 
 /// Unacknowledged messages of a consumer. A kill repeats at most these.
 pub(super) const WINDOW: NonZeroU16 = NonZeroU16::MIN.saturating_add(511);
@@ -30,7 +31,25 @@ pub(super) struct Session {
 pub(super) struct Subscriptions {
     pub(super) wanted: Vec<String>,
     pub(super) unwanted: Vec<String>,
+    /// A wanted filter covers each of these. Another broker may send a message once for each filter that matches it.
+    pub(super) covered: Vec<String>,
     pub(super) options: SubscriptionOptions,
+}
+
+/// The filters that need no ordinary SUBSCRIBE on one connection.
+#[derive(Debug, Default)]
+pub(super) struct Plan {
+    /// Their retained messages are wanted, even if the session has these filters already.
+    pub(super) uncopied: Vec<String>,
+    /// The session has them, and they are left alone unless they are uncopied.
+    pub(super) present: Vec<String>,
+}
+
+/// A subscription that a broker has confirmed.
+#[derive(Debug)]
+pub(super) struct Granted {
+    pub(super) filter: String,
+    pub(super) is_qos_0: bool,
 }
 
 /// Whether the integration has fewer consumers now, so that this one must empty and end its session.
@@ -48,11 +67,19 @@ impl Subscriptions {
             (true, true) => format!("$share/tessera-{}/", assignment.integration),
         };
         let in_full = |filter: &String| format!("{prefix}{filter}");
-        let mut wanted: Vec<String> = assignment.filters.iter().map(in_full).collect();
+        let filters = &assignment.filters;
+        let is_covered = |filter: &&String| {
+            let is_wider = |other: &String| covers(other, filter) && !covers(filter, other);
+            is_inward && filters.iter().any(is_wider)
+        };
+        let mut covered: Vec<String> = filters.iter().filter(is_covered).map(in_full).collect();
+        let mut wanted: Vec<String> = filters.iter().map(in_full).collect();
         let former = assignment.former_filters.iter().map(in_full);
         let mut unwanted: Vec<String> = former.filter(|filter| !wanted.contains(filter)).collect();
+        wanted.retain(|filter| !covered.contains(filter));
         if is_removed(assignment) {
             unwanted.append(&mut wanted);
+            unwanted.append(&mut covered);
         }
         let options = SubscriptionOptions {
             // QoS 2 tells the target how a message was published. But a group does not take such a message back from a member
@@ -74,38 +101,83 @@ impl Subscriptions {
         Self {
             wanted,
             unwanted,
+            covered,
             options,
         }
     }
 }
 
+/// Whether the filter `wide` matches every topic that `narrow` matches.
+fn covers(wide: &str, narrow: &str) -> bool {
+    // A wildcard in the first level does not match a topic that begins with `$`.
+    if narrow.starts_with('$') && !wide.starts_with('$') {
+        return false;
+    }
+    let mut narrow = narrow.split('/');
+    for level in wide.split('/') {
+        match (level, narrow.next()) {
+            ("#", _) => return true,
+            ("+", Some(other)) if other != "#" => {}
+            (_, other) if other == Some(level) => {}
+            _ => return false,
+        }
+    }
+    narrow.next().is_none()
+}
+
 impl Session {
-    pub(super) async fn open(&self, budget: &ReceiveBudget) -> Result<Connected, String> {
+    pub(super) async fn open(
+        &self,
+        budget: &ReceiveBudget,
+        ping_interval: Option<Duration>,
+    ) -> Result<Connected, Failure> {
         self.broker
             .resume(&|options| {
                 options
                     .receive_maximum(WINDOW)
                     .receive_budget(budget.clone())
+                    .ping_interval(ping_interval.unwrap_or(Duration::MAX))
             })
             .await
     }
 
     /// Sends all requests at once, because responses can wait behind messages for which there is no room. New filters come
     /// first, so that a topic which old and new ones match has no gap.
-    pub(super) async fn subscribe(&self, client: &Client) -> Result<(), String> {
+    pub(super) async fn subscribe(
+        &self,
+        client: &Client,
+        plan: &Plan,
+    ) -> Result<Vec<Granted>, Failure> {
         let Subscriptions {
             wanted,
             unwanted,
+            covered,
             options,
         } = &self.subscriptions;
-        let subscribing = join_all(
-            wanted
-                .iter()
-                .map(|filter| self.broker.subscribe(client, filter, *options)),
-        );
-        let unsubscribing = join_all(unwanted.iter().map(|filter| client.unsubscribe(filter)));
-        let (subscribed, unsubscribed) = tokio::join!(subscribing, unsubscribing);
-        subscribed.into_iter().collect::<Result<(), String>>()?;
+        let is_due =
+            |filter: &&String| plan.uncopied.contains(filter) || !plan.present.contains(filter);
+        let subscribing = join_all(wanted.iter().filter(is_due).map(|filter| async {
+            let mut options = *options;
+            if plan.uncopied.contains(filter) {
+                options.retain_handling = RetainHandling::Send;
+            }
+            let code = self.broker.subscribe(client, filter, options).await?;
+            Ok(Granted {
+                filter: filter.clone(),
+                is_qos_0: code == ReasonCode::Success,
+            })
+        }));
+        let (granted, unsubscribed) =
+            tokio::join!(biased; subscribing, self.unsubscribe(client, unwanted));
+        let granted = granted.into_iter().collect::<Result<_, Failure>>()?;
+        unsubscribed?;
+        // Only now, because the wider filter might have been refused.
+        self.unsubscribe(client, covered).await?;
+        Ok(granted)
+    }
+
+    async fn unsubscribe(&self, client: &Client, filters: &[String]) -> Result<(), Failure> {
+        let unsubscribed = join_all(filters.iter().map(|filter| client.unsubscribe(filter))).await;
         let mut errors = unsubscribed.into_iter().filter_map(Result::err);
         match errors.find(|error| !is_forbidden_filter(error)) {
             Some(error) => Err(self.broker.explain("the removal of a topic filter", &error)),
@@ -114,24 +186,26 @@ impl Session {
     }
 
     /// Creates the session with its subscriptions, and leaves its messages in the queue.
-    pub(super) async fn prepare(&self) -> Result<(), String> {
+    pub(super) async fn prepare(
+        &self,
+        on_connected: impl FnOnce(&ConnAck) -> Plan,
+    ) -> Result<Vec<Granted>, Failure> {
         let connected = self
             .broker
             .resume(&|options| options.receive_maximum(NonZeroU16::MIN))
             .await?;
         drop(connected.messages);
-        let subscribed = timeout(PREPARE_TIMEOUT, self.subscribe(&connected.client)).await;
+        let plan = on_connected(&connected.acknowledgement);
+        let subscribed = timeout(PREPARE_TIMEOUT, self.subscribe(&connected.client, &plan)).await;
         connected.client.disconnect().await;
         subscribed.map_err(|_elapsed| {
-            format!(
-                "{} did not confirm a subscription in time",
-                self.broker.name()
-            )
+            let name = self.broker.name();
+            Failure::unreached(format!("{name} did not confirm a subscription in time"))
         })?
     }
 
     /// Ends the session with a clean start. Messages that it still has return to the group.
-    pub(super) async fn end(&self) -> Result<(), String> {
+    pub(super) async fn end(&self) -> Result<(), Failure> {
         let connected = self.broker.connect(&|options| options).await?;
         connected.client.disconnect().await;
         Ok(())
@@ -153,6 +227,19 @@ const fn is_forbidden_filter(error: &RequestError) -> bool {
 mod tests {
     use super::*;
     use crate::status::tests::assignment;
+
+    #[test]
+    fn an_inbound_bridge_leaves_out_a_filter_that_another_one_covers() {
+        let mut assignment = assignment();
+        let target = serde_json::json!({"mqtt": {"url": "mqtt://127.0.0.1", "direction": "in"}});
+        assignment.target = serde_json::from_value(target).unwrap();
+        let wanted = ["a/#", "+/x", "$SYS/x", "c/+", "c/+/#"].map(str::to_owned);
+        assignment.filters = ["a", "a/+/t", "b/x"].map(str::to_owned).into();
+        assignment.filters.extend(wanted);
+        let found = Subscriptions::of(&assignment);
+        assert_eq!(found.wanted, ["a/#", "+/x", "$SYS/x", "c/+/#"]);
+        assert_eq!(found.covered, ["a", "a/+/t", "b/x", "c/+"]);
+    }
 
     #[test]
     fn a_filter_that_has_returned_stays_and_a_removed_consumer_leaves_all() {

@@ -14,8 +14,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::TargetError;
 use crate::egress::Egress;
+use crate::failure::{Cause, Failure};
 use crate::record::Record;
 
 pub(super) const PASSWORD: &str = "marked-secret";
@@ -55,7 +55,7 @@ pub(super) fn assignment(target: &Value) -> Assignment {
     serde_json::from_str(&assignment.to_string()).unwrap()
 }
 
-pub(super) fn record(id: &str, topic: &str, payload: &[u8]) -> Record {
+pub(crate) fn record(id: &str, topic: &str, payload: &[u8]) -> Record {
     let mut message = Message::new(topic.try_into().unwrap(), payload.to_vec());
     message.properties =
         ForwardedProperties::from_properties([ForwardedProperty::User("id", "forged")]).unwrap();
@@ -68,11 +68,12 @@ pub(super) fn record(id: &str, topic: &str, payload: &[u8]) -> Record {
     }
 }
 
+/// The error has these words, and does not blame a message.
 #[track_caller]
-pub(super) fn assert_unavailable<T: std::fmt::Debug>(outcome: Result<T, TargetError>, words: &str) {
-    let Err(TargetError::Unavailable { message, .. }) = outcome else {
-        panic!("{outcome:?} instead of {words:?}");
-    };
+pub(super) fn assert_unavailable<T: std::fmt::Debug>(outcome: Result<T, Failure>, words: &str) {
+    let failure = outcome.expect_err(words);
+    let message = failure.to_string();
+    assert_ne!(failure.cause, Cause::Content, "{message}");
     assert!(
         message.contains(words) && !message.contains(PASSWORD),
         "{message:?} instead of {words:?}"

@@ -1,10 +1,9 @@
 //! Posts messages as JSON, signed as Standard Webhooks says.
 
-mod batch_size;
 #[cfg(test)]
 mod tests;
 
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
@@ -17,13 +16,14 @@ use tessera_tenancy::TenantId;
 use tessera_tenancy::object::WebhookSecret;
 use time::OffsetDateTime;
 
-use self::batch_size::BatchSize;
-use super::TargetError;
 use super::properties::Properties;
-use super::quote::quote;
 use crate::egress::Egress;
 use crate::egress::pace::Paced;
+use crate::failure::{Cause, Failure};
+use crate::quote::quote;
 use crate::record::Record;
+
+const BATCH_MESSAGES_MAX: usize = 256;
 
 /// What a tenant may send through one worker to a host that has not confirmed that it wants the requests.
 const UNCONFIRMED_REQUESTS_PER_SECOND: u32 = 5;
@@ -32,6 +32,10 @@ const UNCONFIRMED_BYTES_PER_SECOND: u32 = 1_000_000;
 /// The longest `Retry-After` that is passed on.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
+/// A shorter value of a header, or part of a URL, is more likely an ordinary word than a secret.
+const HEADER_SECRET_BYTES_MIN: usize = 4;
+const URL_SECRET_BYTES_MIN: usize = 12;
+
 pub(crate) struct HttpTarget {
     settings: api::HttpTarget,
     tenant: TenantId,
@@ -39,7 +43,6 @@ pub(crate) struct HttpTarget {
     integration: String,
     signing_secret: Option<WebhookSecret>,
     egress: Egress,
-    batch_size: BatchSize,
     /// What the response to the last request has said, if there was one.
     is_confirmed: Option<bool>,
 }
@@ -57,7 +60,6 @@ impl HttpTarget {
             integration: assignment.name.to_string(),
             signing_secret: assignment.signing_secret.clone(),
             egress: egress.clone(),
-            batch_size: BatchSize::default(),
             is_confirmed: None,
         }
     }
@@ -66,11 +68,11 @@ impl HttpTarget {
         if self.is_single() {
             1
         } else {
-            self.batch_size.get()
+            BATCH_MESSAGES_MAX
         }
     }
 
-    pub(crate) async fn write(&mut self, batch: &[Record]) -> Result<(), TargetError> {
+    pub(crate) async fn write(&mut self, batch: &[&Record]) -> Result<(), Failure> {
         let id = match batch {
             [only] => only.id.clone(),
             several => batch_id(several),
@@ -78,8 +80,12 @@ impl HttpTarget {
         self.post(&id, batch).await.map(drop)
     }
 
+    pub(super) async fn probe(&mut self) -> Result<(), Failure> {
+        self.test().await.map(drop)
+    }
+
     /// Sends an empty batch in either format, so that the receiver has nothing to store.
-    pub(crate) async fn test(&mut self) -> Result<String, TargetError> {
+    pub(crate) async fn test(&mut self) -> Result<String, Failure> {
         let id = format!("test_{}", since_1970().as_nanos());
         let status = self.post(&id, &[]).await?;
         let worked =
@@ -98,26 +104,26 @@ impl HttpTarget {
         self.settings.format == Some(HttpFormat::Single)
     }
 
-    fn body(&self, batch: &[Record]) -> Result<Bytes, TargetError> {
+    fn body(&self, batch: &[&Record]) -> Result<Bytes, Failure> {
         let json = match batch {
             [only] if self.is_single() => serde_json::to_vec(&json_message(only)),
             _ => serde_json::to_vec(&IntegrationBatch::new(
                 self.tenant_slug.clone(),
                 self.integration.clone(),
-                batch.iter().map(json_message).collect(),
+                batch.iter().copied().map(json_message).collect(),
             )),
         };
-        json.map(Bytes::from).map_err(unavailable)
+        json.map(Bytes::from).map_err(Failure::unreached)
     }
 
     /// Returns the status with which the request was accepted.
-    async fn post(&mut self, id: &str, batch: &[Record]) -> Result<u16, TargetError> {
+    async fn post(&mut self, id: &str, batch: &[&Record]) -> Result<u16, Failure> {
         let body = self.body(batch)?;
         let to = self
             .egress
             .https
             .check_url(&self.settings.url)
-            .map_err(unavailable)?;
+            .map_err(Failure::unreached)?;
         if self.is_confirmed.take() != Some(true) && !to.is_private() {
             self.wait_for_turn(&to, body.len()).await?;
         }
@@ -127,25 +133,49 @@ impl HttpTarget {
             .egress
             .https
             .post_signed(&to, &keys, (id, seconds), &headers, body);
-        let began = Instant::now();
-        let sent = sending.await;
-        let is_accepted = sent.as_ref().is_ok_and(Response::is_success);
-        self.batch_size
-            .note_request(batch.len(), began.elapsed(), is_accepted);
-        let (status, retry_after, is_confirmed) = match sent {
-            Ok(response) => (response.status, response.retry_after, response.is_confirmed),
-            Err(RequestError::ResponseTooLong {
-                status,
-                retry_after,
-                ..
-            }) => (status, retry_after, to.is_private()),
-            Err(error) => return Err(TargetError::unavailable(explain(error))),
+        let response = match sending.await {
+            Ok(response) => response,
+            Err(
+                RequestError::ResponseTooLong {
+                    status,
+                    retry_after,
+                    ..
+                }
+                | RequestError::ResponseIncomplete {
+                    status,
+                    retry_after,
+                    ..
+                },
+            ) => {
+                self.is_confirmed = Some(to.is_private());
+                return check_status(status, retry_after);
+            }
+            Err(error) => return Err(explain(error)),
         };
-        self.is_confirmed = Some(is_confirmed);
-        check_status(status, retry_after)
+        self.is_confirmed = Some(response.is_confirmed);
+        check_status(response.status, response.retry_after)
+            .map_err(|failure| failure.with_response(self.quote(&response, seconds)))
     }
 
-    async fn wait_for_turn(&self, to: &Destination, bytes: usize) -> Result<(), TargetError> {
+    /// The beginning of a response's body, without the secrets of the request.
+    fn quote(&self, response: &Response, seconds: u64) -> Option<String> {
+        if response.is_from_private_network {
+            return None;
+        }
+        let values = self.settings.headers.iter().flat_map(|all| all.values());
+        let words = values.flat_map(|value| value.expose().split([' ', ',', ';']));
+        let words: Vec<&str> = words.filter(|word| !is_scheme(word)).collect();
+        let logins: Vec<String> = words.iter().copied().filter_map(basic_password).collect();
+        let in_headers = words.into_iter().chain(logins.iter().map(String::as_str));
+        let in_url = self.settings.url.split(['/', '?', '&', '=']).skip(3);
+        let signing = self.signing_secret.iter();
+        let secrets = (in_headers.filter(|word| word.len() >= HEADER_SECRET_BYTES_MIN))
+            .chain(in_url.filter(|part| part.len() >= URL_SECRET_BYTES_MIN))
+            .chain(signing.flat_map(|secret| secret.signing_keys(seconds)));
+        Some(quote(&String::from_utf8_lossy(&response.body), secrets))
+    }
+
+    async fn wait_for_turn(&self, to: &Destination, bytes: usize) -> Result<(), Failure> {
         let second = Duration::from_secs(1);
         let for_bytes =
             second * u32::try_from(bytes).unwrap_or(u32::MAX) / UNCONFIRMED_BYTES_PER_SECOND;
@@ -154,14 +184,14 @@ impl HttpTarget {
         if self.egress.pace.take_turn(self.tenant, host, length).await {
             return Ok(());
         }
-        Err(TargetError::unavailable(unconfirmed_notice()))
+        Err(Failure::unreached(unconfirmed_notice()))
     }
 
-    fn signing_keys(&self, seconds: u64) -> Result<Vec<SigningKey>, TargetError> {
+    fn signing_keys(&self, seconds: u64) -> Result<Vec<SigningKey>, Failure> {
         let secret = self.signing_secret.as_ref();
         let secret =
-            secret.ok_or_else(|| unavailable("the signing secret is missing; rotate it"))?;
-        SigningKey::parse_all(secret.signing_keys(seconds)).map_err(unavailable)
+            secret.ok_or_else(|| Failure::unreached("the signing secret is missing; rotate it"))?;
+        SigningKey::parse_all(secret.signing_keys(seconds)).map_err(Failure::unreached)
     }
 
     fn headers(&self) -> Vec<(&str, &str)> {
@@ -173,7 +203,7 @@ impl HttpTarget {
 }
 
 /// Receivers skip an id that they know. So two batches have the same one only if they have the same messages.
-fn batch_id(batch: &[Record]) -> String {
+fn batch_id(batch: &[&Record]) -> String {
     let mut hash = Sha256::new();
     for record in batch {
         hash.update(&record.id);
@@ -202,37 +232,68 @@ fn json_message(record: &Record) -> IntegrationMessage {
     json
 }
 
-/// The body of a response is never shown: it may repeat the secret headers.
-fn check_status(status: u16, retry_after: Option<Duration>) -> Result<u16, TargetError> {
-    let answered = |advice: &str| format!("the endpoint answered with status {status}{advice}");
-    let advice = match status {
+fn is_scheme(word: &str) -> bool {
+    word.eq_ignore_ascii_case("bearer") || word.eq_ignore_ascii_case("basic")
+}
+
+/// The password in the credentials of Basic authentication.
+fn basic_password(word: &str) -> Option<String> {
+    let login = String::from_utf8(BASE64_STANDARD.decode(word).ok()?).ok()?;
+    Some(login.split_once(':')?.1.to_owned())
+}
+
+fn check_status(status: u16, retry_after: Option<Duration>) -> Result<u16, Failure> {
+    let (cause, advice) = match status {
         200..300 => return Ok(status),
-        400 | 422 => return Err(TargetError::Refused(answered(": it rejects the content"))),
-        413 => return Err(TargetError::Refused(answered(": the request is too large"))),
-        300..400 => "; redirects are not followed, so enter the final URL",
-        401 | 403 => "; check the authentication headers and the signing secret",
-        404 | 405 | 410 => "; check the URL, and that it accepts POST",
-        429 => ": too many requests",
-        _ => "",
+        400 => (Cause::Content, ": it rejects the content or the signature"),
+        422 => (Cause::Content, ": it rejects the content"),
+        413 => (Cause::Content, ": the request is too large"),
+        401 => (
+            Cause::Unreached,
+            "; check the authentication headers and the signing secret",
+        ),
+        403 => (
+            Cause::Unknown,
+            "; check the authentication headers, the signing secret and the firewall",
+        ),
+        300..400 => (
+            Cause::Unknown,
+            "; redirects are not followed, so enter the final URL",
+        ),
+        404 | 405 | 410 => (Cause::Unknown, "; check the URL, and that it accepts POST"),
+        429 => (Cause::Busy, ": too many requests"),
+        503 => (Cause::Busy, ""),
+        408 | 504 => (Cause::Slow, ""),
+        _ if retry_after.is_some() => (Cause::Busy, ""),
+        _ => (Cause::Unknown, ""),
     };
-    Err(TargetError::Unavailable {
-        message: answered(advice),
+    Err(Failure {
         retry_after: retry_after.map(|pause| pause.min(RETRY_AFTER_MAX)),
+        ..Failure::new(
+            cause,
+            format!("the endpoint answered with status {status}{advice}"),
+        )
     })
 }
 
 /// A tenant must not learn which names the operator's network has, nor their addresses.
-fn explain(error: RequestError) -> String {
-    match error {
+fn explain(error: RequestError) -> Failure {
+    let cause = match error {
         RequestError::LeadsInside { name, .. }
         | RequestError::LeadsOutside { name, .. }
-        | RequestError::NoAddress(name) => ConnectError::NoAddress(name).to_string(),
-        RequestError::NoClient(_) => "this worker cannot send HTTPS requests".into(),
-        RequestError::NoConnection { .. }
-        | RequestError::TimedOut { .. }
-        | RequestError::ResponseTooLong { .. }
-        | RequestError::Response { .. } => quote(&error.to_string(), None),
-    }
+        | RequestError::NoAddress(name) => {
+            return Failure::unreached(ConnectError::NoAddress(name));
+        }
+        RequestError::NoClient(_) => {
+            return Failure::unreached("this worker cannot send HTTPS requests");
+        }
+        RequestError::NoConnection { .. } => Cause::Unreached,
+        RequestError::TimedOut { .. } => Cause::Slow,
+        RequestError::ResponseTooLong { .. }
+        | RequestError::ResponseIncomplete { .. }
+        | RequestError::Response { .. } => Cause::Unknown,
+    };
+    Failure::new(cause, quote(&error.to_string(), None))
 }
 
 fn unconfirmed_notice() -> String {
@@ -240,10 +301,6 @@ fn unconfirmed_notice() -> String {
         "Delivery to this host is limited to {UNCONFIRMED_REQUESTS_PER_SECOND} requests and 1 MB per second. \
          To lift the limit, add the header \"WebHook-Allowed-Origin: *\" to the endpoint's responses."
     )
-}
-
-fn unavailable(error: impl ToString) -> TargetError {
-    TargetError::unavailable(error.to_string())
 }
 
 fn since_1970() -> Duration {

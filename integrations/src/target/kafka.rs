@@ -3,37 +3,40 @@
 mod errors;
 mod guard;
 mod producer;
+mod quota;
 mod records;
 mod relay;
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashSet;
 use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use parking_lot::Mutex;
 use tessera_api_types as api;
 use tessera_api_types::worker::Assignment;
 
 use self::producer::Producer;
-use super::TargetError;
+use self::quota::Quota;
+use self::relay::Relay;
+use super::batch::Batch;
 use super::scram::ScramLimit;
 use crate::egress::Egress;
-use crate::record::Record;
+use crate::failure::{Cause, Failure};
 
-const BATCH_MESSAGES_MAX: usize = 256;
+pub(super) const BATCH_MESSAGES_MAX: usize = 256;
+/// By default, Kafka takes 1 MiB in one request. This leaves room for the headers.
+pub(super) const BATCH_BYTES_MAX: usize = 768 * 1_024;
 
 pub(crate) struct KafkaTarget {
     settings: api::KafkaTarget,
     egress: Egress,
     scram: ScramLimit,
+    quota: Arc<Quota>,
     /// Taken out during a write, so that a cancelled one closes it.
     producer: Option<Producer>,
-    /// The ids that Kafka has taken from a batch that has not succeeded yet. Without them, each attempt would repeat
-    /// the messages of all other partitions while one fails.
-    written: Mutex<HashSet<String>>,
 }
 
 impl KafkaTarget {
@@ -46,28 +49,23 @@ impl KafkaTarget {
             settings: settings.clone(),
             egress: egress.clone(),
             scram: ScramLimit::new(assignment.tenant, egress),
+            quota: Arc::default(),
             producer: None,
-            written: Mutex::default(),
         }
     }
 
-    pub(crate) const fn batch_messages_max(&self) -> usize {
-        BATCH_MESSAGES_MAX
+    pub(crate) async fn write(&mut self, batch: &Batch<'_>) -> Result<(), Failure> {
+        contain_panic(self.produce(batch).boxed()).await
     }
 
-    pub(crate) async fn write(&mut self, batch: &[Record]) -> Result<(), TargetError> {
-        // These are left from batches that were given up.
-        if self.written.get_mut().len() > 2 * BATCH_MESSAGES_MAX {
-            self.written.get_mut().clear();
-        }
-        contain_panic(self.produce(batch).boxed()).await?;
-        for record in batch {
-            self.written.get_mut().remove(&record.id);
+    pub(super) async fn probe(&mut self) -> Result<(), Failure> {
+        if self.producer.is_none() {
+            self.producer = Some(contain_panic(self.connect().boxed()).await?);
         }
         Ok(())
     }
 
-    pub(crate) async fn test(&mut self) -> Result<String, TargetError> {
+    pub(crate) async fn test(&mut self) -> Result<String, Failure> {
         let reaching = async { self.connect().await?.reach_leaders().await };
         let partitions = contain_panic(reaching.boxed()).await?;
         let (topic, plural) = (&self.settings.topic, if partitions == 1 { "" } else { "s" });
@@ -76,11 +74,24 @@ impl KafkaTarget {
         ))
     }
 
-    async fn produce(&mut self, batch: &[Record]) -> Result<(), TargetError> {
+    pub(super) fn disconnect(&mut self) {
+        self.producer = None;
+    }
+
+    pub(super) fn asked_pause(&self) -> Option<Duration> {
+        self.quota.pause()
+    }
+
+    pub(super) fn notice(&self) -> Option<String> {
+        let notice = "Kafka slows delivery down, because its quota for this user or for the client ID tessera is used up.";
+        self.quota.pause().map(|_| notice.to_owned())
+    }
+
+    async fn produce(&mut self, batch: &Batch<'_>) -> Result<(), Failure> {
         if let Some(producer) = self.producer.take().filter(Producer::is_current) {
             let outcome = self.produce_with(producer, batch).await;
             // Leaders move, and brokers close old connections. That is no failure if new ones work.
-            if !matches!(outcome, Err(TargetError::Unavailable { .. })) {
+            if self.producer.is_some() {
                 return outcome;
             }
         }
@@ -88,31 +99,32 @@ impl KafkaTarget {
         self.produce_with(producer, batch).await
     }
 
-    async fn produce_with(
-        &mut self,
-        producer: Producer,
-        batch: &[Record],
-    ) -> Result<(), TargetError> {
-        let outcome = producer.produce(batch, &self.written).await;
-        if !matches!(outcome, Err(TargetError::Unavailable { .. })) {
+    /// Keeps the producer unless it may be at fault.
+    async fn produce_with(&mut self, producer: Producer, batch: &Batch<'_>) -> Result<(), Failure> {
+        let outcome = producer.produce(batch).await;
+        let failure = outcome.as_ref().err();
+        if failure.is_none_or(|failure| failure.cause == Cause::Content) {
             self.producer = Some(producer);
         }
         outcome
     }
 
-    async fn connect(&self) -> Result<Producer, TargetError> {
-        Producer::connect(&self.settings, &self.egress, self.scram.clone())
-            .boxed()
-            .await
+    async fn connect(&self) -> Result<Producer, Failure> {
+        Producer::connect(self.relay()).boxed().await
+    }
+
+    fn relay(&self) -> Relay {
+        Relay::new(
+            self.settings.clone(),
+            Arc::clone(&self.egress.connector),
+            self.scram.clone(),
+            Arc::clone(&self.quota),
+        )
     }
 }
 
 /// The SASL library of rskafka panics on some malformed challenges. The producer is dropped with the work.
-async fn contain_panic<T>(work: BoxFuture<'_, Result<T, TargetError>>) -> Result<T, TargetError> {
+async fn contain_panic<T>(work: BoxFuture<'_, Result<T, Failure>>) -> Result<T, Failure> {
     let outcome = AssertUnwindSafe(work).catch_unwind().await;
-    outcome.unwrap_or_else(|_panic| {
-        Err(TargetError::unavailable(
-            "the broker's response is malformed",
-        ))
-    })
+    outcome.unwrap_or_else(|_panic| Err(Failure::unreached("the broker's response is malformed")))
 }

@@ -1,42 +1,60 @@
 //! Publishes to an MQTT broker: the tenant's other one, or ours for an inward integration.
 
+mod outgoing;
+#[cfg(test)]
+mod tests;
+
 use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures_util::stream::BoxStream;
+use futures_util::{StreamExt as _, stream};
 use tessera_api_types::worker::Assignment;
 use tessera_sdk::mqtt::{
-    Client, ForwardedProperties, ForwardedProperty, Message, Qos, ReasonCode, RequestError,
-    SubscriptionOptions,
+    Client, ConnectOptions, Message, Qos, ReasonCode, RequestError, SubscriptionOptions,
 };
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
-use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
 
-use super::TargetError;
-use crate::broker::{Broker, Nodes, Purpose, is_fault_of_message};
+use self::outgoing::Outgoing;
+use super::batch::Batch;
+use super::{WRITE_SECONDS, seconds_to_send};
+use crate::broker::{Broker, Nodes, PACKET_BYTES_MAX, Purpose, STABLE_AFTER, Stability};
 use crate::egress::Egress;
-use crate::record::{Record, USER_PROPERTIES_MAX, user_properties};
-use crate::via::{self, Via};
+use crate::failure::{Cause, Failure};
+use crate::record::Record;
 
 /// Half of a consumer's window, so that the next batch arrives while this one is written.
 pub(super) const BATCH_MESSAGES_MAX: usize = 256;
-/// Ids that are remembered as accepted. More than a batch are left only by batches that were abandoned.
-const ACCEPTED_MAX: usize = 4 * BATCH_MESSAGES_MAX;
+/// Some brokers discard what exceeds their rate, without a response. They are given so long once they have begun to respond.
+const DISCARDED_AFTER_SECONDS: u64 = 5;
+/// For so long after a broker has left out a message, each topic has only one in flight.
+const CAREFUL_FOR: Duration = Duration::from_hours(1);
+/// Our broker says this of a message that it has delivered, but not retained.
+const RETAINED_FULL: &str = "retained messages are full";
+
+/// The response to one message. `None`: there was none in time.
+type Answer = Option<Result<(), RequestError>>;
 
 pub(crate) struct MqttTarget {
     destination: Broker,
     other: Broker,
     /// What an inward integration subscribes to at the other broker.
     inward_filters: Vec<String>,
-    mark: String,
+    outgoing: Outgoing,
     connection: Option<Connection>,
-    /// A broker takes a batch message by message. What it has of an unfinished batch is not sent again.
-    accepted: HashSet<String>,
+    stability: Stability,
+    /// Why connections keep ending, and when the last one did.
+    flapping: Option<(String, Instant)>,
+    /// When the broker last left out a message that it may take later.
+    left_out_at: Option<Instant>,
+    not_retained: u64,
 }
 
 struct Connection {
     client: Client,
     can_retain: bool,
+    since: Instant,
 }
 
 impl MqttTarget {
@@ -58,194 +76,238 @@ impl MqttTarget {
             destination,
             other,
             inward_filters,
-            mark: Via::new(assignment.tenant, settings).mark(),
+            outgoing: Outgoing::new(assignment.tenant, settings),
             connection: None,
-            accepted: HashSet::new(),
+            stability: Stability::default(),
+            flapping: None,
+            left_out_at: None,
+            not_retained: 0,
         }
     }
 
-    pub(crate) async fn write(&mut self, batch: &[Record]) -> Result<(), TargetError> {
-        if self.accepted.len() > ACCEPTED_MAX {
-            self.accepted.clear();
-        }
-        // A call that is cancelled takes the connection with it.
-        let connection = match self.connection.take() {
-            Some(connection) if connection.client.closed().is_none() => connection,
-            Some(_) | None => self.connect().await?,
-        };
-        let outcome = self.publish_all(&connection, batch).await;
-        self.connection = Some(connection);
-        outcome?;
-        for record in batch {
-            self.accepted.remove(&record.id);
-        }
-        Ok(())
-    }
-
-    pub(crate) async fn test(&self) -> Result<String, TargetError> {
-        // With the consumer's client identifier, the test would end the consumer's session.
-        let broker = self
-            .other
-            .with_client_id(format!("{}test", self.other.client_id));
-        let connected = broker
-            .connect(&|options| options)
-            .await
-            .map_err(TargetError::unavailable)?;
-        drop(connected.messages);
-        require_qos_1(&broker, connected.acknowledgement.maximum_qos)?;
-        for filter in &self.inward_filters {
-            let subscribing =
-                broker.subscribe(&connected.client, filter, SubscriptionOptions::default());
-            subscribing.await.map_err(TargetError::unavailable)?;
-        }
-        connected.client.disconnect().await;
-        Ok(match self.inward_filters.is_empty() {
-            true => "Connected to the remote broker. No message was published.".to_owned(),
-            false => "Connected to the remote broker, which accepted all topic filters.".to_owned(),
+    /// The first records that may be in flight together. A broker can refuse one and take the next, so a message waits for an
+    /// earlier one of its topic: always if it is retained, and otherwise once the broker has done that.
+    pub(super) fn in_flight_together<'a>(
+        &self,
+        records: impl Iterator<Item = &'a Record>,
+    ) -> impl Iterator<Item = &'a Record> {
+        let (is_careful, mut topics) = (self.is_careful(), HashSet::new());
+        records.take_while(move |record| {
+            topics.insert(record.message.topic.as_str()) || !(is_careful || record.message.retain)
         })
     }
 
-    async fn connect(&self) -> Result<Connection, TargetError> {
-        let connected = self
-            .destination
-            .connect_publisher()
-            .await
-            .map_err(TargetError::unavailable)?;
+    /// It has its own timeouts, because a broker that acknowledges slowly still makes progress.
+    pub(crate) async fn write(&mut self, batch: &Batch<'_>) -> Result<(), Failure> {
+        // A call that is cancelled takes the connection with it.
+        let connection = self.take_connection().await?;
+        let build = |record: &&Record| self.outgoing.message(record, connection.can_retain);
+        let messages: Result<Vec<Message>, Failure> = batch.records().iter().map(build).collect();
+        let answers = match messages {
+            Ok(messages) => self.publish(&connection.client, messages).await,
+            Err(failure) => {
+                self.connection = Some(connection);
+                return Err(failure);
+            }
+        };
+        // A message without a response would keep its place in the broker's window for good.
+        self.connection = answers.iter().all(Option::is_some).then_some(connection);
+        self.settle(batch, answers)
+    }
+
+    pub(super) async fn probe(&mut self) -> Result<(), Failure> {
+        self.connection = Some(self.take_connection().await?);
+        Ok(())
+    }
+
+    pub(crate) async fn test(&self) -> Result<String, Failure> {
+        // With the consumer's client identifier, the test would end the consumer's connection.
+        let broker = self
+            .other
+            .with_client_id(format!("{}test", self.other.client_id));
+        let connected = broker.connect_as_guest(&for_test).await?;
+        drop(connected.messages);
+        let (client, acknowledgement) = (connected.client, connected.acknowledgement);
+        let worked = if self.inward_filters.is_empty() {
+            require_qos_1(&broker, acknowledgement.maximum_qos)?;
+            "Connected to the remote broker. No message was published."
+        } else if acknowledgement.session_present {
+            "Connected to the remote broker, which has a session for this login."
+        } else {
+            for filter in &self.inward_filters {
+                let options = SubscriptionOptions::default();
+                broker.subscribe(&client, filter, options).await?;
+            }
+            "Connected to the remote broker, which accepted all topic filters."
+        };
+        client.disconnect().await;
+        Ok(worked.to_owned())
+    }
+
+    pub(super) fn disconnect(&mut self) {
+        self.connection = None;
+    }
+
+    pub(super) fn notice(&self) -> Option<String> {
+        let (why, at) = self.flapping.as_ref()?;
+        (at.elapsed() < STABLE_AFTER).then(|| format!("The bridge must reconnect often: {why}."))
+    }
+
+    /// How many messages were delivered but not retained, since the last call.
+    pub(super) fn take_not_retained(&mut self) -> u64 {
+        std::mem::take(&mut self.not_retained)
+    }
+
+    fn is_careful(&self) -> bool {
+        self.left_out_at
+            .is_some_and(|at| at.elapsed() < CAREFUL_FOR)
+    }
+
+    async fn take_connection(&mut self) -> Result<Connection, Failure> {
+        if let Some(connection) = self.connection.take() {
+            let Some(closed) = connection.client.closed() else {
+                return Ok(connection);
+            };
+            self.stability
+                .note_closed(connection.since.elapsed(), closed);
+            let why = || self.destination.explain_flapping(closed).summary;
+            self.flapping = self
+                .stability
+                .is_flapping()
+                .then(|| (why(), Instant::now()));
+        }
+        // Our broker reads nothing while it holds a publisher to its rate, so this one is more patient than a consumer.
+        let ping_interval = match self.destination.is_own() {
+            true => self.stability.ping_interval() * 2,
+            false => Duration::MAX,
+        };
+        let configure = |options: ConnectOptions| options.ping_interval(ping_interval);
+        let connected = self.destination.connect_as_guest(&configure).await?;
         require_qos_1(&self.destination, connected.acknowledgement.maximum_qos)?;
         Ok(Connection {
             client: connected.client,
             can_retain: connected.acknowledgement.retain_available,
+            since: Instant::now(),
         })
     }
 
-    /// Sends in order without waiting, and notes each acknowledgement as it comes. Returns the first failure.
-    async fn publish_all(
-        &mut self,
-        connection: &Connection,
-        batch: &[Record],
-    ) -> Result<(), TargetError> {
-        let mut messages = Vec::with_capacity(batch.len());
-        for record in batch {
-            if !self.accepted.contains(&record.id) {
-                messages.push((record, self.message(record, connection.can_retain)?));
-            }
-        }
-        let (started, mut in_flight) = mpsc::channel(BATCH_MESSAGES_MAX);
-        let sending = async move {
-            for (record, message) in messages {
-                let pending = connection.client.start_publish(message).await;
-                started.send((record, pending)).await.unwrap_or_default();
-            }
-            drop(started);
+    /// Sends in order without waiting, and collects the responses as they come.
+    async fn publish(&self, client: &Client, messages: Vec<Message>) -> Vec<Answer> {
+        let mut answers: Vec<Answer> = vec![None; messages.len()];
+        let is_qos_0 = |index: &usize| messages[*index].qos == Qos::AtMostOnce;
+        let of_qos_0: Vec<usize> = (0..messages.len()).filter(is_qos_0).collect();
+        let sending = seconds_to_send(messages.iter().map(Message::body_bytes).sum());
+        let patience = |has_responded: bool| {
+            let may_discard = !self.destination.is_own() && (has_responded || self.is_careful());
+            let seconds = if may_discard {
+                DISCARDED_AFTER_SECONDS
+            } else {
+                WRITE_SECONDS
+            };
+            Duration::from_secs(seconds + sending)
         };
-        let collecting = async {
-            let mut first_failure = None;
-            while let Some((record, pending)) = in_flight.recv().await {
-                if let Err(error) = pending.acknowledged().await {
-                    first_failure.get_or_insert((record, error));
-                } else {
-                    self.accepted.insert(record.id.clone());
+        let (mut acknowledged, mut has_responded) = (send_all(client, messages), false);
+        while let Ok(Some((index, answer))) =
+            timeout(patience(has_responded), acknowledged.next()).await
+        {
+            has_responded |= !of_qos_0.contains(&index);
+            answers[index] = Some(answer.map(drop));
+        }
+        // QoS 0 has no acknowledgement. The response to a later packet shows that the broker has read it.
+        if !of_qos_0.is_empty() {
+            let read = timeout(patience(has_responded), client.ping()).await.ok();
+            for index in of_qos_0 {
+                if answers[index] == Some(Ok(())) {
+                    answers[index].clone_from(&read);
                 }
             }
-            first_failure
-        };
-        let ((), Some((record, error))) = tokio::join!(sending, collecting) else {
-            return Ok(());
-        };
-        let text = self.destination.explain("a message", &error);
-        Err(
-            match is_refusal(&error, record.message.retain && self.destination.is_own()) {
-                true => TargetError::Refused(text),
-                false => TargetError::unavailable(text),
-            },
-        )
-    }
-
-    fn message(&self, record: &Record, can_retain: bool) -> Result<Message, TargetError> {
-        let mut message = record.message.clone();
-        // QoS 2 would not prevent the duplicates after a failure, and many brokers lack it.
-        message.qos = message.qos.min(Qos::AtLeastOnce);
-        message.retain &= can_retain;
-        (message.properties, message.expiry_seconds) = match self.destination.is_version_3() {
-            true => (ForwardedProperties::EMPTY, None),
-            false => (self.properties(record)?, message.expiry_seconds),
-        };
-        Ok(message)
-    }
-
-    /// The publisher's properties, the mark, and for the other broker what ours knows about the message.
-    fn properties(&self, record: &Record) -> Result<ForwardedProperties, TargetError> {
-        let room = USER_PROPERTIES_MAX.saturating_sub(user_properties(&record.message).count());
-        if room == 0 {
-            return Err(TargetError::Refused(format!(
-                "a message needs fewer than {USER_PROPERTIES_MAX} user properties to pass between brokers"
-            )));
         }
-        let is_outward = !self.destination.is_own();
-        let time = is_outward.then(|| rfc_3339(record.time_ms)).flatten();
-        let added = [
-            (via::PROPERTY, Some(self.mark.as_str())),
-            ("tessera-id", is_outward.then_some(record.id.as_str())),
-            ("tessera-time", time.as_deref()),
-            ("tessera-client-id", record.client_id.as_deref()),
-            ("tessera-username", record.username.as_deref()),
-        ];
-        let added = added
-            .into_iter()
-            .filter_map(|(name, value)| Some(ForwardedProperty::User(name, value?)));
-        ForwardedProperties::from_properties(
-            record.message.properties.iter().chain(added.take(room)),
-        )
-        .map_err(|error| {
-            TargetError::Refused(format!("a message's properties cannot be sent: {error}"))
-        })
+        answers
+    }
+
+    /// Marks what the broker has taken, and returns the first failure. A message that has overtaken an earlier one of its topic
+    /// is sent again after that one, so that the newest has the last word.
+    fn settle(&mut self, batch: &Batch<'_>, answers: Vec<Answer>) -> Result<(), Failure> {
+        let is_partial = answers.iter().any(Option::is_some) || self.is_careful();
+        let (mut first_failure, mut held_topics) = (None, HashSet::new());
+        for (index, (record, answer)) in batch.records().iter().zip(answers).enumerate() {
+            let topic = record.message.topic.as_str();
+            let (failure, is_left_out) = match answer {
+                Some(Err(error)) if !self.is_only_not_retained(&error) => (
+                    self.destination.explain("a message", &error),
+                    matches!(error, RequestError::Refused { .. }),
+                ),
+                Some(answer) => {
+                    if !held_topics.contains(topic) {
+                        self.not_retained += u64::from(answer.is_err());
+                        batch.mark_taken([index]);
+                    }
+                    continue;
+                }
+                None => (self.no_response(is_partial), is_partial),
+            };
+            if failure.cause != Cause::Content {
+                held_topics.insert(topic);
+                self.left_out_at = is_left_out.then(Instant::now).or(self.left_out_at);
+            }
+            first_failure.get_or_insert(failure);
+        }
+        first_failure.map_or(Ok(()), Err)
+    }
+
+    fn no_response(&self, is_partial: bool) -> Failure {
+        let name = self.destination.name();
+        match is_partial && !self.destination.is_own() {
+            true => Failure::new(
+                Cause::OverRate,
+                format!("{name} did not acknowledge a message, as if it were above its rate limit"),
+            ),
+            false => Failure::new(Cause::Slow, format!("{name} did not respond in time")),
+        }
+    }
+
+    /// Above its limit of retained messages, our broker passes a message on before it refuses it. Another attempt would be a
+    /// duplicate.
+    fn is_only_not_retained(&self, error: &RequestError) -> bool {
+        let RequestError::Refused { reason, text } = error else {
+            return false;
+        };
+        self.destination.is_own()
+            && *reason == ReasonCode::QuotaExceeded
+            && text
+                .as_ref()
+                .is_some_and(|text| text.contains(RETAINED_FULL))
     }
 }
 
-fn rfc_3339(time_ms: u64) -> Option<String> {
-    let time = OffsetDateTime::from_unix_timestamp_nanos(i128::from(time_ms) * 1_000_000);
-    time.ok()?.format(&Rfc3339).ok()
+/// The responses in the order of their arrival, each with the index of its message.
+fn send_all(
+    client: &Client,
+    messages: Vec<Message>,
+) -> BoxStream<'_, (usize, Result<ReasonCode, RequestError>)> {
+    #[expect(
+        clippy::async_yields_async,
+        reason = "sending is in order, and waiting is not"
+    )]
+    let start = move |(index, message)| async move {
+        let pending = client.start_publish(message).await;
+        async move { (index, pending.acknowledged().await) }
+    };
+    let started = stream::iter(messages.into_iter().enumerate()).then(start);
+    started.buffer_unordered(BATCH_MESSAGES_MAX).boxed()
 }
 
-fn require_qos_1(broker: &Broker, maximum: Qos) -> Result<(), TargetError> {
+/// A broker discards what is too large for a client, and the test may have resumed the session of its bridge.
+fn for_test(options: ConnectOptions) -> ConnectOptions {
+    options.packet_bytes_max(PACKET_BYTES_MAX)
+}
+
+fn require_qos_1(broker: &Broker, maximum: Qos) -> Result<(), Failure> {
     if maximum == Qos::AtMostOnce {
-        let text = format!(
-            "{} supports only QoS 0, and an integration needs QoS 1",
+        return Err(Failure::unreached(format!(
+            "{} supports only QoS 0, and an outbound bridge needs QoS 1",
             broker.name()
-        );
-        return Err(TargetError::unavailable(text));
+        )));
     }
     Ok(())
-}
-
-/// Whether to give up on a message. One forbidden topic must not hold up the others. And above its limit of retained messages,
-/// our broker passes a message on before it refuses it, so each further attempt would be a duplicate.
-fn is_refusal(error: &RequestError, is_retained_here: bool) -> bool {
-    let is =
-        |code: ReasonCode| matches!(error, RequestError::Refused { reason, .. } if *reason == code);
-    is_fault_of_message(error)
-        || is(ReasonCode::NotAuthorized)
-        || (is_retained_here && is(ReasonCode::QuotaExceeded))
-}
-
-#[cfg(test)]
-mod tests {
-    use tessera_sdk::mqtt::Closed;
-
-    use super::*;
-
-    #[test]
-    fn only_what_concerns_one_message_is_a_refusal() {
-        for (reason, in_puback, in_disconnect) in [
-            (ReasonCode::TopicNameInvalid, true, true),
-            (ReasonCode::NotAuthorized, true, false),
-            (ReasonCode::QuotaExceeded, false, false),
-            (ReasonCode::UnspecifiedError, false, false),
-        ] {
-            let puback = RequestError::Refused { reason, text: None };
-            let disconnect = RequestError::Closed(Closed::ByServer { reason, text: None });
-            assert_eq!(is_refusal(&puback, false), in_puback, "{reason:?}");
-            assert_eq!(is_refusal(&disconnect, false), in_disconnect, "{reason:?}");
-        }
-    }
 }

@@ -127,7 +127,7 @@ impl Roster {
         }
     }
 
-    /// Lets all consumers finish their batches, and waits for them.
+    /// Lets all consumers finish their messages, and waits for them.
     pub(super) async fn stop(&mut self) {
         self.assign(Vec::new());
         for entry in self.entries.values_mut() {
@@ -137,9 +137,11 @@ impl Roster {
     }
 }
 
-/// A restart loses messages of QoS 0. It is not needed if the control plane has only struck off a completed resend.
+/// A restart loses messages of QoS 0. It is not needed if the control plane has only struck off a completed resend,
+/// or learnt of the consumer's session.
 fn needs_restart(old: &Assignment, new: &Assignment) -> bool {
     let mut new = new.clone();
+    new.has_session = old.has_session;
     new.resend = new.resend.or(old.resend);
     new != *old
 }

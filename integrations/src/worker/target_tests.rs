@@ -30,9 +30,15 @@ impl TargetTests {
                 let outcome = target.test().await;
                 let duration_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
                 let ok = outcome.is_ok();
-                let message = for_tenant(&outcome.unwrap_or_else(|error| error.to_string()));
-                let result = IntegrationTest::new(ok, message, duration_ms);
-                results.lock().push(TestResult { id, result });
+                let (message, summary) = match outcome {
+                    Ok(worked) => (worked.clone(), worked),
+                    Err(failure) => (failure.to_string(), failure.summary),
+                };
+                results.lock().push(TestResult {
+                    id,
+                    result: IntegrationTest::new(ok, for_tenant(&message), duration_ms),
+                    summary: Some(for_tenant(&summary)),
+                });
                 news.notify_one();
             });
         }

@@ -109,6 +109,18 @@ pub enum RequestError {
         /// See [`Response::retry_after`].
         retry_after: Option<Duration>,
     },
+    /// The status has come, but not the whole body.
+    #[error("the answer of {host} is incomplete: {reason}")]
+    ResponseIncomplete {
+        /// Who has answered.
+        host: String,
+        /// For a caller that does not need the body.
+        status: u16,
+        /// See [`Response::retry_after`].
+        retry_after: Option<Duration>,
+        /// What went wrong last.
+        reason: String,
+    },
     /// What came was not a response in HTTP, or the connection was lost.
     #[error("the answer of {host} cannot be read: {reason}")]
     Response {
@@ -336,7 +348,6 @@ impl HttpsClient {
         to: &Destination,
         mut response: reqwest::Response,
     ) -> Result<Response, RequestError> {
-        let failed = |error| self.explain(to, &error);
         let (status, mut body) = (response.status().as_u16(), BytesMut::new());
         let retry_after = response.headers().get(RETRY_AFTER);
         let retry_after = retry_after
@@ -344,7 +355,13 @@ impl HttpsClient {
         let is_allowed = |peer: SocketAddr| self.lookup.networks.contains(peer.ip());
         let is_confirmed = response.headers().contains_key("webhook-allowed-origin")
             || response.remote_addr().is_some_and(is_allowed);
-        while let Some(part) = response.chunk().await.map_err(failed)? {
+        let incomplete = |error: reqwest::Error| RequestError::ResponseIncomplete {
+            host: to.host().into(),
+            status,
+            retry_after,
+            reason: last_reason(&error),
+        };
+        while let Some(part) = response.chunk().await.map_err(incomplete)? {
             if body.len() + part.len() > RESPONSE_BYTES_MAX {
                 let host = to.host().into();
                 return Err(RequestError::ResponseTooLong {

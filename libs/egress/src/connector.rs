@@ -6,25 +6,26 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use rustls_platform_verifier::Verifier;
+use tessera_pem::{ServerFault, ServerTrust};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::client::danger::ServerCertVerifier;
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
 use tokio_rustls::rustls::pki_types::CertificateDer;
-use tokio_rustls::rustls::sign::SingleCertAndKey;
 use tokio_rustls::rustls::{self, CertificateError, ClientConfig};
 
 use crate::endpoint::{Endpoint, EndpointRefused};
 use crate::lookup::{CheckedLookup, Resolver};
 use crate::networks::AllowedNetworks;
 use crate::proxy::{ADDRESSES_MAX, OutboundProxy};
-use crate::trust::CustomerTrust;
 use crate::url::AddressScope;
 
 /// How long each step may take: the lookup, connecting to one address, and the TLS handshake.
 const STEP_TIME_MAX: Duration = Duration::from_secs(5);
+/// What a customer can do about a certificate whose name cannot be verified.
+const WAYS_WITHOUT_NAME: &str = "to accept it, enter the server's own certificate as the CA certificate, or enter its \
+    CA and choose to verify only the CA (`verify_ca_only`)";
 
 /// What an open connection can do.
 pub trait Transport: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unpin {}
@@ -37,8 +38,11 @@ pub type Stream = Box<dyn Transport>;
 /// What a customer has entered for TLS, in PEM form. `Debug` shows none of it.
 #[derive(Clone, Copy, Default)]
 pub struct TlsOptions<'a> {
-    /// The only authorities to trust. Without it, those of the system and of the operator are trusted.
+    /// The only authorities to trust. Without it, those of the system and of the operator are trusted. A server whose own
+    /// certificate is among them is accepted under any name.
     pub ca_certificate: Option<&'a str>,
+    /// Accepts any certificate that `ca_certificate` has issued, whatever its name. Without that, it has no effect.
+    pub verify_ca_only: bool,
     /// The client's certificate chain and its private key.
     pub identity: Option<(&'a str, &'a str)>,
 }
@@ -157,7 +161,7 @@ impl Connector {
         })
     }
 
-    /// Starts TLS if the endpoint uses it. The server must show a certificate for the endpoint's host.
+    /// Starts TLS if the endpoint uses it. The server must show a certificate that `options` accept.
     ///
     /// # Errors
     /// The options cannot be used, or the handshake has failed.
@@ -216,33 +220,42 @@ impl Connector {
     }
 
     fn tls_config(&self, options: TlsOptions<'_>) -> Result<ClientConfig, String> {
-        let trust: Arc<dyn ServerCertVerifier> =
-            match options.ca_certificate.map(CustomerTrust::parse) {
-                Some(Ok(trust)) => Arc::new(trust),
-                Some(Err(fault)) => return Err(format!("the CA certificate {fault}")),
-                None => {
-                    Arc::<Verifier>::clone(self.system_trust.as_ref().map_err(ToString::to_string)?)
-                }
-            };
         let provider = Arc::new(default_provider());
-        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
-            .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?
-            .dangerous()
-            .with_custom_certificate_verifier(trust);
-        let Some((chain, key)) = options.identity else {
-            return Ok(builder.with_no_client_auth());
+        let identity = options.identity.map(|(chain, key)| {
+            tessera_pem::certified_key(chain.as_bytes(), key.as_bytes(), &provider)
+        });
+        let identity = identity.transpose().map_err(
+            |_unusable| "the client certificate and its key cannot be read, or do not match",
+        )?;
+        let config = self.trust(options)?.client_config(provider, identity);
+        config.map_err(|error| error.to_string())
+    }
+
+    fn trust(&self, options: TlsOptions<'_>) -> Result<ServerTrust, String> {
+        let Some(pem) = options.ca_certificate else {
+            let system = self.system_trust.as_ref().map_err(ToString::to_string)?;
+            return Ok(ServerTrust::Verifier(Arc::<Verifier>::clone(system)));
         };
-        let identity = tessera_pem::certified_key(chain.as_bytes(), key.as_bytes(), &provider)
-            .map_err(
-                |_unusable| "the client certificate and its key cannot be read, or do not match",
-            )?;
-        Ok(builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity))))
+        let trusted = tessera_pem::certificates(pem.as_bytes())
+            .map_err(|fault| format!("the CA certificate {fault}"))?;
+        Ok(if options.verify_ca_only {
+            ServerTrust::CaOnly(trusted)
+        } else {
+            ServerTrust::Full(trusted)
+        })
     }
 }
 
 fn explain_handshake(error: &io::Error) -> String {
     let cause: Option<&rustls::Error> = error.get_ref().and_then(|cause| cause.downcast_ref());
+    match cause.and_then(ServerFault::of) {
+        Some(fault) if fault.is_about_the_name() => format!("{fault}; {WAYS_WITHOUT_NAME}"),
+        Some(fault) => fault.to_string(),
+        None => explain_rustls(cause),
+    }
+}
+
+fn explain_rustls(cause: Option<&rustls::Error>) -> String {
     match cause {
         Some(rustls::Error::InvalidCertificate(
             CertificateError::UnknownIssuer
@@ -255,8 +268,11 @@ fn explain_handshake(error: &io::Error) -> String {
         )) => "the server's certificate has expired or is not valid yet".into(),
         Some(rustls::Error::InvalidCertificate(
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-        )) => {
-            "the server's certificate does not have this host among its subject alternative names"
+        )) => format!(
+            "the server's certificate does not have this host among its subject alternative names; {WAYS_WITHOUT_NAME}"
+        ),
+        Some(rustls::Error::InvalidCertificate(CertificateError::InvalidPurpose)) => {
+            "the extended key usage of the server's certificate does not include server authentication"
                 .into()
         }
         Some(rustls::Error::InvalidMessage(_)) | None => {
@@ -307,16 +323,11 @@ mod tests {
                 Some("text"),
                 "has no certificate",
             ),
-            (
-                "127.0.0.1",
-                &[][..],
-                Some(own.as_str()),
-                "does not have this host",
-            ),
+            ("127.0.0.1", &operators[..], None, "does not have this host"),
         ] {
             let tls = TlsOptions {
                 ca_certificate,
-                identity: None,
+                ..TlsOptions::default()
             };
             let outcome = connector(authorities, None)
                 .connect(host, server.port(), Some(tls))

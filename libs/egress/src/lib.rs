@@ -31,7 +31,6 @@ mod proxy;
 mod signing;
 #[cfg(feature = "testing")]
 pub mod testing;
-mod trust;
 mod url;
 
 pub use address::is_public;

@@ -9,6 +9,8 @@
     reason = "a test that fails says where"
 )]
 
+pub mod certificates;
+
 use std::collections::HashMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};

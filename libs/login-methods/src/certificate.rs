@@ -5,12 +5,9 @@
 //! device's own first.
 
 mod authority;
-mod der;
-mod key;
 mod names;
 mod path;
 mod revocation;
-mod search;
 
 #[cfg(test)]
 mod tests;
@@ -18,13 +15,14 @@ mod tests;
 use rustls_pki_types::CertificateDer;
 use sha2::{Digest as _, Sha256};
 use tessera_pem::PemError;
+use tessera_pem::search::Search;
 use tessera_tenancy::CertificateFingerprint;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::prelude::FromDer as _;
 
 pub use authority::{Authority, InvalidAuthority, NoPossession};
-pub use key::PublicKey;
 pub use revocation::{InvalidList, NextUpdate, PortAuthorities, TrustError};
+pub use tessera_pem::PublicKey;
 
 /// Bytes of a registered certificate in PEM form.
 pub const PEM_BYTES_MAX: usize = 8_192;
@@ -148,7 +146,7 @@ pub fn signatures_to_check(chain: &[Vec<u8>]) -> Option<usize> {
     };
     let is_usual = chain.iter().map(Vec::len).sum::<usize>() <= USUAL_CHAIN_BYTES_MAX;
     // A chain with too many paths is refused at once.
-    let steps = || search::Search::plan(device, between).map_or(0, |search| search.steps);
+    let steps = || Search::plan(device, between).map_or(0, |search| search.steps);
     is_usual.then(|| 1 + steps())
 }
 

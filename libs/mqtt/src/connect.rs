@@ -16,11 +16,16 @@ mod write;
 pub(crate) use read::{decode, sniff_version};
 pub(crate) use write::encode;
 
+/// Mosquitto's bridges set this bit in the protocol level of MQTT 3.1 and 3.1.1 (`try_private`). No standard has it.
+const BRIDGE_BIT: u8 = 0x80;
+
 /// CONNECT. Fields that a version does not have contain their default.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Connect {
     /// The client's protocol version.
     pub version: ProtocolVersion,
+    /// The client says that it is a bridge of another broker. Only in 3.x, which has no subscription options.
+    pub is_bridge: bool,
     /// Clean Start; in 3.x Clean Session.
     pub clean_start: bool,
     /// Keep Alive in seconds; 0 turns it off.
@@ -61,6 +66,7 @@ impl Connect {
     pub const fn new(version: ProtocolVersion, client_id: Option<ClientId>) -> Self {
         Self {
             version,
+            is_bridge: false,
             clean_start: true,
             keep_alive_seconds: 60,
             client_id,
@@ -85,6 +91,7 @@ impl fmt::Debug for Connect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Connect")
             .field("version", &self.version)
+            .field("is_bridge", &self.is_bridge)
             .field("clean_start", &self.clean_start)
             .field("keep_alive_seconds", &self.keep_alive_seconds)
             .field("client_id", &self.client_id)

@@ -98,7 +98,8 @@ pub use packet::Packet;
 pub use packet_type::PacketType;
 pub use publish::{
     Publish, PublishHeader, PublishTopic, RefusedAlias, RefusedPublish, TopicAliasUse,
-    encode_publish, encode_publish_head, encoded_publish_len,
+    emptied_publish, encode_publish, encode_publish_head, encoded_publish_len,
+    remove_invalid_properties,
 };
 pub use reason::{ConnectReturnCode, ReasonCode, UnknownReasonCode};
 pub use subscribe::{RetainHandling, SubAck, Subscribe, SubscribeFilter, SubscriptionOptions};

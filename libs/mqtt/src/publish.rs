@@ -10,11 +10,13 @@ use crate::values::{PacketId, Qos, SubscriptionId, SubscriptionIds, TopicAlias};
 
 mod read;
 mod refused;
+mod repair;
 mod write;
 
 pub(crate) use read::{Checked, qos_of, topic_fault};
 pub(crate) use refused::{Head, refuse};
 pub use refused::{RefusedAlias, RefusedPublish};
+pub use repair::{emptied_publish, remove_invalid_properties};
 pub(crate) use write::encode;
 pub use write::{encode_publish, encode_publish_head, encoded_publish_len};
 

@@ -253,7 +253,7 @@ pub(crate) fn cut_short() -> Fault {
     Fault::malformed("a field is longer than its packet or section")
 }
 
-const fn is_forwarded(identifier: u8) -> bool {
+pub(crate) const fn is_forwarded(identifier: u8) -> bool {
     matches!(
         identifier,
         property::PAYLOAD_FORMAT
@@ -264,8 +264,8 @@ const fn is_forwarded(identifier: u8) -> bool {
     )
 }
 
-/// The length of the first property of a checked section.
-fn property_len(section: &[u8]) -> usize {
+/// The length of the first property of a PUBLISH or a will. If the section was not checked, it may be shorter than that.
+pub(crate) fn property_len(section: &[u8]) -> usize {
     let field = |at: usize| match section.get(at..) {
         Some([high, low, ..]) => 2 + usize::from(u16::from_be_bytes([*high, *low])),
         Some(_) | None => 0,

@@ -115,7 +115,7 @@ fn names_issuer(certificate: &[u8], issuer: &[u8]) -> bool {
     both.is_some_and(|(one, issuer)| one.issuer().as_raw() == issuer.subject().as_raw())
 }
 
-fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
+pub(crate) fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
     let (_, certificate) = X509Certificate::from_der(der).ok()?;
     Some(certificate)
 }

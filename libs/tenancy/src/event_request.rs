@@ -55,6 +55,12 @@ pub enum EventRequest {
     },
     /// Add this event to the log, or give it to the webhooks if the log is off: [`EventResponse::Done`].
     ReportSpend(SpendReached),
+    /// The same for an event about an integration. Below [`crate::ClusterLevel::INTEGRATION_EVENTS`]:
+    /// [`EventResponse::UpgradeNeeded`].
+    ReportIntegration {
+        /// The event.
+        alert: Alert,
+    },
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -129,6 +135,46 @@ pub enum SpendLimitOwner {
     Tenant,
     /// Its organization.
     Organization,
+}
+
+/// Tells a customer that an integration is in trouble, or no longer is. The control plane stores its JSON.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Alert {
+    /// Decides the type of its event.
+    pub kind: AlertKind,
+    /// The data of its event.
+    pub details: AlertDetails,
+}
+
+/// What has happened to an integration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertKind {
+    /// It has failed for five minutes.
+    Failing,
+    /// It has lost messages, or may have.
+    Dropping,
+    /// It works again.
+    Recovered,
+}
+
+/// What an [`Alert`] says. It never quotes the target, because who may read events need not be allowed to read payloads.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AlertDetails {
+    /// The name of the integration.
+    pub integration: String,
+    /// Its id.
+    pub integration_id: ObjectId,
+    /// Counts its alerts from 1, so that a receiver can recognize one that comes again.
+    pub alert_number: u64,
+    /// What is wrong, for programs: such as `no_worker`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
+    /// What has happened, for people.
+    pub explanation: String,
+    /// How many dropped messages have caused it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
 }
 
 /// The result of an [`EventRequest`].
@@ -312,6 +358,10 @@ mod tests {
     #[test]
     fn the_wire_form_of_requests_is_golden() {
         let webhook = format!(r#""webhook":"{}""#, ObjectId::from_bytes([1; 16]));
+        let details = format!(
+            r#"{{"integration":"i","integration_id":"{}","alert_number":2,"cause":"c","explanation":"e","count":3}}"#,
+            ObjectId::from_bytes([2; 16])
+        );
         for request in [
             r#""read","from":"010000000000000007","newest_first":true,"filter":{"event_type":"t","client_id":"c"},"limit":5"#,
             r#""presence","client_id":"c""#,
@@ -322,6 +372,7 @@ mod tests {
             &format!(r#""resend",{webhook},"start":{{"from_ms":7}}"#),
             &format!(r#""test_webhook",{webhook}"#),
             r#""report_spend","percent":80,"month":"2027-01","limit_of":"organization","stopped":false"#,
+            &format!(r#""report_integration","alert":{{"kind":"dropping","details":{details}}}"#),
         ] {
             let golden = format!(r#"{{"kind":"events","request":{{"kind":{request}}}}}"#);
             let read: NodeRequestKind = serde_json::from_str(&golden).unwrap();

@@ -162,6 +162,13 @@ pub struct StampError;
 impl Stamp {
     /// The name of the user property.
     pub const PROPERTY: &'static str = "tessera-stamp";
+    /// What the id ends in if the message was published at QoS 0, and has waited in the backlog.
+    pub const QOS_0_SUFFIX: &'static str = "-q0";
+
+    /// Whether the message was published at QoS 0, although it is delivered at QoS 1 and must be acknowledged.
+    pub fn was_qos_0(&self) -> bool {
+        self.id.ends_with(Self::QOS_0_SUFFIX)
+    }
 
     fn parse(text: &str) -> Option<Self> {
         let mut parts = text.splitn(4, ' ');

@@ -114,6 +114,11 @@ pub enum NodeRequestKind {
         /// Which one.
         integration: ObjectId,
     },
+    /// The same for several integrations: [`NodeResponse::Backlogs`]. Nodes below level 6 do not know it.
+    Backlogs {
+        /// At most [`NodeRequestKind::INTEGRATIONS_MAX`].
+        integrations: Vec<ObjectId>,
+    },
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
         /// What the node is to do.
@@ -139,6 +144,8 @@ pub enum NodeRequestKind {
 impl NodeRequestKind {
     /// Credentials that one request asks about. A whole batch of such requests still fits [`RequestBatch::BYTES_MAX`].
     pub const CREDENTIALS_MAX: usize = 400;
+    /// Integrations that one request asks about.
+    pub const INTEGRATIONS_MAX: usize = 100;
 
     /// Whether it may fill much of a batch. Such a request is alone in its batch.
     pub const fn is_large(&self) -> bool {
@@ -254,6 +261,11 @@ pub enum NodeResponse {
     },
     /// The response to [`NodeRequestKind::Backlog`].
     Backlog(Backlog),
+    /// The response to [`NodeRequestKind::Backlogs`].
+    Backlogs {
+        /// One for each integration, in the order of the request.
+        backlogs: Vec<Backlog>,
+    },
     /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
@@ -498,6 +510,17 @@ mod tests {
             let response: NodeResponse = serde_json::from_str(golden).unwrap();
             assert_eq!(serde_json::to_string(&response).unwrap(), golden);
         }
+    }
+
+    #[test]
+    fn the_wire_form_of_backlogs_is_golden() {
+        let id = ObjectId::from_bytes([3; 16]);
+        let golden = format!(r#"{{"kind":"backlogs","integrations":["{id}"]}}"#);
+        let kind: NodeRequestKind = serde_json::from_str(&golden).unwrap();
+        assert_eq!(serde_json::to_string(&kind).unwrap(), golden);
+        let golden = r#"{"kind":"backlogs","backlogs":[{"messages":1,"bytes":2,"oldest_ms":3,"dropped":4,"dead_letters":5}]}"#;
+        let response: NodeResponse = serde_json::from_str(golden).unwrap();
+        assert_eq!(serde_json::to_string(&response).unwrap(), golden);
     }
 
     #[test]

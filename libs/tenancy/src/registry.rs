@@ -165,6 +165,14 @@ settings! {
         /// A thousand messages.
         Thousand = "1000",
     }
+    /// Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
+    /// while the integration is paused, restarts or cannot keep up.
+    integration_qos0: IntegrationQos0, if_unset: Live, for_new_tenant: Queue, values: {
+        /// They are not stored, and reach only a consumer that is connected and has room.
+        Live = "live",
+        /// They are stored like messages of QoS 1, and count for the same limits.
+        Queue = "queue",
+    }
 }
 
 impl SettingRow {

@@ -131,11 +131,12 @@ mod tests {
     }
 
     #[test]
-    fn a_new_tenant_waits_above_a_rate_and_a_stored_one_keeps_its_refusals() {
+    fn a_new_tenant_has_the_new_defaults_and_a_stored_one_keeps_its_behaviour() {
         assert_eq!(
             SettingValues::for_new_tenant(),
-            read(r#"{"over_rate":"wait"}"#)
+            read(r#"{"over_rate":"wait","integration_qos0":"queue"}"#)
         );
+        assert_eq!(read("{}").effective().integration_qos0.as_str(), "live");
         assert_eq!(read("{}").effective().over_rate.as_str(), "refuse");
     }
 

@@ -18,6 +18,7 @@
 //!   has accepted the message.
 //! - A received message is acknowledged only after the application has taken it.
 //! - A `QoS` 2 message is delivered to the application once, even if the server sends it again on this connection.
+//! - A received message with an invalid property is delivered without that property.
 //! - Memory is bounded: [`ConnectOptions`] limits received messages, and the server's Receive Maximum limits
 //!   published ones. If the application takes no messages, the client stops reading from the server.
 
@@ -27,6 +28,7 @@ mod driver;
 mod error;
 mod machine;
 mod options;
+mod pings;
 mod server_url;
 mod stream;
 #[cfg(feature = "tls")]

@@ -1,6 +1,6 @@
 //! What programs written for the first release (commit 9e0f034) name of the SDK. They write out its types with
 //! all members and tell all cases apart, so a released type gets neither a new member nor a new case. Lines are
-//! added here, never changed. The program that e2e runs uses the functions. `second` and `third` have what later releases added.
+//! added here, never changed. The program that e2e runs uses the functions. The modules have what later releases added.
 
 use tessera_sdk::mqtt::{
     Closed, ConnAck, ConnectError, Connected, Message, ProtocolVersion, Qos, Received,
@@ -45,6 +45,15 @@ macro_rules! have_only_these_cases {
     };
 }
 
+/// For enums that are `non_exhaustive`.
+macro_rules! have_at_least_these_cases {
+    ($($type:ident { $($case:ident),* $(,)? })*) => {
+        $(const _: &[$type] = &[$($type::$case),*];)*
+    };
+}
+
+#[path = "released/fourth.rs"]
+mod fourth;
 #[path = "released/second.rs"]
 mod second;
 #[path = "released/third.rs"]

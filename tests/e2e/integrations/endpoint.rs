@@ -15,8 +15,16 @@ pub(super) const POISON: &str = "poison";
 
 pub(super) struct Endpoint {
     pub(super) url: String,
-    poison_status: Arc<AtomicU16>,
+    statuses: Arc<Statuses>,
     accepted: mpsc::UnboundedReceiver<IntegrationMessage>,
+}
+
+/// With this status, the endpoint accepts the batch, and closes the connection before the end of its response.
+pub(super) const CUT_OFF: u16 = 202;
+
+struct Statuses {
+    poison: AtomicU16,
+    others: AtomicU16,
 }
 
 impl Endpoint {
@@ -24,23 +32,31 @@ impl Endpoint {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/", listener.local_addr().unwrap());
         let (sender, accepted) = mpsc::unbounded_channel();
-        let poison_status = Arc::new(AtomicU16::new(422));
-        let status = Arc::clone(&poison_status);
+        let statuses = Arc::new(Statuses {
+            poison: AtomicU16::new(422),
+            others: AtomicU16::new(200),
+        });
+        let shared = Arc::clone(&statuses);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(serve(stream, Arc::clone(&status), sender.clone()));
+                tokio::spawn(serve(stream, Arc::clone(&shared), sender.clone()));
             }
         });
         Self {
             url,
-            poison_status,
+            statuses,
             accepted,
         }
     }
 
     /// Sets the status for batches in which a payload is [`POISON`].
     pub(super) fn answer_poison_with(&self, status: u16) {
-        self.poison_status.store(status, Ordering::SeqCst);
+        self.statuses.poison.store(status, Ordering::SeqCst);
+    }
+
+    /// Sets the status for all other batches, also empty ones.
+    pub(super) fn answer_others_with(&self, status: u16) {
+        self.statuses.others.store(status, Ordering::SeqCst);
     }
 
     pub(super) async fn next(&mut self) -> IntegrationMessage {
@@ -61,7 +77,7 @@ impl Endpoint {
 
 async fn serve(
     stream: TcpStream,
-    poison_status: Arc<AtomicU16>,
+    statuses: Arc<Statuses>,
     accepted: mpsc::UnboundedSender<IntegrationMessage>,
 ) -> Option<()> {
     let mut stream = BufReader::new(stream);
@@ -70,15 +86,19 @@ async fn serve(
             serde_json::from_slice(&read_body(&mut stream).await?).ok()?;
         let is_poison = |message: &IntegrationMessage| message.payload.as_deref() == Some(POISON);
         let status = match batch.messages.iter().any(is_poison) {
-            true => poison_status.load(Ordering::SeqCst),
-            false => 200,
+            true => statuses.poison.load(Ordering::SeqCst),
+            false => statuses.others.load(Ordering::SeqCst),
         };
-        if status == 200 {
+        if status == 200 || status == CUT_OFF {
             for message in batch.messages {
                 accepted.send(message).ok()?;
             }
         }
-        let response = format!("HTTP/1.1 {status} Status\r\ncontent-length: 0\r\n\r\n");
+        let response = format!("HTTP/1.1 {status} Status\r\ncontent-length: 10\r\n\r\nnot wanted");
+        if status == CUT_OFF {
+            let head = response.strip_suffix("wanted")?;
+            return stream.write_all(head.as_bytes()).await.ok();
+        }
         stream.write_all(response.as_bytes()).await.ok()?;
     }
 }

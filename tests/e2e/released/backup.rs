@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use super::customers::assert_spread_tenant_has;
 use super::devices::{Server, assert_all_resume};
-use super::{Release, SECOND, THIRD};
+use super::integrations::assert_restored_integration_goes_on;
+use super::{FOURTH, Release, SECOND, THIRD};
 use crate::dev::{Dev, Sandbox, text};
 
 async fn run(sandbox: &Sandbox, line: &str) -> String {
@@ -40,7 +41,25 @@ async fn backups_of_the_third_release_are_restored_and_its_names_are_kept() {
     let sandbox = Sandbox::new();
     let backups = [("fleet", "all"), ("hooks", "hooks"), ("spread", "all")];
     let mut dev = restore_and_check(THIRD, &sandbox, &backups).await;
-    assert_spread_tenant_has(&["before the backup"], &[sandbox.mqtt_port]).await;
+    assert_spread_tenant_has(THIRD, &["before the backup"], &[sandbox.mqtt_port]).await;
+    dev.stop().await;
+}
+
+/// The backup `works` is encrypted, and has integrations.
+#[tokio::test]
+async fn backups_of_the_fourth_release_are_restored_and_its_names_are_kept() {
+    let sandbox = Sandbox::new();
+    let backups = [("fleet", "all"), ("hooks", "hooks"), ("spread", "all")];
+    let mut dev = restore_and_check(FOURTH, &sandbox, &backups).await;
+    assert_spread_tenant_has(FOURTH, &["before the backup"], &[sandbox.mqtt_port]).await;
+
+    let (identity, secrets) = (sandbox.path("backup.key"), FOURTH.json("secrets.json"));
+    fs::write(&identity, secrets["identity"].as_str().unwrap()).unwrap();
+    let backup = sandbox.path("released/backups/works");
+    let (backup, identity) = (backup.display(), identity.display());
+    let restore = format!("restore tenant works --from {backup} --identity {identity} --yes");
+    run(&sandbox, &restore).await;
+    assert_restored_integration_goes_on(&dev).await;
     dev.stop().await;
 }
 

@@ -11,10 +11,13 @@ use tessera_sdk::mqtt::{self, ConnAck, ConnectOptions, Connected};
 use tessera_tenancy::ClusterLevel;
 use tokio::process::Child;
 
+use super::control_plane::ControlPlane;
 use super::customers::{assert_ban_holds, assert_event_log_goes_on, assert_spread_tenant_has};
 use super::devices::{Server, assert_all_resume};
+use super::integrations::assert_integrations_go_on;
 use super::{
-    Release, SECOND, THIRD, assert_credentials, assert_sessions_and_messages, node_arguments,
+    FOURTH, Release, SECOND, THIRD, assert_credentials, assert_sessions_and_messages,
+    node_arguments,
 };
 use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
 use crate::figures::get;
@@ -109,6 +112,20 @@ impl Cluster {
         assert_all_resume(release, &self.servers).await;
         release.assert_metrics("node metrics", &get(&self.admin_addresses[0], "/metrics").1);
     }
+
+    /// Raises the level, and looks for all that `customers.py` has left. That needs a control plane, which it returns.
+    async fn raise_and_assert_customers(&self, release: Release) -> ControlPlane {
+        let latest = ClusterLevel::LATEST.0;
+        self.operate(&format!("raise-level {latest} --yes")).await;
+        assert_eq!(self.level().await, latest);
+        let ports: Vec<u16> = self.servers.iter().map(|server| server.mqtt_port).collect();
+        // For most devices, only the journals have the second message.
+        assert_spread_tenant_has(release, &["before the backup", "before the kill"], &ports).await;
+        assert_ban_holds(release, ports[0]).await;
+        let control = ControlPlane::start(release, &self.sandbox).await;
+        assert_event_log_goes_on(release, &control).await;
+        control
+    }
 }
 
 /// Lets a node's clock go on where it stopped, because events leave their log after 30 days.
@@ -183,21 +200,16 @@ async fn three_nodes_have_all_data_of_the_third_release_and_can_raise_its_level(
     let cluster = Cluster::start(THIRD, &json!({})).await;
     assert_eq!(cluster.level().await, 4);
     cluster.assert_content(THIRD).await;
+    cluster.raise_and_assert_customers(THIRD).await;
+}
 
-    let latest = ClusterLevel::LATEST.0;
-    cluster
-        .operate(&format!("raise-level {latest} --yes"))
-        .await;
-    assert_eq!(cluster.level().await, latest);
-    let ports: Vec<u16> = cluster
-        .servers
-        .iter()
-        .map(|server| server.mqtt_port)
-        .collect();
-    // For most devices, only the journals have the second message.
-    assert_spread_tenant_has(&["before the backup", "before the kill"], &ports).await;
-    assert_ban_holds(ports[0]).await;
-    assert_event_log_goes_on(&cluster.sandbox).await;
+#[tokio::test]
+async fn three_nodes_have_all_data_of_the_fourth_release_and_its_integrations_go_on() {
+    let cluster = Cluster::start(FOURTH, &json!({})).await;
+    assert_eq!(cluster.level().await, 5);
+    cluster.assert_content(FOURTH).await;
+    let control = cluster.raise_and_assert_customers(FOURTH).await;
+    assert_integrations_go_on(&cluster.sandbox, &control, cluster.servers[0].mqtt_port).await;
 }
 
 /// The release itself refuses such a limit, so it comes from the operator's file. `fleet` has the override `unlimited`.

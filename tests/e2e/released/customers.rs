@@ -1,31 +1,29 @@
-//! Looks for what `customers.py` has left on the nodes of the third release: a spread tenant, a ban and an event log.
+//! Looks for what `customers.py` has left on the nodes from the third release on: a spread tenant, a ban and an event log.
 
 use std::collections::BTreeSet;
 
 use rumqttc::QoS;
 use serde_json::Value;
-use tessera_test_postgres::Database;
-use tessera_test_postgres::shared::TestDatabase;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
-use super::THIRD;
+use super::Release;
+use super::control_plane::ControlPlane;
 use crate::clients::{v5, v311};
-use crate::dev::{Sandbox, TESSERA, text, until};
-use crate::standalone::start_node;
+use crate::dev::{TESSERA, text, until};
 
 const SPREAD_DEVICES: usize = 48;
 
 /// Each device finds these payloads in its queue, and still has its subscription. The last payload is retained.
-pub(super) async fn assert_spread_tenant_has(payloads: &[&str], ports: &[u16]) {
+pub(super) async fn assert_spread_tenant_has(release: Release, payloads: &[&str], ports: &[u16]) {
     for (number, port) in (0..SPREAD_DEVICES).zip(ports.iter().cycle()) {
-        let (login, client_id) = (THIRD.login(*port, "spread"), format!("tree-{number}"));
+        let (login, client_id) = (release.login(*port, "spread"), format!("tree-{number}"));
         let mut device = v5::Client::resume(&login, &client_id).await;
         device.publish(&format!("trees/{number}"), "new").await;
         for payload in payloads.iter().chain(&["new"]) {
             assert_eq!(text(&device.next().await.payload), *payload, "{client_id}");
         }
     }
-    let login = THIRD.login(ports[0], "spread");
+    let login = release.login(ports[0], "spread");
     let mut watcher = v311::Client::connect(&login, "watcher", true).await;
     watcher.subscribe("trees/+", QoS::AtLeastOnce).await;
     let mut topics = BTreeSet::new();
@@ -36,23 +34,19 @@ pub(super) async fn assert_spread_tenant_has(payloads: &[&str], ports: &[u16]) {
     }
 }
 
-pub(super) async fn assert_ban_holds(port: u16) {
-    let login = THIRD.login(port, "logged");
+pub(super) async fn assert_ban_holds(release: Release, port: u16) {
+    let login = release.login(port, "logged");
     assert!(v311::Client::refused(&login, "stolen").await);
     assert!(!v311::Client::refused(&login, "not stolen").await);
 }
 
 /// The log begins with the recorded events, under their recorded cursors, and then tells of the kill.
-pub(super) async fn assert_event_log_goes_on(sandbox: &Sandbox) {
-    let database = TestDatabase::empty().unwrap();
-    let _control = start_control_plane(sandbox, &database).await;
-    let secrets = THIRD.json("secrets.json");
-    let key = secrets["keys"]["platform"].as_str().unwrap().trim();
+pub(super) async fn assert_event_log_goes_on(release: Release, control: &ControlPlane) {
     let list_events = || async {
         let mut command = Command::new(TESSERA);
         command
-            .args(["api", "list_events", "tenant=logged", "--api-key", key])
-            .arg(format!("--api-url=http://127.0.0.1:{}", sandbox.api_port))
+            .args(["api", "list_events", "tenant=logged"])
+            .args(["--api-url", &control.url, "--api-key", &control.key])
             .env_remove("TESSERA_CONTEXT");
         text(&command.output().await.unwrap().stdout)
     };
@@ -64,7 +58,7 @@ pub(super) async fn assert_event_log_goes_on(sandbox: &Sandbox) {
     .await;
 
     let page: Value = serde_json::from_str(&list_events().await).unwrap();
-    let recorded = THIRD.json("events.json");
+    let recorded = release.json("events.json");
     let recorded = recorded.as_array().unwrap();
     assert_eq!(recorded.len(), 5);
     for (position, event) in recorded.iter().enumerate() {
@@ -73,20 +67,4 @@ pub(super) async fn assert_event_log_goes_on(sandbox: &Sandbox) {
             assert_eq!(page["data"][position][field], event[field], "{event}");
         }
     }
-}
-
-/// Starts it on the recorded database, at the address where the nodes look for it.
-async fn start_control_plane(sandbox: &Sandbox, database: &Database) -> Child {
-    let mut unpack = Command::new("gzip");
-    unpack.arg("-dc").arg(THIRD.file("database.sql.gz"));
-    let dump = sandbox.path("database.sql");
-    std::fs::write(&dump, unpack.output().await.unwrap().stdout).unwrap();
-    database.psql(&["--file", dump.to_str().unwrap()]).unwrap();
-    let arguments = [
-        "control".to_owned(),
-        format!("--data-dir={}", sandbox.data().join("keys").display()),
-        format!("--database-url={}", database.url()),
-        format!("--listen=127.0.0.1:{}", sandbox.api_port),
-    ];
-    start_node(&arguments, &sandbox.path("control.log"), sandbox.api_port).await
 }

@@ -5,8 +5,8 @@ use tessera_api_types::worker::{
     Assignment, ConsumerState, ConsumerStatus, MqttLogin, TEXT_BYTES_MAX,
 };
 use tessera_api_types::{
-    Integration, IntegrationError, IntegrationPut, IntegrationState, IntegrationStatus,
-    IntegrationTarget, ObjectInfo, PostgresqlTarget,
+    Integration, IntegrationPut, IntegrationState, IntegrationStatus, IntegrationTarget,
+    ObjectInfo, PostgresqlTarget,
 };
 use tessera_domain::integration::{Pause, worker_of};
 use tessera_domain::secret_url;
@@ -14,7 +14,9 @@ use tessera_store::{IntegrationRow, StoreError, TenantRow, Tx};
 use tessera_tenancy::{ObjectId, TenantStatus, integration};
 
 use super::progress::Progress;
+use super::quotes::Quotes;
 use super::secrets::Secrets;
+use super::target::abridge_for_audit;
 use crate::app::App;
 use crate::audit::Audit;
 use crate::event_requests::time_of;
@@ -22,6 +24,9 @@ use crate::list::unix_now;
 
 /// A shorter secret may be an ordinary word, which a gap in an ordinary sentence would give away.
 const REDACTED_BYTES_MIN: usize = 9;
+/// A worker before 0.5.0 stops at [`ConsumerState::Refused`] until its assignment changes.
+const REFUSED_NOTICE: &str = "Delivery has stopped, because the target rejected too many messages in a row. \
+    Fix the target, pause and resume the integration, and resend the dead letters.";
 
 #[derive(Debug, Clone)]
 pub(crate) struct Opened {
@@ -132,12 +137,19 @@ impl Opened {
         shown
     }
 
-    /// As viewers and the audit log get it. Whoever knows a whole URL may be able to post to it.
+    /// As viewers get it. Whoever knows a whole URL may be able to post to it.
     pub(crate) fn redacted(&self) -> Integration {
         let mut shown = self.shown();
         if let Some(http) = &mut shown.target.http {
             http.url = secret_url::redacted(&http.url);
         }
+        shown
+    }
+
+    /// As the audit log gets it.
+    pub(crate) fn audited(&self) -> Integration {
+        let mut shown = self.redacted();
+        abridge_for_audit(&mut shown.target);
         shown
     }
 
@@ -147,7 +159,7 @@ impl Opened {
 
     /// The entry of the write that has led to this state.
     pub(crate) fn audit_since(&self, before: Option<&Self>) -> Audit {
-        let mut after = self.redacted();
+        let mut after = self.audited();
         let former = before.and_then(|before| before.target.http.as_ref());
         if let (Some(shown), Some(new), Some(former)) =
             (&mut after.target.http, &self.target.http, former)
@@ -156,7 +168,7 @@ impl Opened {
             shown.url = secret_url::redacted_as_changed(&new.url);
         }
         self.audit()
-            .before(&before.map(Self::redacted))
+            .before(&before.map(Self::audited))
             .after(&after)
     }
 
@@ -199,15 +211,15 @@ impl Opened {
             .collect()
     }
 
-    /// Its status without the figures that only nodes know.
-    pub(crate) fn status(&self, tenant: &TenantRow, workers: &[u64]) -> IntegrationStatus {
-        let (current, progress) = (self.current_statuses(workers), &self.progress);
-        let mut status = IntegrationStatus::default();
-        (status.state, status.notice) = if tenant.effective_status() == TenantStatus::Suspended {
-            (
-                IntegrationState::Paused,
-                Some("Paused while the tenant is suspended.".to_owned()),
-            )
+    /// What it does, and what holds it back.
+    pub(crate) fn state(
+        &self,
+        tenant: TenantStatus,
+        workers: &[u64],
+    ) -> (IntegrationState, Option<String>) {
+        if tenant == TenantStatus::Suspended {
+            let notice = "Paused while the tenant is suspended.".to_owned();
+            (IntegrationState::Paused, Some(notice))
         } else if self.row.definition.pause.is_some() {
             let notice = self.paused_reason().or_else(|| self.secrets_advice());
             (IntegrationState::Paused, notice)
@@ -216,20 +228,44 @@ impl Opened {
         } else if workers.is_empty() {
             (IntegrationState::NoWorker, None)
         } else {
-            status.messages_per_second = current
+            let current = self.current_statuses(workers);
+            if current
                 .iter()
-                .fold(0.0, |sum, one| sum + one.messages_per_second);
-            (
-                self.running_state(&current),
-                current.iter().find_map(|one| one.notice.clone()),
-            )
-        };
+                .any(|one| one.state == ConsumerState::Refused)
+            {
+                return (IntegrationState::Failing, Some(REFUSED_NOTICE.to_owned()));
+            }
+            let notice = current.iter().find_map(|one| one.notice.clone());
+            (self.running_state(&current), notice)
+        }
+    }
+
+    /// Its status without the figures that only nodes know.
+    pub(crate) fn status(
+        &self,
+        tenant: &TenantRow,
+        workers: &[u64],
+        quotes: Quotes,
+    ) -> IntegrationStatus {
+        let (progress, mut status) = (&self.progress, IntegrationStatus::default());
+        (status.state, status.notice) = self.state(tenant.effective_status(), workers);
+        if status.state != IntegrationState::Paused && self.secrets_advice().is_none() {
+            let current = self.current_statuses(workers).into_iter();
+            status.messages_per_second =
+                current.fold(0.0, |sum, one| sum + one.messages_per_second);
+        }
         status.delivered = progress.delivered;
+        status.looped = self.target.mqtt.is_some().then_some(progress.looped);
+        status.retained_copied = self.target.is_inward().then_some(progress.retained_copied);
         status.last_delivered_at = progress.last_delivered_ms.map(time_of);
         status.last_error = progress
             .last_error
-            .clone()
-            .map(|error| IntegrationError::new(time_of(error.at_ms), error.message));
+            .as_ref()
+            .map(|error| quotes.error(error));
+        status.possible_loss = progress
+            .possible_loss
+            .as_ref()
+            .map(|loss| quotes.error(loss));
         status
     }
 
@@ -267,6 +303,7 @@ impl Opened {
                 password: secrets.login,
             },
             resend: self.progress.resend.filter(|_| consumer == 0),
+            has_session: self.progress.has_session(consumer),
         })
     }
 }

@@ -1,8 +1,9 @@
 //! What the consumers of an integration have reported.
 
 use serde::{Deserialize, Serialize};
-use tessera_api_types::IntegrationTest;
-use tessera_api_types::worker::{ConsumerError, ConsumerStatus, ResendOrder};
+use tessera_api_types::worker::{ConsumerError, ConsumerState, ConsumerStatus, ResendOrder};
+
+use super::quotes::TestOutcome;
 
 /// Runs of one consumer that are remembered. During a takeover, the former worker still reports.
 const RUNS_MAX: usize = 3;
@@ -14,8 +15,11 @@ pub(crate) struct Progress {
     pub(crate) delivered: u64,
     /// By workers. Nodes count what they drop themselves.
     pub(crate) dropped: u64,
+    pub(crate) looped: u64,
+    pub(crate) retained_copied: u64,
     pub(crate) last_delivered_ms: Option<u64>,
     pub(crate) last_error: Option<ConsumerError>,
+    pub(crate) possible_loss: Option<ConsumerError>,
     /// The order that is not completed yet.
     pub(crate) resend: Option<ResendOrder>,
     resends_ordered: u64,
@@ -36,30 +40,60 @@ struct FailedTest {
     at_ms: u64,
 }
 
+#[derive(Debug, PartialEq, Eq)]
+struct AlertFacts {
+    /// Its revision, its state, and whether it has subscribed.
+    consumer: Option<(u64, ConsumerState, bool)>,
+    dropped: u64,
+    possible_loss_ms: Option<u64>,
+    has_failed_test: bool,
+}
+
 impl Progress {
-    /// Takes a status. One that is repeated or late changes no count.
-    pub(crate) fn take(&mut self, worker: u64, mut status: ConsumerStatus) {
+    /// Takes a status. One that is repeated or late changes no count. Returns whether it may cause or end an alert.
+    pub(crate) fn take(&mut self, worker: u64, mut status: ConsumerStatus) -> bool {
+        let before = self.alert_facts(worker, &status);
         self.last_delivered_ms = self.last_delivered_ms.max(status.last_delivered_ms);
-        let errors = self
-            .last_error
-            .take()
-            .into_iter()
-            .chain(status.last_error.take());
-        self.last_error = errors.max_by_key(|error| error.at_ms);
+        keep_latest(&mut self.last_error, status.last_error.take());
+        keep_latest(&mut self.possible_loss, status.possible_loss.take());
         self.resend.take_if(|order| order.number == status.resent);
+        self.take_run(worker, &status);
+        self.alert_facts(worker, &status) != before
+    }
+
+    /// What alerts depend on, of the consumer that this status is about.
+    fn alert_facts(&self, worker: u64, about: &ConsumerStatus) -> AlertFacts {
+        let known = self.status_from(worker, about.consumer);
+        AlertFacts {
+            consumer: known.map(|status| (status.revision, status.state, status.subscribed)),
+            dropped: self.dropped,
+            possible_loss_ms: self.possible_loss.as_ref().map(|loss| loss.at_ms),
+            has_failed_test: self.has_failed_test(about.revision),
+        }
+    }
+
+    fn take_run(&mut self, worker: u64, status: &ConsumerStatus) {
         let key = (worker, status.consumer, status.run);
         let known = self
             .runs
             .iter_mut()
             .find(|run| (run.worker, run.status.consumer, run.status.run) == key);
-        let counts = |run: &&mut Run| (run.status.delivered, run.status.dropped);
-        let (delivered, dropped) = known.as_ref().map(counts).unwrap_or_default();
-        let is_late = status.delivered < delivered || status.dropped < dropped;
+        let former = known.as_ref().map_or([0; 4], |run| counts_of(&run.status));
+        let counts = || counts_of(status).into_iter().zip(former);
+        let is_late = counts().any(|(new, former)| new < former);
         if is_late {
             return;
         }
-        self.delivered = self.delivered.saturating_add(status.delivered - delivered);
-        self.dropped = self.dropped.saturating_add(status.dropped - dropped);
+        let totals = [
+            &mut self.delivered,
+            &mut self.dropped,
+            &mut self.looped,
+            &mut self.retained_copied,
+        ];
+        for (total, (new, former)) in totals.into_iter().zip(counts()) {
+            *total = total.saturating_add(new - former);
+        }
+        let status = status.clone();
         match known {
             Some(run) => run.status = status,
             None => self.begin(Run { worker, status }),
@@ -92,12 +126,24 @@ impl Progress {
         })
     }
 
+    /// Whether a consumer has created its session, under any revision.
+    pub(crate) fn has_session(&self, consumer: u8) -> bool {
+        let mut statuses = self.runs.iter().map(|run| &run.status);
+        statuses.any(|status| {
+            status.consumer == consumer && (status.subscribed || status.delivered > 0)
+        })
+    }
+
     /// Takes the result of a test. While no messages come, nothing else shows that a target is wrong.
-    pub(crate) fn take_test(&mut self, revision: u64, result: &IntegrationTest, at_ms: u64) {
+    pub(crate) fn take_test(&mut self, revision: u64, outcome: &TestOutcome, at_ms: u64) {
+        let TestOutcome { result, summary } = outcome;
         self.failed_test = (!result.ok).then_some(FailedTest { revision, at_ms });
         if !result.ok {
-            let message = result.message.clone();
-            self.last_error = Some(ConsumerError { at_ms, message });
+            self.last_error = Some(ConsumerError {
+                at_ms,
+                message: result.message.clone(),
+                summary: summary.clone(),
+            });
         }
     }
 
@@ -116,4 +162,19 @@ impl Progress {
             messages,
         });
     }
+}
+
+/// The totals of a run, which only grow.
+const fn counts_of(status: &ConsumerStatus) -> [u64; 4] {
+    [
+        status.delivered,
+        status.dropped,
+        status.looped,
+        status.retained_copied,
+    ]
+}
+
+fn keep_latest(kept: &mut Option<ConsumerError>, new: Option<ConsumerError>) {
+    let both = kept.take().into_iter().chain(new);
+    *kept = both.max_by_key(|error| error.at_ms);
 }

@@ -2,14 +2,16 @@
 
 use serde_json::json;
 use tessera_api_types::worker::{ConsumerState, ConsumerStatus, PollRequest, TestResult};
-use tessera_domain::integration::Pause;
-use tessera_store::{StoreError, TenantRef, Tx, View};
+use tessera_store::{StoreError, Tx, View};
 use tessera_tenancy::ObjectId;
 use tessera_tenancy::integration::CONSUMERS_MAX;
 
 use super::opened::Opened;
+use super::quotes::TestOutcome;
 use crate::app::App;
-use crate::audit::Auditor;
+
+/// Integrations that one statement reads. Each may have 256 KiB of CA certificates.
+const READ_AT_ONCE: usize = 32;
 
 /// Reports about integrations and tests that no longer exist are ignored.
 pub(crate) async fn take(app: &App, poll: &PollRequest) -> Result<(), StoreError> {
@@ -22,71 +24,68 @@ pub(crate) async fn take(app: &App, poll: &PollRequest) -> Result<(), StoreError
         .iter()
         .map(|status| status.integration)
         .collect();
-    let mut progress = Vec::new();
-    for row in tx.lock_integrations(&ids).await? {
-        let mut integration = Opened::new(app, row);
-        for status in &poll.statuses {
-            if status.integration == integration.row.id && status.consumer < CONSUMERS_MAX {
-                take_status(app, &mut tx, &mut integration, poll.worker, status.clone()).await?;
+    let (mut progress, mut checks) = (Vec::new(), Vec::new());
+    for some in tx.lock_integration_ids(&ids).await?.chunks(READ_AT_ONCE) {
+        for row in tx.integrations_with_ids(some).await? {
+            let mut integration = Opened::new(app, row);
+            let (id, dropped) = (integration.row.id, integration.progress.dropped);
+            let mut needs_check = false;
+            for status in &poll.statuses {
+                if status.integration == id && status.consumer < CONSUMERS_MAX {
+                    needs_check |=
+                        take_status(&mut tx, &mut integration, poll.worker, status.clone()).await?;
+                }
             }
+            progress.push((id, json!(integration.progress)));
+            checks.extend(needs_check.then_some((id, integration.progress.dropped - dropped)));
         }
-        progress.push((integration.row.id, json!(integration.progress)));
     }
     tx.set_integration_progress(progress).await?;
-    for TestResult { id, result } in &poll.test_results {
-        if let Some(row) = tx.tested_integration(*id).await? {
-            let mut result = result.clone();
-            result.message = Opened::new(app, row).cleaned(&result.message);
-            tx.set_test_result(*id, json!(result)).await?;
+    tx.order_checks(&checks).await?;
+    for test in &poll.test_results {
+        if let Some(row) = tx.tested_integration(test.id).await? {
+            let outcome = cleaned_test(&Opened::new(app, row), test);
+            tx.set_test_result(test.id, json!(outcome)).await?;
         }
     }
     tx.commit().await
 }
 
+/// Returns whether the status may cause or end an alert.
 async fn take_status(
-    app: &App,
     tx: &mut Tx,
     integration: &mut Opened,
     worker: u64,
     mut status: ConsumerStatus,
-) -> Result<(), StoreError> {
-    // What was true of former settings must not undo a later change, such as resuming.
+) -> Result<bool, StoreError> {
+    // What was true of former settings must not undo a later change, such as adding the consumer again.
     let row = &mut integration.row;
-    if status.revision == row.revision {
-        if status.state == ConsumerState::Ended
-            && row.definition.removed_consumers.remove(&status.consumer)
-        {
-            tx.set_integration_definition(row.id, &row.definition)
-                .await?;
-        } else if status.state == ConsumerState::Refused && row.definition.pause.is_none() {
-            pause(app, tx, integration).await?;
-        }
+    if (status.revision, status.state) == (row.revision, ConsumerState::Ended)
+        && row.definition.removed_consumers.remove(&status.consumer)
+    {
+        tx.set_integration_definition(row.id, &row.definition)
+            .await?;
     }
-    let error = status.last_error.as_mut().map(|error| &mut error.message);
-    for text in error.into_iter().chain(&mut status.notice) {
+    let errors = status
+        .last_error
+        .iter_mut()
+        .chain(&mut status.possible_loss);
+    let texts =
+        errors.flat_map(|error| std::iter::once(&mut error.message).chain(&mut error.summary));
+    for text in texts.chain(&mut status.notice) {
         *text = integration.cleaned(text);
     }
     let resend = integration.progress.resend;
-    integration.progress.take(worker, status);
+    let needs_check = integration.progress.take(worker, status);
     if integration.progress.resend != resend {
         tx.renew_assignments().await?;
     }
-    Ok(())
+    Ok(needs_check)
 }
 
-/// No budget pays for the entry: each needs a write before it that resumes.
-async fn pause(app: &App, tx: &mut Tx, integration: &mut Opened) -> Result<(), StoreError> {
-    let mut definition = integration.row.definition.clone();
-    definition.pause = Some(Pause::Refused);
-    tx.revise_integration(integration.row.id, &definition)
-        .await?;
-    let paused = Opened::written(app, tx, integration.row.id).await?;
-    if let Some(tenant) = tx.tenant(&TenantRef::Id(paused.row.tenant)).await? {
-        let audit = paused.audit_since(Some(integration)).in_tenant(&tenant);
-        Auditor::system("pause_integration")
-            .record(tx, audit)
-            .await?;
-    }
-    integration.row = paused.row;
-    Ok(())
+fn cleaned_test(integration: &Opened, test: &TestResult) -> TestOutcome {
+    let mut result = test.result.clone();
+    result.message = integration.cleaned(&result.message);
+    let summary = test.summary.as_ref().map(|text| integration.cleaned(text));
+    TestOutcome { result, summary }
 }

@@ -104,6 +104,7 @@ impl TargetSecrets {
             std::mem::swap(&mut self.password, &mut postgresql.password);
         } else if let Some(kafka) = &mut target.kafka {
             std::mem::swap(&mut self.password, &mut kafka.password);
+            std::mem::swap(&mut self.client_key, &mut kafka.client_key);
         } else if let Some(mqtt) = &mut target.mqtt {
             std::mem::swap(&mut self.password, &mut mqtt.password);
             std::mem::swap(&mut self.client_key, &mut mqtt.client_key);

@@ -1,14 +1,23 @@
 //! Checks the target that a request names, and fills in its defaults. No refusal repeats a secret.
 
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
 use tessera_api_types::{
     HttpTarget, IntegrationTarget, KafkaTarget, MqttTarget, PostgresqlTarget, Secret,
     TargetSettings,
 };
 use tessera_domain::{Violation, secret_url, webhook_headers};
 use tessera_egress::AllowedNetworks;
+use tessera_tenancy::encode_hex;
 use tessera_tenancy::object::WebhookHeaders;
 use url::Url;
 
+/// Bytes of `ca_certificate`. The global bundle of Amazon RDS has about 170,000.
+pub(crate) const CA_BYTES_MAX: usize = 256 * 1_024;
+/// Bytes of all other members together, as JSON.
+const OTHER_BYTES_MAX: usize = 64 * 1_024;
+/// Bytes of `ca_certificate` up to which the audit log has its text.
+const AUDITED_CA_BYTES_MAX: usize = 8_192;
 /// Bytes of a URL or of a user name. Some brokers take parameters in the user name.
 const TEXT_BYTES_MAX: usize = 2_048;
 /// Bytes of a password, which may be a token.
@@ -30,6 +39,14 @@ pub(crate) fn check_and_complete(
     former: Option<&IntegrationTarget>,
     networks: &AllowedNetworks,
 ) -> Vec<Violation> {
+    let ca_bytes = ca_certificate_of(target).map_or(0, |pem| json!(pem).to_string().len());
+    let bytes = json!(target).to_string().len() - ca_bytes;
+    if bytes > OTHER_BYTES_MAX {
+        let detail = format!(
+            "must have at most {OTHER_BYTES_MAX} bytes without its `ca_certificate`, has {bytes}"
+        );
+        return vec![Violation::new("/target", "invalid_length", detail)];
+    }
     let mut check = Check {
         kind: target.kind(),
         networks,
@@ -55,6 +72,23 @@ pub(crate) fn check_and_complete(
     check.faults
 }
 
+/// Puts a digest in place of a large bundle. Otherwise an entry of the audit log would have no room for the target at all.
+pub(crate) fn abridge_for_audit(target: &mut IntegrationTarget) {
+    if let Some(pem) = ca_certificate_of(target).filter(|pem| pem.len() > AUDITED_CA_BYTES_MAX) {
+        let digest = encode_hex(&Sha256::digest(pem.as_bytes()));
+        *pem = format!("[omitted: {} bytes with the SHA-256 {digest}]", pem.len());
+    }
+}
+
+fn ca_certificate_of(target: &mut IntegrationTarget) -> Option<&mut String> {
+    match (&mut target.postgresql, &mut target.kafka, &mut target.mqtt) {
+        (Some(postgresql), _, _) => postgresql.ca_certificate.as_mut(),
+        (_, Some(kafka), _) => kafka.ca_certificate.as_mut(),
+        (_, _, Some(mqtt)) => mqtt.ca_certificate.as_mut(),
+        (None, None, None) => None,
+    }
+}
+
 /// Whether a secret would reach the same server as before, and be protected as well on its way.
 pub(crate) fn is_same_server(one: &IntegrationTarget, other: &IntegrationTarget) -> bool {
     use TargetSettings::{Http, Kafka, Mqtt, Postgresql};
@@ -62,15 +96,16 @@ pub(crate) fn is_same_server(one: &IntegrationTarget, other: &IntegrationTarget)
     match (one.settings(), other.settings()) {
         (Some(Http(a)), Some(Http(b))) => origin(&a.url) == origin(&b.url),
         (Some(Postgresql(a)), Some(Postgresql(b))) => {
-            (&a.host, a.port, a.tls, &a.ca_certificate)
-                == (&b.host, b.port, b.tls, &b.ca_certificate)
+            (&a.host, a.port, a.tls) == (&b.host, b.port, b.tls)
+                && (&a.ca_certificate, a.verify_ca_only) == (&b.ca_certificate, b.verify_ca_only)
         }
         (Some(Kafka(a)), Some(Kafka(b))) => {
-            (&a.brokers, a.tls, &a.ca_certificate, a.sasl_mechanism)
-                == (&b.brokers, b.tls, &b.ca_certificate, b.sasl_mechanism)
+            (&a.brokers, a.tls, a.sasl_mechanism) == (&b.brokers, b.tls, b.sasl_mechanism)
+                && (&a.ca_certificate, a.verify_ca_only) == (&b.ca_certificate, b.verify_ca_only)
         }
         (Some(Mqtt(a)), Some(Mqtt(b))) => {
-            (&a.url, &a.ca_certificate) == (&b.url, &b.ca_certificate)
+            a.url == b.url
+                && (&a.ca_certificate, a.verify_ca_only) == (&b.ca_certificate, b.verify_ca_only)
         }
         _ => false,
     }
@@ -118,7 +153,8 @@ impl Check<'_> {
         self.text("database", &target.database, TEXT_BYTES_MAX);
         self.text("username", &target.username, TEXT_BYTES_MAX);
         self.password(target.password.as_ref());
-        self.authorities(target.ca_certificate.as_deref(), target.tls());
+        let (ca, tls) = (target.ca_certificate.as_deref(), target.tls());
+        self.authorities(ca, &mut target.verify_ca_only, tls);
         let is_name = |part: &str| {
             (1..=IDENTIFIER_BYTES_MAX).contains(&part.len())
                 && !part.contains(|c: char| c.is_control() || "\".".contains(c))
@@ -157,7 +193,10 @@ impl Check<'_> {
                 format!("must have 1 to {KAFKA_TOPIC_LEN_MAX} characters of A-Z a-z 0-9 . _ -");
             self.refuse("topic", "invalid_name", detail);
         }
-        self.authorities(kafka.ca_certificate.as_deref(), kafka.tls());
+        let (ca, tls) = (kafka.ca_certificate.as_deref(), kafka.tls());
+        self.authorities(ca, &mut kafka.verify_ca_only, tls);
+        let own = kafka.client_certificate.as_deref();
+        self.identity(own, &mut kafka.client_key, tls);
         self.password(kafka.password.as_ref());
         if let Some(username) = &kafka.username {
             self.text("username", username, TEXT_BYTES_MAX);
@@ -181,8 +220,10 @@ impl Check<'_> {
         match self.mqtt_url(&mqtt.url) {
             Ok(tls) => {
                 self.text("url", &mqtt.url, TEXT_BYTES_MAX);
-                self.authorities(mqtt.ca_certificate.as_deref(), tls);
-                self.identity(mqtt, tls);
+                let ca = mqtt.ca_certificate.as_deref();
+                self.authorities(ca, &mut mqtt.verify_ca_only, tls);
+                let own = mqtt.client_certificate.as_deref();
+                self.identity(own, &mut mqtt.client_key, tls);
             }
             Err(detail) => self.refuse("url", "url_forbidden", detail),
         }
@@ -221,12 +262,12 @@ impl Check<'_> {
         checked.map(|_| tls).map_err(|refused| refused.to_string())
     }
 
-    fn identity(&mut self, mqtt: &mut MqttTarget, tls: bool) {
-        let key = given(mqtt.client_key.as_ref());
+    fn identity(&mut self, certificate: Option<&str>, client_key: &mut Option<Secret>, tls: bool) {
+        let key = given(client_key.as_ref());
         if let Some(Err(error)) = key.map(|key| tessera_pem::private_key(key.as_bytes())) {
             self.refuse("client_key", "invalid_key", error.to_string());
         }
-        match (&mqtt.client_certificate, key) {
+        match (certificate, key) {
             (Some(certificate), _) => self.certificates("client_certificate", certificate, tls),
             (None, Some(_)) => self.refuse(
                 "client_certificate",
@@ -234,13 +275,28 @@ impl Check<'_> {
                 "is required with `client_key`",
             ),
             // The stored key goes with its certificate.
-            (None, None) => mqtt.client_key = Some(Secret::default()),
+            (None, None) => *client_key = Some(Secret::default()),
         }
     }
 
-    fn authorities(&mut self, pem: Option<&str>, tls: bool) {
-        if let Some(pem) = pem {
-            self.certificates("ca_certificate", pem, tls);
+    fn authorities(&mut self, pem: Option<&str>, verify_ca_only: &mut Option<bool>, tls: bool) {
+        // False and absent are one setting, so neither counts as a change of the other.
+        *verify_ca_only = verify_ca_only.filter(|only| *only);
+        match pem {
+            Some(pem) if pem.len() > CA_BYTES_MAX => {
+                let detail = format!(
+                    "must have at most {CA_BYTES_MAX} bytes, has {}; keep only the CAs that the server needs",
+                    pem.len()
+                );
+                self.refuse("ca_certificate", "invalid_length", detail);
+            }
+            Some(pem) => self.certificates("ca_certificate", pem, tls),
+            // Anybody can get a certificate from a public authority.
+            None if verify_ca_only.is_some() => {
+                let detail = "is required with `verify_ca_only`";
+                self.refuse("ca_certificate", "missing", detail);
+            }
+            None => {}
         }
     }
 

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use tessera_api_types::IntegrationTest;
 use tessera_api_types::worker::TEST_SECONDS_MAX;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{ObjectId, TenantId};
 use tokio::time::{sleep, timeout};
 
 use super::opened::Opened;
+use super::quotes::TestOutcome;
 use crate::app::App;
 
 /// Long enough for another worker to take over from one that has just died.
@@ -54,7 +54,7 @@ fn subscription_of(integration: &Opened, workers: &[u64]) -> Option<Subscription
 }
 
 /// `None` if no worker has reported a result in time.
-pub(crate) async fn test_result(app: &App, tenant: TenantId, test: u64) -> Option<IntegrationTest> {
+pub(crate) async fn test_result(app: &App, tenant: TenantId, test: u64) -> Option<TestOutcome> {
     let look = || async move {
         let mut tx = app.store.begin(View::Tenant(tenant)).await?;
         let result = tx.take_test_result(test).await?;

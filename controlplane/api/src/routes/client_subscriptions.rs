@@ -113,6 +113,7 @@ async fn subscriptions(
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
+        | NodeResponse::Backlogs { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
@@ -173,6 +174,7 @@ async fn change(
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
+        | NodeResponse::Backlogs { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -255,6 +255,7 @@ async fn request_clients(
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
+        | NodeResponse::Backlogs { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -202,6 +202,7 @@ async fn request_member(
         | NodeResponse::Events { .. }
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
+        | NodeResponse::Backlogs { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -30,7 +30,8 @@ use crate::resource::Resource;
 
 /// Integrations that are examined for one page of assignments.
 const PAGE_INTEGRATIONS_MAX: u32 = 200;
-/// A page ends with the integration that takes it beyond so many bytes.
+/// A page ends with the integration that takes it, or the definitions that are read for it, beyond so many bytes. With 16
+/// consumers of that integration and 16 tests, each with the largest settings, a response still fits its bound.
 const PAGE_BYTES: usize = RESPONSE_BYTES_MAX / 16;
 /// Characters of a worker's name that are kept.
 const NAME_LEN_MAX: usize = 128;
@@ -131,13 +132,10 @@ async fn read_page(
     if workers.is_empty() {
         return Ok(None);
     }
-    let rows = tx
-        .all_integrations(poll.after, PAGE_INTEGRATIONS_MAX)
+    let (rows, mut next) = tx
+        .all_integrations(poll.after, PAGE_INTEGRATIONS_MAX, PAGE_BYTES)
         .await?;
     let tenants = tx.active_tenant_slugs(&rows).await?;
-    let mut next = rows
-        .get(PAGE_INTEGRATIONS_MAX as usize - 1)
-        .map(|row| row.id);
     let (mut assignments, mut bytes) = (Vec::new(), 0);
     for row in rows {
         let is_own = |consumer: &u8| worker_of(&workers, row.id, *consumer) == Some(poll.worker);

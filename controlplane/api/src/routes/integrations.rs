@@ -18,15 +18,19 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::{checked_name, name_schema};
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
+use crate::extract::{At, BODY_LEN_MAX, Body, NoBody, Params};
 use crate::handler::routes;
 use crate::integrations::opened::Opened;
+use crate::integrations::target::CA_BYTES_MAX;
 use crate::integrations::waiting::{self, Subscription};
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
 use crate::write::{Write, WriteParams};
+
+/// Bytes of the body of a PUT: an ordinary body, the CA certificates, and a quarter of these for the escapes of JSON.
+const PUT_LEN_MAX: usize = BODY_LEN_MAX + CA_BYTES_MAX + CA_BYTES_MAX / 4;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -59,7 +63,7 @@ async fn list_integrations(
     let page = paging.page(rows, name_of, |row| {
         let integration = Opened::new(&read.app, row);
         let mut shown = shown_to(&read, &tenant, &integration);
-        shown.state = Some(integration.status(&tenant, &workers).state);
+        shown.state = Some(integration.state(tenant.effective_status(), &workers).0);
         shown
     });
     Ok(Json(page).into_response())
@@ -99,7 +103,7 @@ async fn get_integration(
 async fn put_integration(
     write: Write,
     At((tenant, name)): At<(String, String)>,
-    Body { value, bytes }: Body<IntegrationPut>,
+    Body { value, bytes }: Body<IntegrationPut, PUT_LEN_MAX>,
 ) -> Result<Response, ApiError> {
     let mut scopes = vec![Scope::TenantsWrite, Scope::MessagesRead];
     scopes.extend(value.target.is_inward().then_some(Scope::MessagesWrite));
@@ -148,7 +152,7 @@ async fn delete_integration(
     lookup::change(write, &tenant, name, body, |_, tx, old| {
         Box::pin(async move {
             let config = tx.delete_integration(&old.row).await?;
-            Ok(Outcome::gone(config).audited(old.audit().before(&old.redacted())))
+            Ok(Outcome::gone(config).audited(old.audit().before(&old.audited())))
         })
     })
     .await

@@ -5,18 +5,28 @@ use std::time::Instant;
 use axum::Extension;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use tessera_api_types::IntegrationStatus;
 use tessera_domain::Scope;
+use tessera_store::{IntegrationRow, TenantRow};
+use tessera_tenancy::{ObjectId, ObjectName};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::At;
 use crate::handler::routes;
+use crate::integrations::backlogs::{add_backlog, backlogs};
+use crate::integrations::opened::Opened;
+use crate::integrations::quotes::Quotes;
 use crate::metrics::{PlatformFigures, RequestTimes, tenant_page};
+use crate::node_requests::ALL_NODES_LIMIT;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::shape;
 
 const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
+/// No tenant may have more integrations.
+const INTEGRATIONS_MAX: u32 = 1_000;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -28,6 +38,7 @@ pub(crate) fn resource() -> Resource {
 /// Gets a tenant's metrics, in the text format of Prometheus.
 ///
 /// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least once a minute.
+/// With the scope `tenants:read`, also the state and the backlog of each integration.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/metrics", tag = "metrics",
     params(("tenant" = String, Path, description = "Its id or slug")),
     responses((status = 200, content_type = "text/plain", body = String, description = "The metrics")))]
@@ -36,8 +47,41 @@ async fn get_tenant_metrics(read: Read, At(tenant): At<String>) -> Result<Respon
     let rows = tx.find_quotas(tenant.id).await?;
     let rows = rows.ok_or_else(|| ApiError::no_such("tenant", tenant.slug.as_str()))?;
     let usage = tx.usage(tenant.id).await?;
+    let (mut integrations, mut workers) = (Vec::new(), Vec::new());
+    let may_list = read
+        .caller
+        .require_in_tenant(&tenant, Scope::TenantsRead.into());
+    if may_list.is_ok() && rows.integrations > 0 {
+        integrations = tx.integrations(tenant.id, "", INTEGRATIONS_MAX).await?;
+        workers = tx.worker_ids().await?;
+    }
     tx.commit().await?;
-    answer(tenant_page(&tenant.slug, &shape::quotas(&rows, &usage)))
+    let statuses = statuses(&read.app, &tenant, integrations, &workers).await;
+    answer(tenant_page(
+        &tenant.slug,
+        &shape::quotas(&rows, &usage),
+        &statuses,
+    ))
+}
+
+async fn statuses(
+    app: &App,
+    tenant: &TenantRow,
+    rows: Vec<IntegrationRow>,
+    workers: &[u64],
+) -> Vec<(ObjectName, IntegrationStatus)> {
+    let ids: Vec<ObjectId> = rows.iter().map(|row| row.id).collect();
+    let backlogs = backlogs(app, tenant.id, &ids, ALL_NODES_LIMIT).await;
+    let mut backlogs = backlogs.into_iter().flatten();
+    let statuses = rows.into_iter().map(|row| {
+        let integration = Opened::new(app, row);
+        let mut status = integration.status(tenant, workers, Quotes::Hidden);
+        if let Some(backlog) = backlogs.next() {
+            add_backlog(&mut status, backlog, &integration.progress);
+        }
+        (integration.row.definition.name, status)
+    });
+    statuses.collect()
 }
 
 /// Gets the metrics of this control plane, and what all tenants have stored, in the text format of Prometheus.

@@ -226,6 +226,7 @@ pub(crate) fn answer_from(
             NodeRequestKind::Events { .. }
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Backlog { .. }
+            | NodeRequestKind::Backlogs { .. }
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)
             | NodeRequestKind::Diagnosis { .. }

@@ -1,5 +1,7 @@
 //! Integrations as their owners see them.
 
+mod alerts;
+mod certificates;
 pub(crate) mod mock_worker;
 mod secrets;
 mod workers;
@@ -316,7 +318,7 @@ fn node_with_a_dead_letter(request: &NodeRequest) -> NodeResponse {
         assert!(
             matches!(request, StoredRequest::ListQueue { client_id, .. } if client_id.ends_with("-dead-letters"))
         );
-        let notes = ["of the device", "of the worker"].map(|error| {
+        let notes = ["of the device", "of the worker, to the-secret-key"].map(|error| {
             let note = json!({"id": "m-1", "time_ms": 2_000, "topic": "a/b", "qos": 1, "retain": false, "error": error});
             (DeadLetterNote::PROPERTY.to_owned(), note.to_string())
         });
@@ -328,11 +330,12 @@ fn node_with_a_dead_letter(request: &NodeRequest) -> NodeResponse {
 #[tokio::test]
 async fn dead_letters_are_listed_resent_and_deleted() {
     let rig = start().await;
-    rig.put(MAIN, &body("http", json!({}))).expect(201).await;
+    let headers = json!({"headers": {"Authorization": "Bearer the-secret-key"}});
+    rig.put(MAIN, &body("http", headers)).expect(201).await;
     let _node = AnsweringNode::start(&rig, 1, node_with_a_dead_letter).await;
     let path = format!("{MAIN}/dead-letters");
     let expected = json!([{"id": "m-1", "sequence": 0, "time": "1970-01-01T00:00:02Z", "topic": "a/b",
-        "error": "of the worker", "size": 9, "payload_base64": "AP8="}]);
+        "error": "of the worker, to [redacted]", "size": 9, "payload_base64": "AP8="}]);
     assert_eq!(rig.get(&path).expect(200).await.json()["data"], expected);
 
     let mut worker = MockWorker::join(&rig, 1).await;

@@ -8,7 +8,8 @@ use std::process::Command;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::people_rig::COOKIE_START;
+use crate::integrations::mock_worker::MockWorker;
+use crate::people_rig::{COOKIE_START, app_code};
 use crate::postgres::Database;
 use crate::rig::Rig;
 
@@ -68,6 +69,55 @@ async fn the_database_of_the_second_release_is_shown_as_that_release_showed_it()
 #[tokio::test]
 async fn the_database_of_the_third_release_keeps_its_people_and_bills_too() {
     let (rig, secrets) = start_and_compare("911f9e46").await;
+    assert_people_and_bills(&rig, &secrets, 5_900_000).await;
+}
+
+#[tokio::test]
+async fn the_database_of_the_fourth_release_keeps_its_second_factor_invoice_and_secrets_too() {
+    let (rig, secrets) = start_and_compare("d0131bd2").await;
+    // A credit has paid a part.
+    assert_people_and_bills(&rig, &secrets, 4_900_000).await;
+    assert_second_factor_verifies(&rig, &secrets["second factor"]).await;
+    assert_workers_get_all_secrets(&rig, &secrets["integrations"]).await;
+
+    let seller = json!({"name": "Another seller"});
+    rig.put("/v1/platform/seller", &seller).expect(200).await;
+    let invoice = rig.get("/v1/platform/invoices/1").expect(200).await;
+    assert_eq!(invoice.field("/seller/name"), "Fruit Cloud Ltd");
+}
+
+async fn assert_second_factor_verifies(rig: &Rig, user: &Value) {
+    let sign_in = |code: &Value| {
+        let (email, password) = (&user["email"], &user["password"]);
+        let body = json!({"email": email, "password": password, "second_factor_code": code});
+        rig.visit("/v1/login", &body)
+    };
+    let [used, unused] = [0, 1].map(|at| &user["recovery_codes"][at]);
+    sign_in(&Value::Null)
+        .refused(401, "second_factor_needed")
+        .await;
+    sign_in(used).refused(422, "validation_failed").await;
+    sign_in(unused).expect(200).await;
+    let code = app_code(user["key"].as_str().unwrap());
+    sign_in(&json!(code)).expect(200).await;
+}
+
+/// `given` has the target and the signing secret of each integration, as its owner knows them.
+async fn assert_workers_get_all_secrets(rig: &Rig, given: &Value) {
+    let worker = MockWorker::join(rig, 1).await;
+    for (name, given) in given.as_object().unwrap() {
+        let mut assignments = worker.assignments.iter();
+        let assigned = assignments.find(|one| one.name.as_str() == name).unwrap();
+        assert!(
+            includes(&json!(assigned.target), &given["target"]),
+            "{name}"
+        );
+        let signing_secret = json!(assigned.signing_secret);
+        assert_eq!(signing_secret, given["signing_secret"], "{name}");
+    }
+}
+
+async fn assert_people_and_bills(rig: &Rig, secrets: &Value, invoice_total: u64) {
     let secret = |name: &str| secrets["people"][name].as_str().unwrap();
 
     let cookie = format!("{COOKIE_START}{}", secret("session"));
@@ -85,7 +135,7 @@ async fn the_database_of_the_third_release_keeps_its_people_and_bills_too() {
     };
     let invoice = read("invoices/2026-11").expect(200).await;
     assert_eq!(invoice.field("/status"), "closed");
-    assert_eq!(invoice.number("/total"), 5_900_000);
+    assert_eq!(invoice.number("/total"), invoice_total);
     let limit = read("spend-limit").expect(200).await;
     assert_eq!(limit.number("/amount"), 900_000_000);
     read("members").refused(403, "forbidden").await;

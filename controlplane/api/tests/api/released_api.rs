@@ -29,11 +29,20 @@ fn the_api_has_what_the_second_release_had() {
 
 #[test]
 fn both_apis_have_what_the_third_release_had() {
+    assert_keeps_both_documents("911f9e46");
+}
+
+#[test]
+fn both_apis_have_what_the_fourth_release_had() {
+    assert_keeps_both_documents("d0131bd2");
+}
+
+fn assert_keeps_both_documents(release: &str) {
     for (now, file) in [
         (document_text().as_str(), "openapi"),
         (MESSAGES, "messages"),
     ] {
-        let released = unpacked(&format!("911f9e46/{file}.json.gz"));
+        let released = unpacked(&format!("{release}/{file}.json.gz"));
         assert_keeps_document(now, &released);
         let renamed = &operation_names(&released) - &operation_names(now);
         assert!(renamed.is_empty(), "renamed: {renamed:#?}");

@@ -34,7 +34,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
         "wildcard_subscriptions_available": "yes", "shared_subscriptions_available": "yes",
         "subscription_ids_available": "yes", "over_rate": "wait",
         "session_handover": "credentials_and_authorities", "wide_subscriptions": "refuse",
-        "event_log": "off", "max_inflight": "auto",
+        "event_log": "off", "max_inflight": "auto", "integration_qos0": "queue",
     });
     let read = rig.get(PATH).expect(200).await;
     assert_eq!(settings(&read), defaults);

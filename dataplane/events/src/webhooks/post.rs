@@ -196,11 +196,18 @@ impl Shared {
                 body: excerpt::of_response(&response, webhook, seconds),
             }),
             // Only the status decides whether the events were accepted.
-            Err(RequestError::ResponseTooLong {
-                status,
-                retry_after,
-                ..
-            }) => Ok(Reply {
+            Err(
+                RequestError::ResponseTooLong {
+                    status,
+                    retry_after,
+                    ..
+                }
+                | RequestError::ResponseIncomplete {
+                    status,
+                    retry_after,
+                    ..
+                },
+            ) => Ok(Reply {
                 status,
                 retry_after,
                 body: None,
@@ -250,6 +257,7 @@ impl From<RequestError> for Failure {
             RequestError::NoConnection { .. }
             | RequestError::TimedOut { .. }
             | RequestError::ResponseTooLong { .. }
+            | RequestError::ResponseIncomplete { .. }
             | RequestError::Response { .. } => short_text(&error.to_string()),
         };
         Self {

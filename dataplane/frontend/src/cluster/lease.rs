@@ -133,6 +133,7 @@ async fn request_renewals(
         | Response::Holding(..)
         | Response::Delivering
         | Response::Figures(_)
+        | Response::UnstoredDrops(_)
         | Response::Gap
         | Response::LastChange(_)
         | Response::Gone

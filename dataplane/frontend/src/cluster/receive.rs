@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use tessera_dist::NodeSession;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::{ClusterLevel, NodeId, TenantId};
 use tokio::time::timeout;
 
 use self::delivery::{BatchDelivery, Interrupted};
+use crate::metrics::DropReason;
 use crate::outbox::STALL_MAX;
 use crate::peers::{
     Batch, BatchKind, BatchState, CALL_TIMEOUT, Clocks, Copies, Item, ItemId, LastBatch, Response,
@@ -31,11 +32,25 @@ pub(super) async fn deliver_batch(
     }
     let Some(tenant) = state.tenants.known(tenant_id) else {
         // No client of the tenant is connected here.
+        count_for_integrations(state, tenant_id, &batch.items);
         return Response::Delivered(Copies::default());
     };
     let response = deliver_in_order(state, &tenant, batch, kind).await;
     state.tenants.release(tenant);
     response
+}
+
+/// Counts the messages for consumers that have left before the sender knew it.
+fn count_for_integrations(state: &FrontendState, tenant: TenantId, items: &[Item]) {
+    for item in items {
+        if let Item::Owner { owner, .. } = item
+            && let Some(consumer) = owner.of_integration()
+            && let Some(limits) = state.limits.tenant(tenant)
+        {
+            let counts = state.counts.ensure(&limits);
+            counts.add_dropped_of_integration(DropReason::Offline, 1, &consumer, None);
+        }
+    }
 }
 
 async fn deliver_in_order(

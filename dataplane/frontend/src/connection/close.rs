@@ -71,6 +71,7 @@ impl Connection {
             return;
         };
         self.state.metrics.connections.add(-1);
+        session.outbox.count_unwritten_qos0();
         session.trace_closed(&end);
         if session.is_inner() {
             session

@@ -70,7 +70,7 @@ impl Session {
         let bytes_max = self
             .outbox
             .inspect(|outbound, _bytes| outbound.packet_bytes_max());
-        let may_expire = !is_dead_letter_client(self.outbox.client().as_bytes());
+        let are_dead_letters = is_dead_letter_client(self.outbox.client().as_bytes());
         stamped.messages.retain_mut(|queued| {
             let number = queued.sequence..queued.sequence + 1;
             if denied.binary_search(&queued.sequence).is_ok() {
@@ -78,7 +78,7 @@ impl Session {
                 return true;
             }
             self.stamp(state, queued);
-            let has_expired = may_expire && queued.left == Some(Duration::ZERO);
+            let has_expired = !are_dead_letters && queued.left == Some(Duration::ZERO);
             if has_expired && !self.may_be_in_handshake(queued) {
                 stamped.expired += 1;
             } else if packet_bytes(queued) > bytes_max as usize {
@@ -90,6 +90,11 @@ impl Session {
             unsent.push(number);
             false
         });
+        if are_dead_letters {
+            // Their session settles nothing, and their queue counts only its overflow.
+            let counts = &self.tenant.counts;
+            counts.add_to_backlog_drops(self.outbox.client(), unsent.len() as u64);
+        }
         let from = self.inbox.next_fetch;
         let unsent = once(from..from + fetched.dropped).chain(unsent);
         state.inbox.note_unsent(&self.inbox.session, from, unsent);

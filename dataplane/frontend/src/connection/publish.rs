@@ -319,6 +319,9 @@ impl Connection {
         let (bytes, stored) = (message.body_bytes(), routed.stored_copies);
         session.charges.add_copies(bytes, receivers, stored);
         self.turn.note_stored(stored);
+        // Nobody waits for a message of QoS 0 in a backlog, and the client's next connection must not overtake it.
+        session.needs_flush |=
+            stored > usize::from(message.retain) && message.qos == Qos::AtMostOnce;
     }
 
     fn acknowledge_when_stored(

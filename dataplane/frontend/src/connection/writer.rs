@@ -180,6 +180,9 @@ impl Writer<'_> {
                 Some(Ok(0)) => return Err(End::Lost),
                 Some(written) => {
                     let written = written?;
+                    if let Some(permit) = self.permit {
+                        permit.outbox.note_written(self.unwritten, written);
+                    }
                     self.unwritten.advance(written);
                     let bytes = written as u64;
                     let had_to_wait =
@@ -232,6 +235,7 @@ impl Writer<'_> {
             Some(Ok(0)) => return Err(End::Lost),
             Some(written) => written?,
         };
+        outbox.note_written(&part, written);
         if !has_begun {
             traced::record_large_packet(outbox);
         }

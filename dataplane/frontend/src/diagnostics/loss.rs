@@ -66,9 +66,19 @@ impl Loss {
                 "a policy no longer allows the subscriber to read the queued message, or its publisher to publish it"
             }
             Self::Dropped(DropReason::Refused) => "the message is refused",
-Self::Dropped(DropReason::RateLimited) => "a rate limit of the tenant is exceeded",
-Self::Dropped(DropReason::RetainedFull) => "it was not retained, because the limit `retained_messages` or `retained_bytes` is reached",
-Self::Dropped(DropReason::SessionEnded) => "it was still queued when the session expired, or ended in another way",
+            Self::Dropped(DropReason::RateLimited) => "a rate limit of the tenant is exceeded",
+            Self::Dropped(DropReason::RetainedFull) => {
+                "it was not retained, because the limit `retained_messages` or `retained_bytes` is reached"
+            }
+            Self::Dropped(DropReason::SessionEnded) => {
+                "it was still queued when the session expired, or ended in another way"
+            }
+            Self::Dropped(DropReason::Offline) => {
+                "the integration was not connected, and QoS 0 messages wait for it only if the setting `integration_qos0` is `queue`"
+            }
+            Self::Dropped(DropReason::NotStored) => {
+                "the QoS 0 message was not stored for the integration, because the server's storage was full or did not respond"
+            }
             Self::NoReceivers => "no subscription matches the topic",
             Self::Offline => "the subscriber is offline, and QoS 0 messages are not queued",
             Self::Filtered => "the subscriber's policy does not allow this topic",

@@ -170,6 +170,9 @@ pub(crate) fn connect_text(connect: &Connect) -> String {
         "MQTT {}, keep alive {} s",
         connect.version, connect.keep_alive_seconds
     );
+    if connect.is_bridge {
+        text.push_str(", bridge");
+    }
     if connect.clean_start {
         text.push_str(", clean start");
     }

@@ -1,14 +1,16 @@
 //! Lists and drops the queued messages of a client, and sums up those of an integration, on behalf of the REST API.
 
+use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
-use tessera_tenancy::{ClusterLevel, NodeResponse, ObjectId, TenantId};
+use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, TenantId};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
 use crate::connected::mailboxes::MailboxRequest;
 use crate::frontend::Frontend;
 use crate::outbox::ListedClient;
+use crate::peers::{Request, Response};
 
 impl Frontend {
     pub(super) async fn backlog(
@@ -25,7 +27,49 @@ impl Frontend {
         backlog.oldest_ms = backlog
             .oldest_ms
             .map(|at_ms| at_ms.saturating_add_signed(ahead_ms));
+        if !state.level.allows(ClusterLevel::QUEUED_QOS_0) {
+            let unstored = self.unstored_drops(tenant, integration).await;
+            backlog.dropped = backlog.dropped.saturating_add(unstored);
+        }
         Ok(NodeResponse::Backlog(backlog))
+    }
+
+    /// The drops that nodes keep in memory until the cluster's upgrade is finished.
+    async fn unstored_drops(&self, tenant: TenantId, integration: ObjectId) -> u64 {
+        let state = &self.state;
+        let own = state.counts.integration_drops.of(tenant, integration);
+        let Some(peers) = &state.peers else {
+            return own;
+        };
+        let request = Request::UnstoredDrops {
+            tenant: tenant.into(),
+            integration: *integration.as_bytes(),
+        };
+        let responses = peers.call_others(&state.dist, tenant, &request).await;
+        let of_others = responses.into_iter().flatten().map(|(_, response)| {
+            let Some(Response::UnstoredDrops(count)) = response else {
+                return 0;
+            };
+            count
+        });
+        of_others.fold(own, u64::saturating_add)
+    }
+
+    pub(super) async fn backlogs(
+        &self,
+        tenant: TenantId,
+        mut integrations: Vec<ObjectId>,
+    ) -> Result<NodeResponse, RequestError> {
+        integrations.truncate(NodeRequestKind::INTEGRATIONS_MAX);
+        let reads = integrations.into_iter().map(|id| self.backlog(tenant, id));
+        let mut backlogs = Vec::new();
+        for response in try_join_all(reads).await? {
+            let NodeResponse::Backlog(backlog) = response else {
+                return Ok(response);
+            };
+            backlogs.push(backlog);
+        }
+        Ok(NodeResponse::Backlogs { backlogs })
     }
 
     pub(super) async fn list_queue(

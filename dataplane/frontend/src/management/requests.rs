@@ -55,6 +55,7 @@ impl Frontend {
                 Ok(NodeResponse::Stored { response })
             }
             NodeRequestKind::Backlog { integration } => self.backlog(tenant, integration).await,
+            NodeRequestKind::Backlogs { integrations } => self.backlogs(tenant, integrations).await,
             NodeRequestKind::Diagnosis { request } => self.diagnose(tenant, request).await,
             NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
@@ -156,6 +157,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         }
         | NodeRequestKind::Stored { .. }
         | NodeRequestKind::Backlog { .. }
+        | NodeRequestKind::Backlogs { .. }
         | NodeRequestKind::Serves
         | NodeRequestKind::KeepsSessions => NodeResponse::Absent,
         NodeRequestKind::Client { .. }

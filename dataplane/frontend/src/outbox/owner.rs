@@ -69,7 +69,13 @@ impl Owner for Outbox {
         };
         let now = self.counts.clock.now();
         let state = self.state.lock();
-        state.phase != Phase::Connecting
-            && self.deliver_locked(state, (message, &grant), None, now) != Delivery::Closed
+        if state.phase == Phase::Connecting {
+            return false;
+        }
+        let delivery = match self.is_integration() {
+            true => self.deliver_to_integration(state, (message, &grant), now),
+            false => self.deliver_locked(state, (message, &grant), None, now),
+        };
+        delivery != Delivery::Closed
     }
 }

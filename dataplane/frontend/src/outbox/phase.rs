@@ -87,7 +87,11 @@ impl Outbox {
 
     fn enter(&self, mut state: MutexGuard<'_, State>, phase: Phase) {
         state.phase = phase;
-        let extras = self.free_memory(&mut state);
+        let mut extras = self.free_memory(&mut state);
+        // The last packets are written after the close.
+        if let Some(kept) = extras.as_mut().and_then(|all| all.unwritten_qos0.take()) {
+            state.extras.get_or_insert_default().unwritten_qos0 = Some(kept);
+        }
         drop(state);
         if let Some(closed) = extras.and_then(|extras| extras.closed) {
             closed.notify_waiters();

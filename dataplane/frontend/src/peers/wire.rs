@@ -11,6 +11,7 @@ use tessera_limits::{Demand, PerRate};
 use tessera_mqtt::{ClientId, ForwardedProperties, Message, Qos, SubscriptionId, TopicName};
 use tessera_shard::Lane;
 use tessera_tenancy::TenantId;
+use tessera_tenancy::integration::owner_of;
 
 /// What one front end asks of another.
 #[derive(Debug, Serialize, Deserialize)]
@@ -56,6 +57,13 @@ pub(crate) enum Request {
     DeliverOneWay(Batch),
     /// The batch after those. Its response stands for them too.
     DeliverAndConfirm(Batch),
+    /// Name the drops of this integration that you have not stored. It is sent only below
+    /// [`ClusterLevel::QUEUED_QOS_0`](tessera_tenancy::ClusterLevel::QUEUED_QOS_0). An older version has none, and answers
+    /// [`Response::Unavailable`].
+    UnstoredDrops {
+        tenant: TenantBytes,
+        integration: [u8; 16],
+    },
 }
 
 impl Request {
@@ -72,6 +80,7 @@ impl Request {
             | Self::Spent { .. }
             | Self::LastChange { .. }
             | Self::Figures { .. }
+            | Self::UnstoredDrops { .. }
             | Self::CheckUnlocked { .. } => Lane::Messages,
         }
     }
@@ -99,6 +108,7 @@ pub(crate) enum Response {
     Figures(NodeFigures),
     /// The batch was not delivered, because a one-way batch before it is missing.
     Gap,
+    UnstoredDrops(u64),
 }
 
 /// What one node counts for a tenant. Messages and bytes count from the start of its process.
@@ -256,6 +266,11 @@ pub(crate) struct WireOwner {
 }
 
 impl WireOwner {
+    /// Its client, if that belongs to an integration.
+    pub(crate) fn of_integration(&self) -> Option<ClientId> {
+        owner_of(&self.client).and_then(|_| client_id(&self.client))
+    }
+
     /// Bytes that it holds.
     pub(crate) fn bytes(&self) -> usize {
         size_of::<Self>() + self.client.len() + size_of_val(&self.subscription_ids[..])

@@ -25,7 +25,7 @@ use crate::tenant::Tenant;
 const WRITER: PrincipalId = PrincipalId::from_bytes([0; 16]);
 
 /// The topic of each type of event. One that ends with `/` goes on with the client identifier.
-const TOPICS: [(&str, &str); 7] = [
+const TOPICS: [(&str, &str); 10] = [
     (
         "tessera.client.connected.v1",
         "$SYS/events/client/connected/",
@@ -38,6 +38,18 @@ const TOPICS: [(&str, &str); 7] = [
     ("tessera.session.ended.v1", "$SYS/events/session/ended/"),
     ("tessera.limit.usage.v1", "$SYS/events/limit/usage"),
     ("tessera.spend.reached.v1", "$SYS/events/spend/reached"),
+    (
+        "tessera.integration.failing.v1",
+        "$SYS/events/integration/failing",
+    ),
+    (
+        "tessera.integration.dropping.v1",
+        "$SYS/events/integration/dropping",
+    ),
+    (
+        "tessera.integration.recovered.v1",
+        "$SYS/events/integration/recovered",
+    ),
     ("tessera.events.dropped.v1", "$SYS/events/dropped"),
 ];
 
@@ -198,7 +210,7 @@ impl Batch<'_> {
 #[cfg(test)]
 mod tests {
     use tessera_mqtt::FilterSpec;
-    use tessera_tenancy::object::EVENT_TYPES;
+    use tessera_tenancy::object::{EVENT_TYPES, LOG_EVENT_TYPES};
 
     use super::*;
 
@@ -212,6 +224,8 @@ mod tests {
     #[test]
     fn a_filter_is_known_if_an_event_can_match_it() {
         assert!(TOPICS.iter().all(|(name, _)| EVENT_TYPES.contains(name)));
+        let has_topic = |logged: &&str| TOPICS.iter().any(|(name, _)| name == logged);
+        assert!(LOG_EVENT_TYPES.iter().all(has_topic));
         for (filter, is_known) in [
             ("$SYS/events/#", true),
             ("$SYS/events/client/+/+", true),

@@ -5,6 +5,7 @@
 //! is returned as futures: the publisher is acknowledged when all of them have finished (protocols/messages.md,
 //! Publishing). Stores get messages in the order of the calls.
 
+mod backlog;
 mod direct;
 mod local;
 mod locations;
@@ -27,7 +28,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use tessera_inbox::{
-    InsertTargets, PublishOrigin, SUBSCRIPTION_IDS_MAX, SharedTarget, Target, WillNumber,
+    InsertTargets, LiveOutcome, PublishOrigin, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
+    WillNumber,
 };
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{delivered_qos, delivered_retain};
@@ -35,6 +37,8 @@ use tessera_store_base::MemoryPermit;
 use tessera_tenancy::PrincipalId;
 use tokio::sync::oneshot;
 
+use self::backlog::queues_qos0;
+use self::locations::locate_except_backlogs;
 use self::nodes::RemoteOwners;
 use self::stored::spending::copies_per_step;
 use crate::diagnostics::{Affected, Loss};
@@ -263,13 +267,12 @@ impl FanOut {
             }
             return !self.can_wait;
         }
+        let qos = publication.message.qos;
+        let queues_qos0 =
+            targets.stamped_as.is_some() && qos == Qos::AtMostOnce && queues_qos0(state, tenant);
         let is_located = || {
-            locate(
-                tenant,
-                publication.message.qos,
-                targets,
-                self.done..span.end,
-            )
+            let span = self.done..span.end;
+            locate_except_backlogs(tenant, (qos, queues_qos0), targets, span)
         };
         self.is_blocked = self.can_wait
             && (self.must_wait_for_store(state, tenant, publication, targets) || !is_located());
@@ -282,6 +285,7 @@ impl FanOut {
             publication,
             publisher: &targets.publisher,
             stamped_as: targets.stamped_as.as_deref(),
+            queues_qos0,
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
             deferred_wakeups: Vec::new(),
@@ -354,6 +358,8 @@ struct Walk<'a> {
     publisher: &'a Publisher,
     /// See [`Targets::stamped_as`].
     stamped_as: Option<&'a PublisherNames>,
+    /// The message has QoS 0, and waits in the [backlogs](backlog) of integrations.
+    queues_qos0: bool,
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
@@ -456,12 +462,15 @@ impl Walk<'_> {
         let message = &self.publication.message;
         let terms = &target.terms;
         let retain = delivered_retain(message.retain, false, terms.retain_as_published);
-        let qos = delivered_qos(message.qos, terms.qos);
+        let qos = match self.queues_qos0 && target.is_integration() {
+            true => delivered_qos(Qos::AtLeastOnce, terms.qos),
+            false => delivered_qos(message.qos, terms.qos),
+        };
         if qos == Qos::AtMostOnce {
-            let is_sent = match self.stamped_as.filter(|_| target.is_integration()) {
-                None => self.direct(target, retain, share.as_ref()),
-                Some(names) => self.direct_with_stamp(names, target, retain, share.as_ref()),
-            };
+            if let Some(names) = self.stamped_as.filter(|_| target.is_integration()) {
+                return self.direct_with_stamp(names, target, retain, share.as_ref());
+            }
+            let is_sent = self.direct(target, retain, share.as_ref()) == LiveOutcome::Delivered;
             if !is_sent && share.is_none() {
                 self.trace_loss(Loss::Offline, target);
             }
@@ -484,10 +493,9 @@ impl Walk<'_> {
         true
     }
 
-    fn new_stamp(&self, names: &PublisherNames) -> String {
-        self.state
-            .stamper
-            .stamp(self.state.environment.date_ms(), names)
+    fn new_stamp(&self, names: &PublisherNames, is_queued_qos0: bool) -> String {
+        let time_ms = self.state.environment.date_ms();
+        self.state.stamper.stamp(time_ms, names, is_queued_qos0)
     }
 
     fn trace_loss(&self, loss: Loss, target: &InboxTarget) {
@@ -497,8 +505,9 @@ impl Walk<'_> {
 
     /// Whether a subscription that is wider than its client's policy has matched a message that the client may not get.
     /// Such a message must not take the room of others in the queue. In doubt it is queued, and checked when it is delivered.
+    /// So is one for an integration, because this node may not know its newest filters yet.
     fn is_filtered_out(&self, target: &InboxTarget) -> bool {
-        if !self.tenant.filters_messages() {
+        if !self.tenant.filters_messages() || target.is_integration() {
             return false;
         }
         let (tenant, topic) = (self.tenant.id, &self.publication.message.topic);

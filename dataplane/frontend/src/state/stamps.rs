@@ -31,10 +31,21 @@ impl Stamper {
     }
 
     /// The text of a new stamp. Its id begins with the time, so that an index of a target grows at its end.
-    pub(crate) fn stamp(&self, time_ms: u64, names: &PublisherNames) -> String {
+    /// `is_queued_qos0`: the message has QoS 0, and is delivered at QoS 1.
+    pub(crate) fn stamp(
+        &self,
+        time_ms: u64,
+        names: &PublisherNames,
+        is_queued_qos0: bool,
+    ) -> String {
+        let suffix = if is_queued_qos0 {
+            Stamp::QOS_0_SUFFIX
+        } else {
+            ""
+        };
         let count = self.count.fetch_add(1, Ordering::Relaxed);
         let stamp = Stamp {
-            id: format!("{time_ms:011x}-{:016x}-{count:08x}", self.random),
+            id: format!("{time_ms:011x}-{:016x}-{count:08x}{suffix}", self.random),
             time_ms,
             username: names.username.clone(),
             client_id: names.client_id.clone(),

@@ -11,6 +11,7 @@ use tessera_inbox::{Inbox, TenantBounds};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
 use tessera_shard::KnownLevel;
+use tessera_tenancy::integration::is_dead_letter_client;
 use tessera_tenancy::{ClusterLevel, LimitCode, QueueOverflow};
 use tokio::sync::Notify;
 
@@ -168,6 +169,10 @@ fn report_evicted(
     counts.limits.count_exceeded_times(LIMIT, count);
     let (limit, topic) = (LIMIT.name(), None);
     counts.add_dropped(DropReason::QueueFull, count, Affected { client, topic });
+    // The inbox cannot tell this from a request that deletes dead letters, which is no loss.
+    if let Some(client) = client.filter(|client| is_dead_letter_client(client.as_bytes())) {
+        counts.add_to_backlog_drops(client, count);
+    }
     let now = (counts.clock.now(), || environment.date_ms());
     let event = |count| Event::LimitReached {
         limit,

@@ -30,6 +30,7 @@ pub(crate) struct Hello {
     pub(crate) name: &'static str,
     pub(crate) client: &'static str,
     pub(crate) version: ProtocolVersion,
+    pub(crate) is_bridge: bool,
     pub(crate) clean: bool,
     pub(crate) expiry: u32,
     pub(crate) keep_alive: u16,
@@ -46,6 +47,7 @@ impl Hello {
             name: "one",
             client,
             version: ProtocolVersion::V5,
+            is_bridge: false,
             clean: true,
             expiry: 0,
             keep_alive: 60,
@@ -105,6 +107,7 @@ impl Hello {
     pub(crate) fn packet(&self) -> Connect {
         let client = ClientId::try_from(self.client).unwrap();
         let mut connect = Connect::new(self.version, Some(client));
+        connect.is_bridge = self.is_bridge;
         connect.clean_start = self.clean;
         connect.session_expiry_seconds = self.expiry;
         connect.keep_alive_seconds = self.keep_alive;
@@ -381,6 +384,15 @@ impl Device {
                 other => panic!("{other:?}"),
             }
         }
+    }
+
+    /// Reads until the server has closed, perhaps within a packet. Returns the number of whole messages.
+    pub(crate) async fn count_until_closed(&mut self) -> u64 {
+        let mut count = 0;
+        while let Ok(Some(packet)) = self.packets.next_or_end().await {
+            count += u64::from(matches!(packet, Packet::Publish(_)));
+        }
+        count
     }
 
     /// Checks that the server has sent nothing: the answer to a PINGREQ comes first.

@@ -1,5 +1,6 @@
 //! Several nodes in one process, with devices of one tenant on different nodes. Some nodes fail.
 
+mod bridges;
 mod catch_up;
 mod clients;
 mod config_lag;

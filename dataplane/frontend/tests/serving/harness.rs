@@ -9,7 +9,7 @@ use tessera_frontend::{Background, DeviceStream, Events, Frontend, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_retain::Retain;
-use tessera_shard::Engine;
+use tessera_shard::{Engine, EngineOptions};
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
     Action, ChangeBody, CredentialId, CredentialRecord, Effect, GeneratedSecret, Incarnation,
@@ -57,32 +57,37 @@ pub(crate) struct Harness {
 impl Harness {
     /// Tenants `acme` and `beta`, each with credentials `one` and `two`, on plan `free`.
     pub(crate) async fn start() -> Self {
-        Self::start_with(Machine::Simulated, None, None).await
+        Self::start_with(Machine::Simulated, None, |_| {}).await
     }
 
     /// The same with sockets and the engine's threads. It [paces](pace) the paused clock.
     pub(crate) async fn start_paced() -> Self {
-        Self::start_with(Machine::Real, Some(pace()), None).await
+        Self::start_with(Machine::Real, Some(pace()), |_| {}).await
     }
 
     /// The same with stores on another disk.
     pub(crate) async fn start_on(disk: Arc<dyn tessera_shard::Disk>) -> Self {
-        Self::start_with(Machine::Real, Some(pace()), Some(disk)).await
+        Self::start_tuned(|options| options.environment.disk = Some(disk)).await
+    }
+
+    /// The same with any other options of the engine.
+    pub(crate) async fn start_tuned(tune: impl FnOnce(&mut EngineOptions)) -> Self {
+        Self::start_with(Machine::Real, Some(pace()), tune).await
     }
 
     /// With sockets and the engine's threads, for a runtime with several threads. Tokio cannot pause the clock of that.
     pub(crate) async fn start_racing() -> Self {
-        Self::start_with(Machine::Real, None, None).await
+        Self::start_with(Machine::Real, None, |_| {}).await
     }
 
     async fn start_with(
         machine: Machine,
         pacing: Option<AbortOnDropHandle<()>>,
-        stores: Option<Arc<dyn tessera_shard::Disk>>,
+        tune: impl FnOnce(&mut EngineOptions),
     ) -> Self {
         let folder = TempDir::new().unwrap();
         let disk = MemoryDisk::new();
-        let harness = Self::open(machine, pacing, folder, disk, 1, stores).await;
+        let harness = Self::open(machine, pacing, folder, disk, 1, tune).await;
         harness.snapshot();
         harness
     }
@@ -142,7 +147,7 @@ impl Harness {
         removing.await.unwrap_or_default();
         drop((frontend, engine, dist, inbox, retain, push));
         change(folder.path());
-        Self::open(machine, pacing, folder, disk, incarnation + 1, None).await
+        Self::open(machine, pacing, folder, disk, incarnation + 1, |_| {}).await
     }
 
     /// Returns once nothing is left of a tenant's ended sessions.
@@ -165,11 +170,11 @@ impl Harness {
         folder: TempDir,
         disk: MemoryDisk,
         incarnation: u64,
-        stores: Option<Arc<dyn tessera_shard::Disk>>,
+        tune: impl FnOnce(&mut EngineOptions),
     ) -> Self {
         let mut options =
             machine.engine_options(folder.path(), NodeId(7), Incarnation(incarnation));
-        options.environment.disk = stores;
+        tune(&mut options);
         let engine = Engine::open(options).unwrap();
         let stores = Stores::open(&engine, 2).await.unwrap();
         let config_disk = Arc::new(ConfigDisk::new(disk.clone()));

@@ -3,6 +3,7 @@
 mod drops;
 mod exemptions;
 mod names;
+mod qos0;
 mod stamps;
 
 use std::ops::Range;
@@ -11,13 +12,13 @@ use tessera_frontend::Frontend;
 use tessera_mqtt::{ForwardedProperty, Packet, Publish, Qos, ReasonCode};
 use tessera_tenancy::integration::{self, Backlog, Direction, Stamp};
 use tessera_tenancy::{
-    ChangeBody, LimitValues, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, ObjectId,
-    TenantId,
+    ChangeBody, IntegrationQos0, LimitValues, NodeRequest, NodeRequestId, NodeRequestKind,
+    NodeResponse, ObjectId, TenantId, TenantSettings,
 };
 
 use crate::client::{Device, Hello};
 use crate::clock::{TIMEOUT, until_next_check};
-use crate::harness::{ACME, Harness, credential, set_tenant, tenant_id};
+use crate::harness::{ACME, Harness, credential, set_tenant, set_tenant_with, tenant_id};
 
 const ID: ObjectId = ObjectId::from_bytes([9; 16]);
 /// The user name of its credential.
@@ -32,6 +33,15 @@ pub(crate) fn set_filters(tenant: u8, filters: &[&str]) -> (TenantId, ChangeBody
         record.integration = true;
     }
     change
+}
+
+/// The change that gives a tenant these limits, and lets QoS 0 wait in its backlogs.
+pub(crate) fn queue_qos0(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
+    let settings = TenantSettings {
+        integration_qos0: IntegrationQos0::Queue,
+        ..TenantSettings::default()
+    };
+    set_tenant_with(tenant, limits, settings)
 }
 
 pub(crate) fn consumer(tenant: u8, index: u8) -> Hello {
@@ -68,6 +78,19 @@ async fn subscribed(harness: &Harness, hello: &Hello, filter: &str) -> Device {
     device
 }
 
+/// Those of one consumer, and of several.
+pub(crate) fn both_filters() -> [String; 2] {
+    ["t/#".to_owned(), in_group("t/#")]
+}
+
+/// Subscribes a consumer that then goes offline.
+async fn leave_subscribed(harness: &Harness, filter: &str) {
+    subscribed(harness, &consumer(ACME, 0), filter)
+        .await
+        .farewell()
+        .await;
+}
+
 /// Each of them must be accepted.
 pub(crate) async fn publish_numbers(publisher: &mut Device, topic: &str, numbers: Range<u32>) {
     for number in numbers {
@@ -76,6 +99,19 @@ pub(crate) async fn publish_numbers(publisher: &mut Device, topic: &str, numbers
             .await;
         assert_eq!(ack.reason, ReasonCode::Success);
     }
+}
+
+/// Returns when the server has read them all.
+pub(crate) async fn publish_at_qos0(
+    publisher: &mut Device,
+    topic: &str,
+    payload: &str,
+    count: u64,
+) {
+    for _ in 0..count {
+        publisher.publish(topic, payload, Qos::AtMostOnce, 0).await;
+    }
+    publisher.expect_nothing().await;
 }
 
 /// The next message, which is not acknowledged.
@@ -104,10 +140,19 @@ async fn respond(frontend: &Frontend, tenant: u8, kind: NodeRequestKind) -> Node
 
 /// Waits until the backlog has so many messages.
 pub(crate) async fn backlog_with(frontend: &Frontend, tenant: u8, messages: u64) -> Backlog {
+    backlog_when(frontend, tenant, |backlog| backlog.messages == messages).await
+}
+
+/// Waits until the backlog is so.
+pub(crate) async fn backlog_when(
+    frontend: &Frontend,
+    tenant: u8,
+    is_so: impl Fn(&Backlog) -> bool,
+) -> Backlog {
     let waiting = async {
         loop {
             match backlog(frontend, tenant).await {
-                backlog if backlog.messages == messages => return backlog,
+                backlog if is_so(&backlog) => return backlog,
                 _ => until_next_check().await,
             }
         }

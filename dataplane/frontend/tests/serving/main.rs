@@ -25,6 +25,7 @@ mod idle_tenants;
 mod machine;
 mod pipe;
 
+mod bridges;
 mod buffered;
 mod cluster;
 mod config_disk;

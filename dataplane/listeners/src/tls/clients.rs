@@ -8,14 +8,12 @@ use tessera_login_methods::certificate::{
     self as proofs, NextUpdate, PortAuthorities, PublicKey, TrustError,
 };
 use tokio_rustls::rustls::client::danger::HandshakeSignatureValid;
-use tokio_rustls::rustls::crypto::{
-    CryptoProvider, WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key,
-};
+use tokio_rustls::rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 use tokio_rustls::rustls::pki_types::{CertificateDer, UnixTime};
 use tokio_rustls::rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use tokio_rustls::rustls::{
     CertificateError as Alert, DigitallySignedStruct, DistinguishedName, Error, OtherError,
-    PeerMisbehaved, SignatureScheme,
+    SignatureScheme,
 };
 
 use crate::options::ClientCertificates;
@@ -173,14 +171,7 @@ impl ClientCertVerifier for Clients {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         self.with_key(certificate, |key| {
-            let mut offered = self.algorithms.mapping.iter();
-            let (_, algorithms) = offered
-                .find(|(scheme, _)| *scheme == signed.scheme)
-                .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
-            if !key.has_signed(message, signed.signature(), algorithms.iter().copied()) {
-                return Err(Alert::BadSignature.into());
-            }
-            Ok(HandshakeSignatureValid::assertion())
+            key.verify_tls12_signature(message, signed, &self.algorithms)
         })
     }
 
@@ -191,12 +182,7 @@ impl ClientCertVerifier for Clients {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         self.with_key(certificate, |key| {
-            verify_tls13_signature_with_raw_key(
-                message,
-                &key.info().into(),
-                signed,
-                &self.algorithms,
-            )
+            key.verify_tls13_signature(message, signed, &self.algorithms)
         })
     }
 

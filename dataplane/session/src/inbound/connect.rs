@@ -24,6 +24,7 @@ const BRIDGE_NOTIFICATIONS: &[u8] = b"$SYS/broker/connection/";
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Client {
     pub(super) version: ProtocolVersion,
+    pub(super) is_bridge: bool,
     pub(super) clean_start: bool,
     pub(super) keep_alive_seconds: u16,
     /// As the client asked. Version 3 asks for 0 or for ever.
@@ -51,6 +52,7 @@ impl From<&Connect> for Client {
         };
         Self {
             version: connect.version,
+            is_bridge: connect.is_bridge,
             clean_start: connect.clean_start,
             keep_alive_seconds: connect.keep_alive_seconds,
             session_expiry_seconds,

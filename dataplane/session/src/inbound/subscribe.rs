@@ -11,7 +11,7 @@ use super::event::{
     Event, RequestToken, SubscribeEntry, SubscribeOutcome, SubscribeRequest, UnsubscribeRequest,
 };
 use crate::refusal::{Detail, Violation};
-use crate::subscription::{resolve_queue, unsupported};
+use crate::subscription::{bridge_options, resolve_queue, unsupported};
 use crate::wire;
 
 impl Inbound {
@@ -125,6 +125,9 @@ impl Inbound {
             };
             let mut options = filter.options;
             options.qos = options.qos.min(self.limits.maximum_qos);
+            if self.client.is_bridge {
+                options = bridge_options(options, target.as_ref().is_ok_and(FilterSpec::is_shared));
+            }
             SubscribeEntry {
                 text: filter.text().clone(),
                 target,

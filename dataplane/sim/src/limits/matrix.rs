@@ -118,6 +118,9 @@ fn cases<'a>(nodes: &'a Nodes<'a>) -> Result<Vec<Case<'a>>, Failure> {
             ));
         }
         for row in &SETTINGS {
+            if probes::SETTINGS_OF_INTEGRATIONS.contains(&row.name) {
+                continue;
+            }
             let probe = probes::of_setting(row.name, version);
             let probe = probe.ok_or_else(|| format!("{} has no probe", row.name))?;
             cases.push(Case::new(

@@ -109,6 +109,9 @@ pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
     })
 }
 
+/// The settings that no device notices. The tests of the front end show that they hold.
+pub(super) const SETTINGS_OF_INTEGRATIONS: [&str; 1] = ["integration_qos0"];
+
 /// `None`: somebody has to write one.
 pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> {
     use Sees::{Code, Less, Nothing};

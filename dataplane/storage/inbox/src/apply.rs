@@ -37,7 +37,7 @@ use tessera_shard::{
 use tessera_store_base::{DueTenants, fences};
 use tessera_tenancy::{NodeId, TenantId};
 
-use crate::command::{Command, PartitionCommand};
+use crate::command::{Command, IntegrationCommand, PartitionCommand};
 use crate::handoff::{QueueChange, QueueName};
 use crate::incidents::{Incidents, QueueIncident};
 use crate::keys::Row;
@@ -304,9 +304,13 @@ pub(crate) fn apply_command(
         return Ok((load::finish(rows, tenant)?, effects));
     }
     // Such a command may come after the tenant was erased, and must leave no row then.
-    if matches!(command, Command::PauseExpiry | Command::ResumeExpiry)
-        && rows.get(&Row::Tenant.key(tenant))?.is_none()
-    {
+    let may_be_late = matches!(
+        command,
+        Command::PauseExpiry
+            | Command::ResumeExpiry
+            | Command::Integration(IntegrationCommand::CountDropped(..))
+    );
+    if may_be_late && rows.get(&Row::Tenant.key(tenant))?.is_none() {
         return Ok((Reply::Done, Effects::default()));
     }
     if has_only_log && !matches!(command, Command::Log(_)) {

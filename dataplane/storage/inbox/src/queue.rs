@@ -19,8 +19,8 @@ use crate::will::WillNumber;
 /// [`InsertError::TooManySubscriptionIds`](crate::InsertError::TooManySubscriptionIds).
 pub const SUBSCRIPTION_IDS_MAX: usize = 255;
 
-/// One message for the queues of persistent sessions. QoS 0 is not queued: see
-/// [`Inbox::deliver_live`](crate::Inbox::deliver_live).
+/// One message for the queues of persistent sessions. QoS 0 is queued only for integrations, with targets
+/// of QoS 1. For others, see [`Inbox::deliver_live`](crate::Inbox::deliver_live).
 #[derive(Debug, Clone)]
 pub struct InsertRequest {
     /// The message as published.

@@ -222,6 +222,11 @@ impl Inbox {
         !self.is_renewing_figures(tenant) && self.inner.store.has_room(tenant)
     }
 
+    /// Whether so many commands wait for the tenant's shard that only a caller who could wait should add more.
+    pub fn is_congested(&self, tenant: TenantId) -> bool {
+        !self.inner.store.has_room(tenant)
+    }
+
     /// Call it before a bounded command that does not wait until [`accepts_more`](Self::accepts_more). It takes half a second at most.
     pub async fn renew_outdated_figures(&self, tenant: TenantId) {
         if self.is_renewing_figures(tenant) {

@@ -37,7 +37,7 @@ fn status(status: u16) -> TestReaction {
 async fn a_batch_is_signed_and_has_text_or_base64() {
     let (mut server, mut target) = start("localhost", "batch", status(200)).await;
     target
-        .write(&[record("1", "a/\"", b"on"), record("2", "b", b"\xff")])
+        .write(&[&record("1", "a/\"", b"on"), &record("2", "b", b"\xff")])
         .await
         .unwrap();
     let request = server.next_request().await;
@@ -62,22 +62,22 @@ async fn a_batch_is_signed_and_has_text_or_base64() {
 async fn a_single_message_is_the_whole_body() {
     let (mut server, mut target) = start("localhost", "single", status(200)).await;
     assert_eq!(target.batch_messages_max(), 1);
-    target.write(&[record("1", "a", b"on")]).await.unwrap();
+    target.write(&[&record("1", "a", b"on")]).await.unwrap();
     let body: Value = serde_json::from_slice(&server.next_request().await.body).unwrap();
     assert_eq!(body["payload"], "on");
 }
 
 #[test]
 fn only_equal_batches_have_equal_ids() {
-    let id = |ids: [&str; 3]| batch_id(&ids.map(|id| record(id, "a", b"")));
+    let id = |ids: [&str; 3]| batch_id(&ids.map(|id| record(id, "a", b"")).each_ref());
     assert_eq!(id(["1", "2", "4"]), id(["1", "2", "4"]));
     assert_ne!(id(["1", "2", "4"]), id(["1", "3", "4"]));
 }
 
 #[tokio::test]
-async fn only_rejected_content_is_given_up() {
+async fn only_three_statuses_blame_the_content() {
     for status in 300..600 {
-        let is_refused = matches!(check_status(status, None), Err(TargetError::Refused(_)));
+        let is_refused = check_status(status, None).unwrap_err().cause == Cause::Content;
         assert_eq!(is_refused, [400, 413, 422].contains(&status));
     }
     let (_server, mut target) = start("localhost", "batch", status(401)).await;
@@ -90,11 +90,25 @@ async fn only_rejected_content_is_given_up() {
     .await;
     assert!(matches!(
         target.test().await,
-        Err(TargetError::Unavailable {
+        Err(Failure {
             retry_after: Some(RETRY_AFTER_MAX),
             ..
         })
     ));
+}
+
+#[tokio::test]
+async fn a_refusal_has_the_response_but_no_secret_that_it_repeats() {
+    let body = format!("21.5 is too warm\n{PASSWORD} {SIGNING_SECRET}");
+    let reaction = TestReaction::Response(422, body.into());
+    let (_server, mut target) = start("localhost", "batch", reaction).await;
+    let failure = target
+        .write(&[&record("1", "a", b"21.5")])
+        .await
+        .unwrap_err();
+    assert_eq!(failure.response.unwrap(), "21.5 is too warm *** ***");
+    assert!(!failure.summary.contains("21.5"));
+    assert_eq!(basic_password("YWRhOnBpbg==").unwrap(), "pin");
 }
 
 #[tokio::test]

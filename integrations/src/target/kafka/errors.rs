@@ -1,11 +1,12 @@
-//! Tells the faults of a message from those of the cluster, and says what to do about them.
+//! Says what Kafka's errors suggest, and what to do about them.
 
 use rskafka::BackoffError;
 use rskafka::client::error::{Error, ProtocolError};
+use tessera_api_types::Secret;
 
 use super::relay::Relay;
-use crate::target::TargetError;
-use crate::target::quote::quote;
+use crate::failure::{Cause, Failure};
+use crate::quote::quote;
 
 /// rskafka shows why no broker could be reached only as a text. These are parts of it, with their meanings.
 const CONNECTION_FAULTS: [(&str, &str); 6] = [
@@ -35,7 +36,7 @@ const CONNECTION_FAULTS: [(&str, &str); 6] = [
     ),
 ];
 
-pub(super) fn explain(error: &Error, relay: &Relay) -> TargetError {
+pub(super) fn explain(error: &Error, relay: &Relay) -> Failure {
     if let Error::RetryFailed(BackoffError::DeadlineExceded { source, .. }) = error
         && let Some(cause) = source.downcast_ref::<Error>()
     {
@@ -49,29 +50,40 @@ pub(super) fn explain(error: &Error, relay: &Relay) -> TargetError {
         .iter()
         .find(|(part, _)| text.contains(part))
     {
-        return TargetError::unavailable(*meaning);
+        return Failure::unreached(*meaning);
     }
-    TargetError::unavailable(relay.take_fault().unwrap_or_else(|| {
-        format!(
-            "the connection to Kafka failed: {}",
-            quote(&text, relay.settings.password.as_ref())
-        )
-    }))
+    let password = relay.settings.password.as_ref().map(Secret::expose);
+    match relay.take_fault() {
+        Some(fault) => Failure::new(Cause::Unknown, fault),
+        None => Failure::new(Cause::Unknown, "the connection to Kafka failed")
+            .with_response(quote(&text, password)),
+    }
+}
+
+/// For an error that has come before any record was sent.
+pub(super) fn explain_unreached(error: &Error, relay: &Relay) -> Failure {
+    explain(error, relay).with_cause(Cause::Unreached)
 }
 
 #[expect(
     clippy::wildcard_enum_match_arm,
     reason = "Kafka has over a hundred codes"
 )]
-fn explain_code(code: ProtocolError, topic: &str) -> TargetError {
-    TargetError::unavailable(match code {
+fn explain_code(code: ProtocolError, topic: &str) -> Failure {
+    Failure::unreached(match code {
         ProtocolError::MessageTooLarge | ProtocolError::RecordListTooLarge => {
-            return TargetError::Refused(format!(
-                "the message is larger than the topic {topic} allows (max.message.bytes)"
-            ));
+            let summary =
+                format!("the message is larger than the topic {topic} allows (max.message.bytes)");
+            return Failure::new(Cause::Content, summary);
         }
         ProtocolError::InvalidRecord | ProtocolError::InvalidTimestamp => {
-            return TargetError::Refused(format!("Kafka rejected the record ({code})"));
+            return Failure::new(
+                Cause::Content,
+                format!("Kafka rejected the record ({code})"),
+            );
+        }
+        ProtocolError::RequestTimedOut | ProtocolError::KafkaStorageError => {
+            format!("a partition of the topic {topic} cannot store records at the moment ({code})")
         }
         ProtocolError::UnknownTopicOrPartition => {
             format!("the topic {topic} does not exist; create it in Kafka")
@@ -85,6 +97,9 @@ fn explain_code(code: ProtocolError, topic: &str) -> TargetError {
         ProtocolError::LeaderNotAvailable | ProtocolError::NotLeaderOrFollower => {
             format!("a partition of the topic {topic} has no leader at the moment")
         }
-        _ => format!("Kafka reported the error {code} for the topic {topic}"),
+        _ => {
+            let summary = format!("Kafka reported the error {code} for the topic {topic}");
+            return Failure::new(Cause::Unknown, summary);
+        }
     })
 }

@@ -1,6 +1,6 @@
 //! The connections to the leaders of one topic, for as long as nothing changes in the cluster.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,14 +15,12 @@ use tessera_api_types::{KafkaTarget, SaslMechanism, Secret};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
-use super::errors::explain;
+use super::errors::{explain, explain_unreached};
 use super::guard::Guard;
-use super::records::{kafka_record, partition_of, split_request};
+use super::records::{kafka_record, partition_of};
 use super::relay::Relay;
-use crate::egress::Egress;
-use crate::record::Record;
-use crate::target::TargetError;
-use crate::target::scram::ScramLimit;
+use crate::failure::Failure;
+use crate::target::batch::Batch;
 
 pub(super) const PARTITIONS_MAX: usize = 1_024;
 
@@ -53,21 +51,13 @@ pub(super) struct Producer {
 }
 
 impl Producer {
-    pub(super) async fn connect(
-        settings: &KafkaTarget,
-        egress: &Egress,
-        scram: ScramLimit,
-    ) -> Result<Self, TargetError> {
-        let relay = Arc::new(Relay::new(
-            settings.clone(),
-            Arc::clone(&egress.connector),
-            scram,
-        ));
+    pub(super) async fn connect(relay: Relay) -> Result<Self, Failure> {
+        let relay = Arc::new(relay);
         let guard = Guard::start(Arc::clone(&relay)).await.map_err(|error| {
-            TargetError::unavailable(format!("the worker cannot open a connection: {error}"))
+            Failure::unreached(format!("the worker cannot open a connection: {error}"))
         })?;
-        let client = builder(settings, &guard).build().boxed().await;
-        let client = client.map_err(|error| explain(&error, &relay))?;
+        let client = builder(&relay.settings, &guard).build().boxed().await;
+        let client = client.map_err(|error| explain_unreached(&error, &relay))?;
         // One bootstrap broker that answers is enough.
         relay.take_fault();
         let partitions = count_partitions(&client, &relay).await?;
@@ -86,66 +76,54 @@ impl Producer {
     }
 
     /// Logs in at the leaders of the first partitions. Returns the number of all partitions.
-    pub(super) async fn reach_leaders(&self) -> Result<i32, TargetError> {
+    pub(super) async fn reach_leaders(&self) -> Result<i32, Failure> {
         let first = (0..self.partitions).take(TESTED_PARTITIONS);
         let reached = try_join_all(first.map(|partition| self.take_leader(partition))).await;
-        reached.map_err(|error| explain(&error, &self.relay))?;
+        reached.map_err(|error| explain_unreached(&error, &self.relay))?;
         Ok(self.partitions)
     }
 
-    /// Leaves out the records whose ids are in `written`, and adds those that Kafka takes.
-    pub(super) async fn produce(
-        &self,
-        batch: &[Record],
-        written: &Mutex<HashSet<String>>,
-    ) -> Result<(), TargetError> {
-        let mut by_partition: BTreeMap<i32, Vec<&Record>> = BTreeMap::new();
-        for record in batch
-            .iter()
-            .filter(|record| !written.lock().contains(&record.id))
-        {
-            let partition = partition_of(record.message.topic.as_bytes(), self.partitions);
-            by_partition.entry(partition).or_default().push(record);
+    /// Leaves out the records that are marked as taken, and marks those that Kafka takes.
+    pub(super) async fn produce(&self, batch: &Batch<'_>) -> Result<(), Failure> {
+        let mut by_partition: BTreeMap<i32, Vec<usize>> = BTreeMap::new();
+        for (index, record) in batch.records().iter().enumerate() {
+            if !batch.is_taken(index) {
+                let partition = partition_of(record.message.topic.as_bytes(), self.partitions);
+                by_partition.entry(partition).or_default().push(index);
+            }
         }
         let mut running = stream::FuturesUnordered::new();
         let mut outcome = Ok(());
-        for (partition, records) in by_partition {
+        for (partition, indexes) in by_partition {
             if running.len() == OWN_CONNECTIONS
                 && let Some(Err(error)) = running.next().await
             {
                 outcome = Err(error);
                 break;
             }
-            running.push(self.produce_to(partition, records, written).boxed());
+            running.push(self.produce_to(partition, batch, indexes).boxed());
         }
         // What was sent is awaited even after an error, so that it need not be sent again.
         while let Some(next) = running.next().await {
             outcome = outcome.and(next);
         }
-        outcome.map_err(|error| explain(&error, &self.relay))
+        outcome
     }
 
     async fn produce_to(
         &self,
         partition: i32,
-        records: Vec<&Record>,
-        written: &Mutex<HashSet<String>>,
-    ) -> Result<(), Error> {
-        let leader = self.take_leader(partition).await?;
-        let mut rest = records.as_slice();
-        while !rest.is_empty() {
-            let (now, later) = split_request(rest);
-            let request = now.iter().copied().map(kafka_record).collect();
-            leader
-                .client
-                .produce(request, Compression::NoCompression)
-                .boxed()
-                .await?;
-            written
-                .lock()
-                .extend(now.iter().map(|record| record.id.clone()));
-            rest = later;
-        }
+        batch: &Batch<'_>,
+        indexes: Vec<usize>,
+    ) -> Result<(), Failure> {
+        let leader = self.take_leader(partition).await;
+        let leader = leader.map_err(|error| explain_unreached(&error, &self.relay))?;
+        let records = indexes.iter().map(|at| kafka_record(batch.records()[*at]));
+        let records: Vec<_> = records.collect();
+        let producing = leader.client.produce(records, Compression::NoCompression);
+        let produced = producing.boxed().await;
+        produced.map_err(|error| explain(&error, &self.relay))?;
+        batch.mark_taken(indexes);
         self.keep_leader(leader);
         Ok(())
     }
@@ -200,18 +178,18 @@ fn builder(settings: &KafkaTarget, guard: &Guard) -> ClientBuilder {
 }
 
 /// At least 1: rskafka says why a topic has no partitions only when one of them is opened.
-async fn count_partitions(client: &Client, relay: &Relay) -> Result<i32, TargetError> {
+async fn count_partitions(client: &Client, relay: &Relay) -> Result<i32, Failure> {
     let topics = client
         .list_topics()
         .boxed()
         .await
-        .map_err(|error| explain(&error, relay))?;
+        .map_err(|error| explain_unreached(&error, relay))?;
     let name = &relay.settings.topic;
     let topic = topics.iter().find(|topic| topic.name == *name);
     let count = topic.map_or(0, |topic| topic.partitions.len());
     match i32::try_from(count) {
         Ok(partitions) if count <= PARTITIONS_MAX => Ok(partitions.max(1)),
-        Ok(_) | Err(_) => Err(TargetError::unavailable(format!(
+        Ok(_) | Err(_) => Err(Failure::unreached(format!(
             "the topic {name} has {count} partitions; at most {PARTITIONS_MAX} are supported"
         ))),
     }

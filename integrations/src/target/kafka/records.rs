@@ -6,9 +6,6 @@ use rskafka::record::Record as KafkaRecord;
 use crate::record::Record;
 use crate::target::properties::Properties;
 
-/// By default, Kafka takes 1 MiB in one request. This leaves room for the headers.
-const REQUEST_BYTES_MAX: usize = 768 * 1_024;
-
 /// All user properties share one header. So a device cannot set another header, and repeated names are kept.
 pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
     let (message, properties) = (&record.message, Properties::of(&record.message));
@@ -40,16 +37,6 @@ pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
         timestamp: DateTime::from_timestamp_millis(record.time_ms.cast_signed())
             .unwrap_or_default(),
     }
-}
-
-/// The records of the next request, which always has the first one, and the others.
-pub(super) fn split_request<'a>(records: &'a [&'a Record]) -> (&'a [&'a Record], &'a [&'a Record]) {
-    let mut bytes = 0;
-    let beyond = records.iter().position(|record| {
-        bytes += record.message.body_bytes();
-        bytes > REQUEST_BYTES_MAX
-    });
-    records.split_at(beyond.map_or(records.len(), |index| index.max(1)))
 }
 
 /// The partition that Kafka's own producer chooses, so that topics with the same keys can be joined.
@@ -106,15 +93,5 @@ mod tests {
             headers["user_properties"],
             br#"[{"name":"id","value":"forged"}]"#
         );
-    }
-
-    #[test]
-    fn a_large_message_has_a_request_of_its_own() {
-        let (small, large) = (
-            record("1", "a", b""),
-            record("2", "a", &vec![0; REQUEST_BYTES_MAX]),
-        );
-        assert_eq!(split_request(&[&small, &small, &large]).0.len(), 2);
-        assert_eq!(split_request(&[&large, &small]).0.len(), 1);
     }
 }

@@ -4,7 +4,7 @@
 //! - It asks for the metadata of all topics, lets brokers create missing ones, and remembers every broker that was ever
 //!   named. Here only the target's topic is asked for, once for each producer.
 //! - It sends a request again if the response has a throttle time, although Kafka has stored the records. That time is
-//!   removed. The broker still enforces its quota, by not reading the next request.
+//!   removed, and given to the [`Quota`].
 
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -14,11 +14,13 @@ use std::time::Duration;
 use bytes::BufMut as _;
 use parking_lot::Mutex;
 use tessera_api_types::KafkaTarget;
-use tessera_egress::{Connector, Stream, TlsOptions};
+use tessera_egress::{Connector, Stream};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::time::timeout;
 
-use crate::target::quote::quote;
+use super::quota::Quota;
+use crate::egress::tls;
+use crate::quote::quote;
 use crate::target::scram::ScramLimit;
 
 pub(super) const PRODUCE: u16 = 0;
@@ -63,6 +65,7 @@ pub(super) struct Relay {
     pub(super) settings: KafkaTarget,
     connector: Arc<Connector>,
     scram: ScramLimit,
+    quota: Arc<Quota>,
     metadata: OnceLock<Vec<u8>>,
     /// Why a connection was closed. rskafka only sees that it was.
     fault: Mutex<Option<String>>,
@@ -70,11 +73,17 @@ pub(super) struct Relay {
 }
 
 impl Relay {
-    pub(super) fn new(settings: KafkaTarget, connector: Arc<Connector>, scram: ScramLimit) -> Self {
+    pub(super) fn new(
+        settings: KafkaTarget,
+        connector: Arc<Connector>,
+        scram: ScramLimit,
+        quota: Arc<Quota>,
+    ) -> Self {
         Self {
             settings,
             connector,
             scram,
+            quota,
             metadata: OnceLock::new(),
             fault: Mutex::default(),
             faults: AtomicUsize::new(0),
@@ -90,10 +99,7 @@ impl Relay {
             return Err(io::ErrorKind::QuotaExceeded.into());
         }
         let address = format!("{host}:{port}");
-        let tls = TlsOptions {
-            ca_certificate: self.settings.ca_certificate.as_deref(),
-            identity: None,
-        };
+        let tls = tls::of_kafka(&self.settings);
         match self
             .connector
             .connect(host, port, self.settings.tls().then_some(tls))
@@ -132,7 +138,8 @@ impl Relay {
                 .ask(request)
                 .await
                 .map_err(|error| explain(PRODUCE, &error))?;
-            remove_throttle_time(body.last_chunk_mut());
+            self.quota
+                .note_throttle_time(take_throttle_time(body.last_chunk_mut()));
             return Ok(body);
         }
         broker.setup_requests += 1;
@@ -165,7 +172,7 @@ impl Relay {
         put_string(&mut body, &self.settings.topic).map_err(|error| error.to_string())?;
         body.put_u8(u8::from(may_create));
         let mut response = broker.ask_in_time(Request { body, ..request }).await?;
-        remove_throttle_time(response.first_chunk_mut());
+        take_throttle_time(response.first_chunk_mut());
         Ok(self.metadata.get_or_init(|| response).clone())
     }
 
@@ -216,7 +223,13 @@ impl Broker {
 /// A broker closes the connection without a word if the client does not speak as its listener expects.
 fn explain(api_key: u16, error: &io::Error) -> String {
     match api_key {
-        API_VERSIONS => "it does not answer like Kafka; check the port, and whether it uses TLS",
+        // In TLS 1.3, a server refuses a client's certificate only after the handshake.
+        API_VERSIONS if error.to_string().contains("alert") => {
+            return format!("it refused the TLS connection ({error}); check the client certificate");
+        }
+        API_VERSIONS => {
+            "it does not answer like Kafka; check the port, whether it uses TLS, and whether it requires a client certificate"
+        }
         _ if error.kind() == io::ErrorKind::InvalidData => "its response is malformed or too long",
         METADATA => "it closed the connection; check whether it requires a SASL login",
         SASL_AUTHENTICATE => "it closed the connection; check the username and the password",
@@ -225,10 +238,8 @@ fn explain(api_key: u16, error: &io::Error) -> String {
     .into()
 }
 
-const fn remove_throttle_time(milliseconds: Option<&mut [u8; 4]>) {
-    if let Some(milliseconds) = milliseconds {
-        *milliseconds = [0; 4];
-    }
+fn take_throttle_time(milliseconds: Option<&mut [u8; 4]>) -> i32 {
+    i32::from_be_bytes(milliseconds.map(std::mem::take).unwrap_or_default())
 }
 
 pub(super) fn frame(header: &[u8], body: &[u8]) -> io::Result<Vec<u8>> {

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::{Buf as _, BufMut as _};
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -12,8 +13,9 @@ use tokio::net::TcpStream;
 use super::guard::Guard;
 use super::producer::PARTITIONS_MAX;
 use super::records::partition_of;
-use super::relay::{API_VERSIONS, METADATA, PRODUCE, Relay, SASL_AUTHENTICATE, frame, put_string};
+use super::relay::{API_VERSIONS, METADATA, PRODUCE, SASL_AUTHENTICATE, frame, put_string};
 use super::*;
+use crate::record::Record;
 use crate::target::fixtures::{
     MockServer, PASSWORD, Tripwire, assert_unavailable, assignment, egress, record,
 };
@@ -57,9 +59,9 @@ impl Cluster {
         (server, cluster, target)
     }
 
-    async fn write(self) -> Result<(), TargetError> {
+    async fn write(self) -> Result<(), Failure> {
         let (_server, _, mut target) = self.start().await;
-        target.write(&[record("1", "a", b"on")]).await
+        write_one(&mut target).await
     }
 
     fn respond(&mut self, mut request: &[u8], own: SocketAddr) -> io::Result<Vec<u8>> {
@@ -152,6 +154,11 @@ async fn serve(mut stream: TcpStream, cluster: Arc<Mutex<Cluster>>) -> io::Resul
     }
 }
 
+async fn write_one(target: &mut KafkaTarget) -> Result<(), Failure> {
+    let record = record("1", "a", b"on");
+    target.write(&Batch::new([&record], BATCH_BYTES_MAX)).await
+}
+
 fn target(broker: &str, username: Option<&str>) -> KafkaTarget {
     let assignment = assignment(&json!({"kafka": {
         "brokers": [broker], "topic": "t", "tls": false,
@@ -165,16 +172,19 @@ fn target(broker: &str, username: Option<&str>) -> KafkaTarget {
 }
 
 #[tokio::test]
-async fn a_test_stores_nothing_and_a_throttled_request_is_stored_once() {
+async fn a_test_stores_nothing_and_a_throttled_request_is_stored_once_and_followed_by_a_pause() {
     let (_server, cluster, mut target) = Cluster {
-        throttle_ms: 1,
+        throttle_ms: 300_000,
         ..Cluster::healthy()
     }
     .start()
     .await;
     assert!(target.test().await.unwrap().contains("1 partition."));
-    target.write(&[record("1", "a", b"on")]).await.unwrap();
+    assert_eq!(target.asked_pause(), None);
+    write_one(&mut target).await.unwrap();
     assert_eq!(cluster.lock().stored, [0]);
+    target.disconnect();
+    assert!(target.asked_pause().is_some() && target.notice().is_some());
 }
 
 #[tokio::test]
@@ -190,25 +200,28 @@ async fn a_partition_that_fails_does_not_repeat_the_others() {
             .map(|key| key.to_string())
             .find(|key| partition_of(key.as_bytes(), 20) == partition)
     };
-    let batch: Vec<Record> = (0..20)
+    let records: Vec<Record> = (0..20)
         .filter_map(key_for)
         .map(|key| record(&key, &key, b""))
         .collect();
-    assert_unavailable(target.write(&batch).await, "in-sync replicas");
+    let batch = Batch::new(&records, BATCH_BYTES_MAX);
+    let failure = target.write(&batch).await.unwrap_err();
+    assert!(failure.summary.contains("in-sync replicas"), "{failure}");
+    assert_eq!(failure.cause, Cause::Unreached, "no witness may convict");
     cluster.lock().produce_error = 0;
     target.write(&batch).await.unwrap();
     cluster.lock().stored.sort_unstable();
     assert_eq!(cluster.lock().stored, Vec::from_iter(0..20));
-    assert!(target.written.lock().is_empty());
+    assert_eq!(batch.into_taken(), [true; 20]);
 }
 
 #[tokio::test]
-async fn only_rejected_content_is_given_up() {
+async fn only_a_rejected_record_blames_the_content() {
     let strict = Cluster {
         produce_error: MESSAGE_TOO_LARGE,
         ..Cluster::healthy()
     };
-    assert!(matches!(strict.write().await, Err(TargetError::Refused(_))));
+    assert_eq!(strict.write().await.unwrap_err().cause, Cause::Content);
     let empty = Cluster {
         topic_error: UNKNOWN_TOPIC,
         ..Cluster::default()
@@ -267,13 +280,12 @@ async fn a_forbidden_address_is_not_reached_directly_by_a_changed_name_or_by_met
 async fn the_guard_connects_nobody_who_lacks_its_token() {
     let allowed = Tripwire::at("127.0.0.1", 0);
     let target = target(&allowed.address().to_string(), None);
-    let relay = Relay::new(target.settings, target.egress.connector, target.scram);
-    let guard = Guard::start(Arc::new(relay)).await.unwrap();
+    let guard = Guard::start(Arc::new(target.relay())).await.unwrap();
     let stranger = rskafka::client::ClientBuilder::new(vec![allowed.address().to_string()])
         .socks5_proxy(guard.address.to_string())
         .client_id("0".repeat(guard.token.len()))
         .backoff_config(rskafka::BackoffConfig {
-            deadline: Some(std::time::Duration::ZERO),
+            deadline: Some(Duration::ZERO),
             ..Default::default()
         });
     assert!(stranger.build().await.is_err());

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tessera_api_types::PostgresqlTarget;
-use tessera_egress::{Connector, Endpoint, Stream, TlsOptions};
+use tessera_egress::{Connector, Endpoint, Stream};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream, ReadHalf};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -19,7 +19,9 @@ use tokio_postgres::{Client, Config, Error, NoTls};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::errors;
-use crate::target::TargetError;
+use super::jsonb::Storable;
+use crate::egress::tls;
+use crate::failure::{Cause, Failure};
 use crate::target::scram::ScramLimit;
 
 /// What a server may send on one connection. It is replaced after half of this, which is thousands of batches.
@@ -37,6 +39,7 @@ const AUTHENTICATION_TAG: u8 = b'R';
 
 pub(super) struct Connection {
     pub(super) client: Client,
+    pub(super) storable: Storable,
     screen: Arc<Screen>,
     _dropped: oneshot::Sender<()>,
 }
@@ -46,8 +49,9 @@ impl Connection {
         settings: &PostgresqlTarget,
         connector: &Connector,
         scram: ScramLimit,
-    ) -> Result<Self, String> {
-        let (from_server, to_server) = tokio::io::split(open_stream(settings, connector).await?);
+    ) -> Result<Self, Failure> {
+        let stream = open_stream(settings, connector).await;
+        let (from_server, to_server) = tokio::io::split(stream.map_err(Failure::unreached)?);
         let (pipe, screened) = tokio::io::duplex(PIPE_BYTES);
         let screen = Arc::new(Screen {
             scram,
@@ -59,7 +63,15 @@ impl Connection {
         let (client, driver) = config(settings)
             .connect_raw(tokio::io::join(screened, to_server), NoTls)
             .await
-            .map_err(|error| screen.explain(&error, settings).to_string())?;
+            .map_err(|error| {
+                screen
+                    .explain(&error, settings)
+                    .with_cause(Cause::Unreached)
+            })?;
+        let storable = match driver.parameter("server_encoding") {
+            Some("SQL_ASCII") => Storable::WithoutEscapes,
+            Some(_) | None => Storable::All,
+        };
         let (dropped, is_dropped) = oneshot::channel::<()>();
         tokio::spawn(async move {
             let given_up = async {
@@ -74,6 +86,7 @@ impl Connection {
         });
         Ok(Self {
             client,
+            storable,
             screen,
             _dropped: dropped,
         })
@@ -84,7 +97,7 @@ impl Connection {
             && self.screen.received_bytes.load(Ordering::Relaxed) < RECEIVED_BYTES_MAX / 2
     }
 
-    pub(super) fn explain(&self, error: &Error, settings: &PostgresqlTarget) -> TargetError {
+    pub(super) fn explain(&self, error: &Error, settings: &PostgresqlTarget) -> Failure {
         self.screen.explain(error, settings)
     }
 }
@@ -115,10 +128,7 @@ async fn open_stream(settings: &PostgresqlTarget, connector: &Connector) -> Resu
     if to.uses_tls() {
         ask_for_tls(&mut stream, &to).await?;
     }
-    let options = TlsOptions {
-        ca_certificate: settings.ca_certificate.as_deref(),
-        identity: None,
-    };
+    let options = tls::of_postgresql(settings);
     let secured = connector.secure(&to, stream, options).await;
     secured.map_err(|error| error.to_string())
 }
@@ -173,9 +183,9 @@ impl Screen {
         Ok(())
     }
 
-    fn explain(&self, error: &Error, settings: &PostgresqlTarget) -> TargetError {
+    fn explain(&self, error: &Error, settings: &PostgresqlTarget) -> Failure {
         match self.fault.get() {
-            Some(fault) => TargetError::unavailable(fault),
+            Some(fault) => Failure::unreached(fault),
             None => errors::explain(error, settings),
         }
     }

@@ -2,13 +2,13 @@
 //!
 //! It leaves nothing in the session, neither a setting nor a prepared statement, so it works through PgBouncer.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures_util::future::join3;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error};
 
-use super::jsonb::is_storable;
+use super::jsonb::{Storable, is_storable};
 use crate::record::Record;
 use crate::target::properties::Properties;
 
@@ -27,39 +27,67 @@ pub(super) enum Ending {
     Rollback,
 }
 
-#[derive(Debug)]
-pub(super) struct Insert(String);
+#[derive(Debug, Clone, Copy)]
+pub(super) enum OnConflict {
+    Fail,
+    /// It applies to every unique index, so `conflicts` must first say that this loses nothing.
+    Skip,
+}
 
-impl Insert {
-    /// `on conflict` names no column: that would need the SELECT privilege, and would not fit a key of `id` and `time`.
-    pub(super) fn new(quoted_table: &str) -> Self {
-        Self(format!(
-            "insert into {quoted_table} \
+#[derive(Debug)]
+pub(super) struct Insert<'a> {
+    pub(super) quoted_table: &'a str,
+    pub(super) batch: &'a [&'a Record],
+    pub(super) storable: Storable,
+    pub(super) on_conflict: OnConflict,
+    pub(super) ending: Ending,
+}
+
+impl<'a> Insert<'a> {
+    pub(super) const fn new(
+        quoted_table: &'a str,
+        batch: &'a [&'a Record],
+        storable: Storable,
+    ) -> Self {
+        Self {
+            quoted_table,
+            batch,
+            storable,
+            on_conflict: OnConflict::Fail,
+            ending: Ending::Commit,
+        }
+    }
+
+    fn statement(&self) -> String {
+        let on_conflict = match self.on_conflict {
+            OnConflict::Fail => "",
+            OnConflict::Skip => " on conflict do nothing",
+        };
+        format!(
+            "insert into {} \
              (id, time, topic, qos, retain, client_id, username, payload, payload_json, properties) \
              select id, time, topic, qos, retain, client_id, username, payload, \
              case when is_json then convert_from(payload, 'UTF8')::jsonb end, properties::jsonb \
              from unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) \
-             as batch (id, time, topic, qos, retain, client_id, username, payload, is_json, properties) \
-             on conflict do nothing"
-        ))
+             as batch (id, time, topic, qos, retain, client_id, username, payload, is_json, properties){on_conflict}",
+            self.quoted_table
+        )
     }
 
     /// Returns how many rows were new.
-    pub(super) async fn run(
-        &self,
-        client: &Client,
-        batch: &[Record],
-        ending: Ending,
-    ) -> Result<u64, Error> {
+    pub(super) async fn run(&self, client: &Client) -> Result<u64, Error> {
+        let (batch, statement) = (self.batch, self.statement());
         let ids = column(batch, |row| row.id.as_str());
-        let times = column(batch, |row| UNIX_EPOCH + Duration::from_millis(row.time_ms));
+        let times = column(batch, time_of);
         let topics = column(batch, |row| row.message.topic.as_str());
         let qos = column(batch, |row| i16::from(row.message.qos.as_u8()));
         let retain = column(batch, |row| row.message.retain);
         let client_ids = column(batch, |row| row.client_id.as_deref());
         let usernames = column(batch, |row| row.username.as_deref());
         let payloads = column(batch, |row| &row.message.payload[..]);
-        let is_json = column(batch, |row| is_storable(&row.message.payload));
+        let is_json = column(batch, |row| {
+            is_storable(&row.message.payload, self.storable)
+        });
         let properties = column(batch, |row| Properties::of(&row.message).to_json());
         let parameters: [(&(dyn ToSql + Sync), Type); 10] = [
             (&ids, Type::TEXT_ARRAY),
@@ -73,14 +101,14 @@ impl Insert {
             (&is_json, Type::BOOL_ARRAY),
             (&properties, Type::TEXT_ARRAY),
         ];
-        let end = match ending {
+        let end = match self.ending {
             Ending::Commit => "commit",
             Ending::Rollback => "rollback",
         };
         // Each is sent when it is first polled, so in this order. After an error, `commit` rolls back.
         let (begun, inserted, ended) = join3(
             client.batch_execute(BEGIN),
-            client.execute_typed(&self.0, &parameters),
+            client.execute_typed(&statement, &parameters),
             client.batch_execute(end),
         )
         .await;
@@ -89,6 +117,10 @@ impl Insert {
     }
 }
 
-fn column<'a, T>(batch: &'a [Record], value: impl Fn(&'a Record) -> T) -> Vec<T> {
-    batch.iter().map(value).collect()
+pub(super) fn time_of(record: &Record) -> SystemTime {
+    UNIX_EPOCH + Duration::from_millis(record.time_ms)
+}
+
+fn column<'a, T>(batch: &[&'a Record], value: impl Fn(&'a Record) -> T) -> Vec<T> {
+    batch.iter().copied().map(value).collect()
 }

@@ -9,13 +9,24 @@ const DEPTH_MAX: usize = 1_000;
 const WHOLE_DIGITS_MAX: usize = 131_072;
 const FRACTION_DIGITS_MAX: usize = 16_383;
 
-pub(super) fn is_storable(payload: &[u8]) -> bool {
-    str::from_utf8(payload).is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
-        && check_limits(payload).is_some()
+/// Which JSON a database can store, by its encoding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Storable {
+    All,
+    /// `SQL_ASCII` keeps any bytes, but cannot convert an escape such as `\u00b0`.
+    WithoutEscapes,
+    Nothing,
+}
+
+pub(super) fn is_storable(payload: &[u8], storable: Storable) -> bool {
+    storable != Storable::Nothing
+        && str::from_utf8(payload)
+            .is_ok_and(|text| serde_json::from_str::<IgnoredAny>(text).is_ok())
+        && check_limits(payload, storable).is_some()
 }
 
 /// Walks through valid JSON. Here and below, `None` means that PostgreSQL would refuse it.
-fn check_limits(mut json: &[u8]) -> Option<()> {
+fn check_limits(mut json: &[u8], storable: Storable) -> Option<()> {
     let mut depth: usize = 0;
     while let Some((first, rest)) = json.split_first() {
         match first {
@@ -25,7 +36,7 @@ fn check_limits(mut json: &[u8]) -> Option<()> {
             _ => {}
         }
         json = match first {
-            b'"' => skip_string(rest)?,
+            b'"' => skip_string(rest, storable)?,
             b'0'..=b'9' => skip_number(json)?,
             _ => rest,
         };
@@ -33,21 +44,22 @@ fn check_limits(mut json: &[u8]) -> Option<()> {
     Some(())
 }
 
-fn skip_string(mut json: &[u8]) -> Option<&[u8]> {
+fn skip_string(mut json: &[u8], storable: Storable) -> Option<&[u8]> {
     loop {
         json = match json {
             [] => return None,
             [b'"', rest @ ..] => return Some(rest),
-            [b'\\', b'u', ..] => skip_escaped_character(json)?,
+            [b'\\', b'u', ..] => skip_escaped_character(json, storable)?,
             [b'\\', _, rest @ ..] | [_, rest @ ..] => rest,
         };
     }
 }
 
 /// A text can hold neither U+0000 nor half of a surrogate pair.
-fn skip_escaped_character(json: &[u8]) -> Option<&[u8]> {
+fn skip_escaped_character(json: &[u8], storable: Storable) -> Option<&[u8]> {
     match split_code_unit(json)? {
         (0 | 0xDC00..=0xDFFF, _) => None,
+        (0x80.., _) if storable == Storable::WithoutEscapes => None,
         (0xD800..=0xDBFF, rest) => match split_code_unit(rest)? {
             (0xDC00..=0xDFFF, rest) => Some(rest),
             _ => None,
@@ -95,7 +107,7 @@ mod tests {
             "1e-16383",
             &nested(DEPTH_MAX),
         ] {
-            assert!(is_storable(text.as_bytes()), "{text}");
+            assert!(is_storable(text.as_bytes(), Storable::All), "{text}");
         }
     }
 
@@ -120,8 +132,18 @@ mod tests {
             &nested(DEPTH_MAX + 1),
             &nested(100_000),
         ] {
-            assert!(!is_storable(text.as_bytes()), "{text}");
+            assert!(!is_storable(text.as_bytes(), Storable::All), "{text}");
         }
-        assert!(!is_storable(b"\"\xff\""));
+        assert!(!is_storable(b"\"\xff\"", Storable::All));
+    }
+
+    #[test]
+    fn sql_ascii_takes_a_degree_sign_unless_it_is_escaped() {
+        for (text, is_stored) in [(r#""°C \u0041""#, true), (r#""\u00b0C""#, false)] {
+            assert_eq!(
+                is_storable(text.as_bytes(), Storable::WithoutEscapes),
+                is_stored
+            );
+        }
     }
 }

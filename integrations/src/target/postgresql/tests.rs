@@ -68,10 +68,10 @@ async fn server(greeting: Vec<u8>, insert: Vec<u8>, commit: Vec<u8>) -> MockServ
     .await
 }
 
-async fn write(greeting: Vec<u8>, insert: Vec<u8>, commit: Vec<u8>) -> Result<(), TargetError> {
+async fn write(greeting: Vec<u8>, insert: Vec<u8>, commit: Vec<u8>) -> Result<(), Failure> {
     let server = server(greeting, insert, commit).await;
     target("127.0.0.1", server.port, false)
-        .write(&[record("1", "a", b"1")])
+        .write(&[&record("1", "a", b"1")])
         .await
 }
 
@@ -85,13 +85,12 @@ async fn a_batch_is_written_only_if_its_commit_succeeds() {
 }
 
 #[tokio::test]
-async fn only_rejected_content_is_given_up() {
-    for code in ["22001", "23514", "P0001"] {
+async fn only_errors_of_a_row_blame_the_content() {
+    for code in ["22001", "23514", "P0001", "P0002"] {
         let outcome = write(welcome(), error(code), vec![]).await;
-        assert!(
-            matches!(outcome, Err(TargetError::Refused(_))),
-            "{outcome:?}"
-        );
+        let failure = outcome.unwrap_err();
+        assert_eq!(failure.cause, Cause::Content, "{failure}");
+        assert_eq!(failure.response.unwrap(), "no ***");
     }
     for (code, words) in [
         ("42P01", "mqtt_messages does not exist"),
@@ -114,7 +113,7 @@ async fn a_connection_that_the_server_closes_is_replaced_without_an_error() {
     let server = server(welcome(), vec![], vec![]).await;
     let mut target = target("127.0.0.1", server.port, false);
     for id in ["1", "2"] {
-        assert_eq!(target.write(&[record(id, "a", b"1")]).await, Ok(()));
+        assert_eq!(target.write(&[&record(id, "a", b"1")]).await, Ok(()));
     }
 }
 

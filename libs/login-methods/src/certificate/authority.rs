@@ -1,11 +1,11 @@
 //! An authority that a tenant registered, and the certificates that it issued.
 
 use rustls_pki_types::{CertificateDer, TrustAnchor};
+use tessera_pem::PublicKey;
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{CertificateFingerprint, DeviceUsername};
 use x509_parser::certificate::X509Certificate;
 
-use super::key::PublicKey;
 use super::{
     CHAIN_LEN_MAX, CertificateError, InvalidPem, certificates, end_entity, names, parse, path,
     sha256,

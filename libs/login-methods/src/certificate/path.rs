@@ -1,28 +1,9 @@
-//! Verifies the path from a device's certificate to an authority.
-//!
-//! webpki does it, but reads only version 3. A certificate of version 1 means the same as one of version 3 without
-//! extensions. So webpki gets the device's certificate in that form, and the issuer's signature is verified over the
-//! original bytes. Dates, name constraints, path lengths and revocation then hold for both versions alike.
-//!
-//! Certificates between the device's and the authority are never converted. Version 1 cannot say whether its holder
-//! may issue certificates, so otherwise each device could.
+//! Verifies the path from a device's certificate to an authority, and says why there is none.
 
-use std::time::Duration;
-
-use rustls_pki_types::{
-    AlgorithmIdentifier, CertificateDer, InvalidSignature, SignatureVerificationAlgorithm,
-    TrustAnchor, UnixTime,
-};
-use webpki::{EndEntityCert, Error, KeyUsage, VerifiedPath};
+use rustls_pki_types::{CertificateDer, TrustAnchor};
+use webpki::{Error, KeyUsage, VerifiedPath};
 
 use super::CertificateError;
-use super::der::{Signed, sequence};
-use super::search::Search;
-
-/// The field that says "version 3".
-const VERSION_3: &[u8] = &[0xA0, 3, 2, 1, 2];
-/// The fields of version 1: serial number, signature algorithm, issuer, validity, subject and public key.
-const VERSION_1_FIELDS: usize = 6;
 
 /// Succeeds if there is a valid path from `device` to one of the `anchors` that `accepts` accepts.
 pub(super) fn verify(
@@ -32,30 +13,8 @@ pub(super) fn verify(
     now_seconds: u64,
     accepts: &dyn Fn(&VerifiedPath<'_>) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    let search = Search::plan(device, between).or(Err(Error::MaximumPathBuildCallsExceeded))?;
-    let now = UnixTime::since_unix_epoch(Duration::from_secs(now_seconds));
-    let verify = |device: &[u8], algorithms: &[&dyn SignatureVerificationAlgorithm]| {
-        let (device, usage) = (CertificateDer::from(device), KeyUsage::client_auth());
-        let device = EndEntityCert::try_from(&device)?;
-        let path = device.verify_for_usage(
-            algorithms,
-            anchors,
-            &search.reachable,
-            now,
-            usage,
-            None,
-            Some(accepts),
-        );
-        path.map(drop)
-    };
-    let Some(converted) = Converted::from_version_1(device) else {
-        return verify(device, webpki::ALL_VERIFICATION_ALGS);
-    };
-    let all = webpki::ALL_VERIFICATION_ALGS.iter();
-    let all = all.map(|algorithm| OverOriginal(*algorithm, &converted));
-    let all: Vec<_> = all.collect();
-    let all: Vec<&dyn SignatureVerificationAlgorithm> = all.iter().map(|one| one as _).collect();
-    verify(&converted.certificate, &all)
+    let usage = KeyUsage::client_auth();
+    tessera_pem::path::verify(device, between, anchors, now_seconds, usage, accepts)
 }
 
 /// Says it in the words of those who make certificates.
@@ -99,59 +58,5 @@ pub(super) fn explain(error: Error) -> CertificateError {
         ),
         Error::InvalidCertValidity => invalid("its validity ends before it begins"),
         other => CertificateError::Invalid(format!("{other:?}")),
-    }
-}
-
-/// A certificate of version 1, written as version 3.
-#[derive(Debug)]
-struct Converted<'a> {
-    certificate: Vec<u8>,
-    /// The signed part of `certificate`.
-    body: Vec<u8>,
-    /// What the issuer has signed.
-    original_body: &'a [u8],
-}
-
-impl<'a> Converted<'a> {
-    fn from_version_1(der: &'a [u8]) -> Option<Self> {
-        let signed = Signed::read(der)?;
-        // Later versions have more fields, the first of which is the version.
-        signed.body.members::<VERSION_1_FIELDS>()?;
-        let body = sequence(&[VERSION_3, signed.body.content]);
-        Some(Self {
-            certificate: sequence(&[&body, signed.algorithm.whole, signed.signature.whole]),
-            body,
-            original_body: signed.body.whole,
-        })
-    }
-}
-
-/// An algorithm that verifies the signature of a converted certificate over its original bytes.
-#[derive(Debug)]
-struct OverOriginal<'a>(&'a dyn SignatureVerificationAlgorithm, &'a Converted<'a>);
-
-impl SignatureVerificationAlgorithm for OverOriginal<'_> {
-    fn verify_signature(
-        &self,
-        public_key: &[u8],
-        message: &[u8],
-        signature: &[u8],
-    ) -> Result<(), InvalidSignature> {
-        let Self(algorithm, converted) = self;
-        let is_converted = message == converted.body;
-        let message = if is_converted {
-            converted.original_body
-        } else {
-            message
-        };
-        algorithm.verify_signature(public_key, message, signature)
-    }
-
-    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.0.public_key_alg_id()
-    }
-
-    fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.0.signature_alg_id()
     }
 }

@@ -7,12 +7,12 @@ use std::collections::HashSet;
 use std::sync::OnceLock;
 
 use rustls_pki_types::{CertificateDer, TrustAnchor};
+use tessera_pem::PublicKey;
+use tessera_pem::der::Element;
 use webpki::{Cert, Error, VerifiedPath};
 use x509_parser::prelude::{CertificateRevocationList, FromDer as _, ReasonCode};
 use x509_parser::time::ASN1Time;
 
-use super::der::Element;
-use super::key::PublicKey;
 use super::{CertificateError, path};
 
 /// Who may issue the certificates of a port's clients, and which ones are revoked.

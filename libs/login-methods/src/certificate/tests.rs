@@ -3,9 +3,9 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyPair, KeyUsagePurpose, SanType, SigningKey as _, date_time_ymd,
 };
+use tessera_pem::der::{Signed, sequence};
 use tessera_tenancy::object::CertificateField::{self, CommonName, DnsName, Uri};
 
-use super::der::{Signed, sequence};
 use super::*;
 
 /// In 2027.

@@ -91,6 +91,7 @@ enum Exception {
     DupOfV31,
     WillBitsOfV31,
     MissingLoginOfV31,
+    BridgeBit,
 }
 
 impl Exception {
@@ -106,6 +107,7 @@ impl Exception {
             Self::MissingLoginOfV31 => {
                 "MQTT 3.1 lets user name and password be missing at the end (3.1)"
             }
+            Self::BridgeBit => "the bridges of mosquitto set the top bit of the protocol level",
         }
     }
 
@@ -127,6 +129,7 @@ impl Exception {
         let expires_at_once = |message: &Message| message.expiry_seconds == Some(0);
         let will = connect.will.as_ref();
         match connect.version {
+            _ if connect.is_bridge => Some(Self::BridgeBit),
             ProtocolVersion::V31 => {
                 let flags = connect_flags_of_v31(frame);
                 let misses_login = flags & 0x80 != 0 && connect.username.is_none()

@@ -80,6 +80,7 @@ fn check_connect(connect: &Connect, origin: &Origin) {
     if !origin.version.is_v5() {
         assert!(connect.password.is_none() || connect.username.is_some());
         let mut plain = Connect::new(connect.version, connect.client_id.clone());
+        plain.is_bridge = connect.is_bridge;
         plain.clean_start = connect.clean_start;
         plain.keep_alive_seconds = connect.keep_alive_seconds;
         plain.username.clone_from(&connect.username);

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{Connect, Password, Will};
+use super::{BRIDGE_BIT, Connect, Password, Will};
 use crate::cursor::Cursor;
 use crate::error::{Fault, LastPacket};
 use crate::forwarded::ForwardedProperties;
@@ -26,11 +26,13 @@ pub(crate) struct ConnectFault {
 /// Decodes a body.
 pub(crate) fn decode(frame: Bytes, limits: &DecodeLimits) -> Result<Box<Connect>, ConnectFault> {
     let mut body = Cursor::new(frame);
-    let version = read_version(&mut body)?;
-    read_rest(&mut body, version, limits).map_err(|fault| ConnectFault {
+    let (version, is_bridge) = read_protocol(&mut body)?;
+    let mut connect = read_rest(&mut body, version, limits).map_err(|fault| ConnectFault {
         fault,
         answer: answer_for(version, fault.reason),
-    })
+    })?;
+    connect.is_bridge = is_bridge;
+    Ok(connect)
 }
 
 /// What may be answered to a CONNECT of this version.
@@ -63,8 +65,8 @@ const UNSUPPORTED: Fault = Fault::new(
     "unsupported protocol name or level",
 );
 
-/// Reads the protocol name and level.
-fn read_version(body: &mut Cursor) -> Result<ProtocolVersion, ConnectFault> {
+/// Reads the protocol name and level. Returns the version, and whether the client is a bridge.
+fn read_protocol(body: &mut Cursor) -> Result<(ProtocolVersion, bool), ConnectFault> {
     let close = |fault| ConnectFault {
         fault,
         answer: LastPacket::Close,
@@ -75,20 +77,15 @@ fn read_version(body: &mut Cursor) -> Result<ProtocolVersion, ConnectFault> {
         answer,
     };
     let v3 = LastPacket::ConnAckV3(ConnectReturnCode::UnacceptableProtocolVersion);
-    match name {
-        Some(Name::Mqtt) => match body.u8().map_err(close)? {
-            4 => Ok(ProtocolVersion::V311),
-            5 => Ok(ProtocolVersion::V5),
-            // Some bridges first set the top bit, and connect like other clients after they get
-            // 0x01.
-            0..=3 | 0x80.. => Err(unsupported(v3)),
-            6..0x80 => Err(unsupported(LastPacket::ConnAckV5)),
-        },
-        Some(Name::MqIsdp) => match body.u8().map_err(close)? {
-            3 => Ok(ProtocolVersion::V31),
-            _ => Err(unsupported(v3)),
-        },
-        None => Err(unsupported(LastPacket::Close)),
+    let name = name.ok_or_else(|| unsupported(LastPacket::Close))?;
+    let level = body.u8().map_err(close)?;
+    match (name, level & !BRIDGE_BIT, level & BRIDGE_BIT != 0) {
+        (Name::MqIsdp, 3, is_bridge) => Ok((ProtocolVersion::V31, is_bridge)),
+        (Name::Mqtt, 4, is_bridge) => Ok((ProtocolVersion::V311, is_bridge)),
+        (Name::Mqtt, 5, false) => Ok((ProtocolVersion::V5, false)),
+        (Name::Mqtt, 6.., false) => Err(unsupported(LastPacket::ConnAckV5)),
+        // After this answer, a bridge tries again without its bit.
+        (Name::Mqtt | Name::MqIsdp, _, _) => Err(unsupported(v3)),
     }
 }
 

@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use bytes::{BufMut as _, BytesMut};
 
-use super::{Connect, Will};
+use super::{BRIDGE_BIT, Connect, Will};
 use crate::error::EncodeError;
 use crate::packet_type::PacketType;
 use crate::property;
@@ -25,7 +25,8 @@ pub(crate) fn encode(
     put_packet(out, PacketType::Connect.first_byte(), |out| {
         put_field(out, version.protocol_name().as_bytes());
         let [high, low] = connect.keep_alive_seconds.to_be_bytes();
-        out.put_slice(&[version.level(), flags(connect), high, low]);
+        let level = version.level() | if connect.is_bridge { BRIDGE_BIT } else { 0 };
+        out.put_slice(&[level, flags(connect), high, low]);
         if version.is_v5() {
             put_prefixed(out, |out| put_properties(out, connect))?;
         }
@@ -53,6 +54,10 @@ fn check(connect: &Connect, version: ProtocolVersion) -> Result<(), EncodeError>
     }
     if connect.password.is_some() && connect.username.is_none() && !version.is_v5() {
         let what = "password without user name";
+        return Err(EncodeError::Version { version, what });
+    }
+    if connect.is_bridge && version.is_v5() {
+        let what = "bridge bit";
         return Err(EncodeError::Version { version, what });
     }
     let may_be_empty = match version {

@@ -99,6 +99,12 @@ fn connect() {
     connects(small(V31), "10 0f 0006 4d5149736470 03 02 003c 0001 63");
     connects(small(V311), "10 0d 0004 4d515454 04 02 003c 0001 63");
     connects(small(V5), "10 0e 0004 4d515454 05 02 003c 00 0001 63");
+    let bridge = |version| Connect {
+        is_bridge: true,
+        ..small(version)
+    };
+    connects(bridge(V31), "10 0f 0006 4d5149736470 83 02 003c 0001 63");
+    connects(bridge(V311), "10 0d 0004 4d515454 84 02 003c 0001 63");
     connects(
         Connect::new(V5, None),
         "10 0d 0004 4d515454 05 02 003c 00 0000",

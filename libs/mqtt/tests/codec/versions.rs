@@ -63,6 +63,14 @@ fn mqtt_3_1_needs_a_client_identifier() {
 }
 
 #[test]
+fn mqtt_5_has_no_bridge_bit() {
+    let mut connect = Box::new(Connect::new(V5, None));
+    connect.is_bridge = true;
+    let error = encode(&Packet::Connect(connect), V5, &mut BytesMut::new()).unwrap_err();
+    assert!(matches!(error, EncodeError::Version { .. }), "{error}");
+}
+
+#[test]
 fn a_client_refuses_what_only_clients_send() {
     for version in [V31, V311, V5] {
         for first in [0x10, 0x82, 0xA2, 0xC0] {

@@ -66,6 +66,8 @@ fn the_wire_forms_are_golden() {
     assert_eq!((stamp.id.as_str(), stamp.time_ms), ("1f-2-0", 17));
     assert_eq!(stamp.username.as_deref(), Some("ann"));
     assert_eq!(stamp.client_id.as_deref(), Some("phone 1"));
+    let queued: Stamp = "1f-2-0-q0 17 0 ".parse().unwrap();
+    assert!(queued.was_qos_0() && !stamp.was_qos_0());
     for bad in ["", "a 1 0", "a x 0 ", "a 1 4 ann", "a 1 1 é"] {
         assert_eq!(bad.parse::<Stamp>(), Err(StampError));
     }

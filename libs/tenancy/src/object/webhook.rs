@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// The types of events that nodes send, and that a webhook can choose from.
-pub const EVENT_TYPES: [&str; 15] = [
+pub const EVENT_TYPES: [&str; 18] = [
     "tessera.client.connected.v1",
     "tessera.client.disconnected.v1",
     "tessera.connection.refused.v1",
@@ -17,6 +17,9 @@ pub const EVENT_TYPES: [&str; 15] = [
     "tessera.limit.reached.v1",
     "tessera.limit.usage.v1",
     "tessera.spend.reached.v1",
+    "tessera.integration.failing.v1",
+    "tessera.integration.dropping.v1",
+    "tessera.integration.recovered.v1",
     "tessera.messages.received.v1",
     "tessera.messages.retained.v1",
     "tessera.messages.delivered.v1",
@@ -25,13 +28,16 @@ pub const EVENT_TYPES: [&str; 15] = [
 ];
 
 /// Those of them that the event log has.
-pub const LOG_EVENT_TYPES: [&str; 6] = [
+pub const LOG_EVENT_TYPES: [&str; 9] = [
     "tessera.client.connected.v1",
     "tessera.client.disconnected.v1",
     "tessera.session.begun.v1",
     "tessera.session.ended.v1",
     "tessera.limit.usage.v1",
     "tessera.spend.reached.v1",
+    "tessera.integration.failing.v1",
+    "tessera.integration.dropping.v1",
+    "tessera.integration.recovered.v1",
 ];
 
 /// The type of the event that says that others are gone.

@@ -197,7 +197,12 @@ fn details(data: &EventData) -> Option<String> {
             data.limit.clone().or(spend_limit)?
         ))
     };
+    let alert = || {
+        let (name, explanation) = data.integration.as_ref().zip(data.explanation.as_ref())?;
+        Some(format!("{name}: {explanation}"))
+    };
     connection()
+        .or_else(alert)
         .or_else(|| data.cause.clone())
         .or_else(|| data.reason.clone())
         .or_else(share)
@@ -272,6 +277,10 @@ mod tests {
             (
                 json!({"limit_of": "tenant", "percent": 50}),
                 "50% of the spend limit of the tenant",
+            ),
+            (
+                json!({"integration": "db", "cause": "no_worker", "explanation": "It waits."}),
+                "db: It waits.",
             ),
             (json!({"count": 7}), "7 events"),
         ] {

@@ -1045,7 +1045,7 @@ class DeadLetter(TypedDict):
     client_id: NotRequired[str]
     """The client ID of its publisher."""
     error: str
-    """Why it was refused. For people."""
+    """Why it was refused, with the beginning of the target's response. For people."""
     id: str
     """The id of the message. A resend keeps it."""
     payload: NotRequired[str]
@@ -1230,8 +1230,14 @@ class EventData(TypedDict):
 
     address: NotRequired[str]
     """Its IP address."""
+    alert_number: NotRequired[int]
+    """`integration.*`: counts the events of this integration from 1. An event that comes again has the same
+    number.
+    """
     cause: NotRequired[str]
-    """Why a connection has ended or was refused, as a fixed code such as `taken_over`."""
+    """Why a connection has ended or was refused, or what is wrong with an integration, as a fixed code such as
+    `taken_over`.
+    """
     client_id: NotRequired[str]
     """The client identifier of the device."""
     count: NotRequired[int]
@@ -1241,9 +1247,13 @@ class EventData(TypedDict):
     expiry_seconds: NotRequired[int]
     """`session.begun`: how long the session lasts without a connection."""
     explanation: NotRequired[str]
-    """`connection.refused`: what was wrong, and what to do."""
+    """`connection.refused` and `integration.*`: what has happened, and what to do."""
     filter: NotRequired[str]
     """`subscription.refused`: the topic filter."""
+    integration: NotRequired[str]
+    """`integration.*`: the name of the integration."""
+    integration_id: NotRequired[str]
+    """`integration.*`: its id."""
     limit: NotRequired[str]
     """`limit.reached` and `limit.usage`: the name of the limit."""
     limit_of: NotRequired[str]
@@ -1360,7 +1370,7 @@ class EventWebhook(TypedDict):
 class EventWebhookPut(TypedDict):
     """`PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`"""
 
-    events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
+    events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
     """The types of events that it gets; all if there are none."""
     format: NotRequired[WebhookFormat | None]
     """How many events a request has; `batch` if it is absent."""
@@ -1591,7 +1601,13 @@ class KafkaTarget(TypedDict):
     brokers: list[str]
     """1 to 16 bootstrap servers, each as `host:port`."""
     ca_certificate: NotRequired[str | None]
-    """The CA certificates that verify the brokers, in PEM form. Needed only for a private CA."""
+    """The CA certificates that verify the brokers, in PEM form: at most 262,144 bytes. Needed only for a private
+    CA. A server whose own certificate is among them is accepted under any name.
+    """
+    client_certificate: NotRequired[str | None]
+    """A client certificate with its chain, in PEM form."""
+    client_key: NotRequired[Secret | None]
+    """Its private key, in PEM form. Write-only."""
     password: NotRequired[Secret | None]
     """The SASL password. Write-only."""
     sasl_mechanism: NotRequired[SaslMechanism]
@@ -1602,6 +1618,11 @@ class KafkaTarget(TypedDict):
     """The Kafka topic. It must exist."""
     username: NotRequired[str | None]
     """The SASL username."""
+    verify_ca_only: NotRequired[bool | None]
+    """Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+    does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it
+    is true.
+    """
 
 
 IntegrationDirection: TypeAlias = Literal["out", "in"]
@@ -1612,7 +1633,9 @@ class MqttTarget(TypedDict):
     """Another MQTT broker, which gets the tenant's messages or supplies them."""
 
     ca_certificate: NotRequired[str | None]
-    """The CA certificates that verify the broker, in PEM form. Needed only for a private CA."""
+    """The CA certificates that verify the broker, in PEM form: at most 262,144 bytes. Needed only for a private
+    CA. A server whose own certificate is among them is accepted under any name.
+    """
     client_certificate: NotRequired[str | None]
     """A client certificate with its chain, in PEM form."""
     client_id: NotRequired[str | None]
@@ -1627,6 +1650,11 @@ class MqttTarget(TypedDict):
     """Its URL: `mqtts://host:port`."""
     username: NotRequired[str | None]
     """The username at that broker."""
+    verify_ca_only: NotRequired[bool | None]
+    """Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+    does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it
+    is true.
+    """
     version: NotRequired[Literal["5", "3.1.1"]]
     """The version of MQTT: `5` or `3.1.1`; `5` if it is absent."""
 
@@ -1635,7 +1663,9 @@ class PostgresqlTarget(TypedDict):
     """A table in PostgreSQL that gets a row for each message."""
 
     ca_certificate: NotRequired[str | None]
-    """The CA certificates that verify the server, in PEM form. Needed only for a private CA."""
+    """The CA certificates that verify the server, in PEM form: at most 262,144 bytes. Needed only for a private
+    CA. A server whose own certificate is among them is accepted under any name.
+    """
     database: str
     """The name of the database."""
     host: str
@@ -1650,6 +1680,11 @@ class PostgresqlTarget(TypedDict):
     """Whether to use TLS and verify the server's certificate; true if it is absent."""
     username: str
     """The role that inserts the rows."""
+    verify_ca_only: NotRequired[bool | None]
+    """Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+    does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it
+    is true.
+    """
 
 
 class IntegrationTarget(TypedDict):
@@ -1770,7 +1805,7 @@ class IntegrationError(TypedDict):
     at: str
     """When it happened."""
     message: str
-    """What happened. For people."""
+    """What happened. For people. It has the target's own words only if the caller has the scope `messages:read`."""
 
 
 class IntegrationPut(TypedDict):
@@ -1786,6 +1821,12 @@ class IntegrationPut(TypedDict):
     """Whether messages wait in the backlog. If it is absent, a new integration runs, and another stays as it is."""
     target: IntegrationTarget
     """The system at the other end."""
+
+
+IntegrationQos0: TypeAlias = Literal["live", "queue"]
+"""Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
+while the integration is paused, restarts or cannot keep up.
+"""
 
 
 class IntegrationStatus(TypedDict):
@@ -1807,12 +1848,22 @@ class IntegrationStatus(TypedDict):
     """When it last delivered one."""
     last_error: NotRequired[IntegrationError]
     """Its latest error, which may be over."""
+    looped: NotRequired[int]
+    """How many messages a bridge has not passed on, because they had come from its destination. Absent for other
+    targets.
+    """
     messages_per_second: float
-    """How many it has delivered per second lately."""
+    """How many messages it has delivered per second lately."""
     notice: NotRequired[str]
     """What else holds it back, and what to do. For people."""
     oldest_message_at: NotRequired[str]
     """When the oldest of them was published."""
+    possible_loss: NotRequired[IntegrationError]
+    """The last time that an inbound bridge may have missed messages at the other broker, where nobody can count
+    them.
+    """
+    retained_copied: NotRequired[int]
+    """How many retained messages an inbound bridge has copied. Absent for other integrations."""
     state: IntegrationState
     """What it does."""
 
@@ -1823,7 +1874,9 @@ class IntegrationTest(TypedDict):
     duration_ms: int
     """How long it took, in milliseconds."""
     message: str
-    """What worked, or what is wrong. For people."""
+    """What worked, or what is wrong. For people. It has the target's own words only if the caller has the scope
+    `messages:read`.
+    """
     ok: bool
     """Whether it worked."""
 
@@ -3674,6 +3727,10 @@ class TenantSettings(TypedDict):
 
     event_log: NotRequired[EventLog]
     """Records when clients connect and disconnect, and when each was last seen."""
+    integration_qos0: NotRequired[IntegrationQos0]
+    """Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
+    while the integration is paused, restarts or cannot keep up.
+    """
     max_inflight: NotRequired[MaxInflight]
     """How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
     size and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
@@ -3827,6 +3884,7 @@ class TenantSettingsPatch(TypedDict):
     """Settings to change, by name. One that is null goes back to its default."""
 
     event_log: NotRequired[Literal["off", "on"] | None]
+    integration_qos0: NotRequired[Literal["live", "queue"] | None]
     max_inflight: NotRequired[Literal["auto", "1", "5", "10", "20", "100", "1000"] | None]
     maximum_qos: NotRequired[Literal["0", "1", "2"] | None]
     over_rate: NotRequired[Literal["refuse", "wait"] | None]

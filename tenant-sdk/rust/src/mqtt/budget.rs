@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::{Buf as _, BytesMut};
 use futures_util::future::BoxFuture;
-use tessera_mqtt::packet_len;
+use tessera_mqtt::{ProtocolVersion, emptied_publish, packet_len};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// What a message costs besides its packet.
@@ -55,12 +55,14 @@ pub struct ReceiveBudget {
     reserved: BytePool,
     shared: BytePool,
     dropped: Arc<AtomicU64>,
+    pub(crate) truncates_above: Option<u32>,
 }
 
 /// The bytes of one message. They are free again when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Charge {
     _permits: [OwnedSemaphorePermit; 2],
+    pub(crate) is_truncated: bool,
 }
 
 impl ReceiveBudget {
@@ -72,12 +74,33 @@ impl ReceiveBudget {
             reserved: BytePool::new(reserved_bytes),
             shared: shared.clone(),
             dropped: Arc::default(),
+            truncates_above: None,
         }
+    }
+
+    /// A larger message arrives [truncated](super::Receipt::is_truncated), and one of QoS 0 is dropped and counted. The
+    /// server is told of no limit then, because it would discard such messages without a word. Over WebSocket, it still is.
+    #[must_use]
+    pub const fn truncating_above(mut self, packet_bytes: u32) -> Self {
+        self.truncates_above = Some(packet_bytes);
+        self
     }
 
     /// How many messages of QoS 0 were dropped since the last call.
     pub fn take_dropped(&self) -> u64 {
         self.dropped.swap(0, Ordering::Relaxed)
+    }
+
+    /// Whether all of `bytes_max` is in use, or promised to a message that waits for room.
+    pub fn is_used_up(&self) -> bool {
+        self.total.free.available_permits() == 0
+    }
+
+    fn is_too_large(&self, first_byte: u8, len: usize) -> bool {
+        first_byte >> 4 == PUBLISH
+            && self
+                .truncates_above
+                .is_some_and(|bytes| len > bytes as usize)
     }
 
     /// QoS 0 leaves a quarter free, so that a flood of it does not make the client stop reading.
@@ -91,6 +114,7 @@ impl ReceiveBudget {
         let source = reserved.flatten().or_else(|| self.shared.try_take(bytes))?;
         Some(Charge {
             _permits: [total, source],
+            is_truncated: false,
         })
     }
 
@@ -103,6 +127,7 @@ impl ReceiveBudget {
         };
         Some(Charge {
             _permits: [total, source],
+            is_truncated: false,
         })
     }
 }
@@ -110,21 +135,26 @@ impl ReceiveBudget {
 /// Decides by the fixed header of each packet whether its body is read, skipped or left in the socket.
 pub(crate) struct Admission {
     budget: Option<ReceiveBudget>,
+    version: ProtocolVersion,
     state: State,
+    /// Of the packet that is next.
+    is_truncated: bool,
 }
 
 enum State {
     BetweenPackets,
-    /// So many bytes of a dropped message are still to come.
-    Skipping(usize),
+    /// So many bytes of a message are still to come. If it is truncated, this packet stands for it.
+    Skipping(usize, Option<BytesMut>),
     Waiting(BoxFuture<'static, Option<Charge>>),
     Admitted(Option<Charge>),
 }
 
 impl Admission {
-    pub(crate) const fn new(budget: Option<ReceiveBudget>) -> Self {
+    pub(crate) const fn new(budget: Option<ReceiveBudget>, version: ProtocolVersion) -> Self {
         Self {
             budget,
+            version,
+            is_truncated: false,
             state: State::BetweenPackets,
         }
     }
@@ -138,16 +168,28 @@ impl Admission {
             self.state = match &mut self.state {
                 State::Admitted(_) => return true,
                 State::Waiting(_) => return false,
-                State::Skipping(left) if *left > received.len() => {
+                State::Skipping(left, _) if *left > received.len() => {
                     *left -= received.len();
                     received.clear();
                     return false;
                 }
-                State::Skipping(left) => {
+                State::Skipping(left, truncated) => {
                     received.advance(*left);
+                    if let Some(mut packet) = truncated.take() {
+                        packet.extend_from_slice(received);
+                        (*received, self.is_truncated) = (packet, true);
+                    }
                     State::BetweenPackets
                 }
                 State::BetweenPackets => match received.first().zip(packet_len(received)) {
+                    Some((first, len))
+                        if budget.is_too_large(*first, len) && first & QOS_BITS != 0 =>
+                    {
+                        match emptied_publish(received, self.version) {
+                            None => return false,
+                            packet => State::Skipping(len, packet),
+                        }
+                    }
                     Some((first, len)) => decide(budget, *first, len),
                     // The decoder tells an incomplete header from a malformed one.
                     None => return true,
@@ -158,9 +200,13 @@ impl Admission {
 
     /// Ends the packet that was admitted.
     pub(crate) fn take_charge(&mut self) -> Option<Charge> {
+        let is_truncated = std::mem::take(&mut self.is_truncated);
         match std::mem::replace(&mut self.state, State::BetweenPackets) {
-            State::Admitted(charge) => charge,
-            State::BetweenPackets | State::Skipping(_) | State::Waiting(_) => None,
+            State::Admitted(charge) => charge.map(|charge| Charge {
+                is_truncated,
+                ..charge
+            }),
+            State::BetweenPackets | State::Skipping(..) | State::Waiting(_) => None,
         }
     }
 
@@ -183,14 +229,14 @@ fn decide(budget: &ReceiveBudget, first_byte: u8, len: usize) -> State {
     }
     let bytes = u32::try_from(len + MESSAGE_OVERHEAD_BYTES).unwrap_or(u32::MAX);
     let is_qos_0 = is_publish && first_byte & QOS_BITS == 0;
-    if (!is_qos_0 || budget.has_room_for_qos_0())
+    if (!is_qos_0 || (budget.has_room_for_qos_0() && !budget.is_too_large(first_byte, len)))
         && let Some(charge) = budget.try_charge(bytes)
     {
         return State::Admitted(Some(charge));
     }
     if is_qos_0 {
         budget.dropped.fetch_add(1, Ordering::Relaxed);
-        return State::Skipping(len);
+        return State::Skipping(len, None);
     }
     State::Waiting(Box::pin(budget.clone().charge(bytes)))
 }
@@ -213,10 +259,33 @@ mod tests {
     }
 
     #[test]
+    fn a_message_that_is_too_large_keeps_only_its_topic_and_its_identifier() {
+        let budget = ReceiveBudget::new(900, 900, &BytePool::new(900)).truncating_above(8);
+        let mut admission = Admission::new(Some(budget.clone()), ProtocolVersion::V5);
+        let mut received = BytesMut::new();
+        let large = [0x32, 9, 0, 1, b'a', 0, 7, 0, 1, 2, 3];
+        for byte in &large[..10] {
+            received.extend_from_slice(&[*byte]);
+            assert!(!admission.admit(&mut received) || received.len() < 2);
+        }
+        received.extend_from_slice(&[3, 0x30, 7, 0, 1, b'a', 0, 1, 2, 3, 0x30, 4, 0, 1, b'a', 0]);
+        assert!(admission.admit(&mut received));
+        assert_eq!(
+            received.split_to(8).to_vec(),
+            [0x32, 6, 0, 1, b'a', 0, 7, 0]
+        );
+        assert!(admission.take_charge().unwrap().is_truncated);
+
+        assert!(admission.admit(&mut received));
+        assert_eq!((received.len(), budget.take_dropped()), (6, 1));
+        assert!(!admission.take_charge().unwrap().is_truncated);
+    }
+
+    #[test]
     fn without_room_qos_0_is_skipped_and_qos_1_waits() {
         let budget = ReceiveBudget::new(300, 300, &BytePool::new(300));
         let held = budget.try_charge(300).unwrap();
-        let mut admission = Admission::new(Some(budget.clone()));
+        let mut admission = Admission::new(Some(budget.clone()), ProtocolVersion::V5);
         let mut received = BytesMut::from(&[0x30, 4, 0, 1][..]);
         assert!(!admission.admit(&mut received) && !admission.is_waiting());
         received.extend_from_slice(&[b'a', b'x', 0x32, 100]);

@@ -17,6 +17,7 @@ use super::driver::{Driver, Reply, Request};
 use super::error::{Closed, ConnectError, RequestError};
 use super::machine::{Delivery, Machine, PendingAck, Received, Response, ServerLimits};
 use super::options::ConnectOptions;
+use super::pings::Pings;
 use super::stream::Stream;
 use super::transport;
 
@@ -54,13 +55,22 @@ pub struct Messages {
 #[derive(Debug)]
 pub struct Receipt {
     unacknowledged: Option<PendingAck>,
-    _charge: Option<Charge>,
+    charge: Option<Charge>,
+}
+
+impl Receipt {
+    /// Whether the message has lost its payload and its properties, as [`ReceiveBudget::truncating_above`](super::ReceiveBudget::truncating_above) allows.
+    pub fn is_truncated(&self) -> bool {
+        self.charge
+            .as_ref()
+            .is_some_and(|charge| charge.is_truncated)
+    }
 }
 
 fn with_receipt((delivery, charge): (Delivery, Option<Charge>)) -> (Received, Receipt) {
     let receipt = Receipt {
         unacknowledged: delivery.unacknowledged,
-        _charge: charge,
+        charge,
     };
     (delivery.received, receipt)
 }
@@ -240,6 +250,12 @@ impl Client {
         check_reason(reason, response.text).map(|_| ())
     }
 
+    /// Sends PINGREQ and waits for its response. That shows that the server has read all earlier packets, also messages of
+    /// `QoS` 0.
+    pub async fn ping(&self) -> Result<(), RequestError> {
+        self.request(Request::Ping).await.map(drop)
+    }
+
     /// Sends DISCONNECT and closes the connection. The server does not publish the will. Requests that the
     /// server has not answered yet fail with an error.
     pub async fn disconnect(&self) {
@@ -358,7 +374,7 @@ async fn open_connection(
     let driver = Driver::new(
         socket,
         machine,
-        keep_alive,
+        Pings::new(keep_alive, options.ping_interval),
         (asked, disconnect_requests),
         (deliver, acknowledged),
         options.budget.clone(),

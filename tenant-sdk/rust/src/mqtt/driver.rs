@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    Decoder, EncodeError, Message, Packet, ReasonCode, SubscribeFilter, UnsubscribeFilter,
+    Decoder, EncodeError, Message, Packet, ProtocolVersion, ReasonCode, SubscribeFilter,
+    UnsubscribeFilter, remove_invalid_properties,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, oneshot};
@@ -15,6 +16,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::budget::{Admission, Charge, ReceiveBudget};
 use super::error::{Closed, RequestError};
 use super::machine::{Delivery, Effect, Machine, PendingAck, Response};
+use super::pings::Pings;
 use super::stream::Stream;
 
 /// While more bytes than this wait to be written, the driver accepts no new requests.
@@ -29,8 +31,6 @@ const READ_BYTES: usize = 16 << 10;
 const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the server may take after that to close the connection.
 const CLOSE_WAIT_MAX: Duration = Duration::from_secs(1);
-/// The time until the next PINGREQ if keep alive is turned off: longer than any connection lasts.
-const NO_PING: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// A request of the application, with the channel for its answer.
 #[derive(Debug)]
@@ -38,6 +38,7 @@ pub(crate) enum Request {
     Publish(Message, Reply),
     Subscribe(Vec<SubscribeFilter>, Reply),
     Unsubscribe(Vec<UnsubscribeFilter>, Reply),
+    Ping(Reply),
 }
 
 pub(crate) type Reply = oneshot::Sender<Result<Response, RequestError>>;
@@ -68,7 +69,7 @@ pub(crate) struct Driver {
     acknowledged: mpsc::Receiver<PendingAck>,
     /// A message that waits until the application takes earlier ones. Until then nothing is read.
     waiting: Option<Charged>,
-    pings: Pings,
+    pings: Pings<Reply>,
     disconnect_reply: Option<Reply>,
 }
 
@@ -82,24 +83,17 @@ enum Event {
     TimedOut,
 }
 
-/// When to send the next PINGREQ, and by when the server must answer the last one.
-struct Pings {
-    /// Zero if keep alive is turned off.
-    interval: Duration,
-    due: Instant,
-    response_deadline: Option<Instant>,
-}
-
 impl Driver {
     pub(crate) fn new(
         (stream, decoder, received): (Box<dyn Stream>, Decoder, BytesMut),
         machine: Machine<Reply>,
-        keep_alive_seconds: u16,
+        pings: Pings<Reply>,
         (requests, disconnects): (mpsc::Receiver<Request>, mpsc::Receiver<Reply>),
         (deliver, acknowledged): (mpsc::Sender<Charged>, mpsc::Receiver<PendingAck>),
         budget: Option<ReceiveBudget>,
     ) -> Self {
         let (reader, writer) = tokio::io::split(stream);
+        let version = decoder.version().unwrap_or(ProtocolVersion::V5);
         Self {
             reader,
             writer,
@@ -109,7 +103,7 @@ impl Driver {
             received,
             out: BytesMut::new(),
             requested_bytes: 0,
-            admission: Admission::new(budget),
+            admission: Admission::new(budget, version),
             requests,
             disconnects,
             are_requests_open: true,
@@ -117,7 +111,7 @@ impl Driver {
             deliver,
             acknowledged,
             waiting: None,
-            pings: Pings::new(keep_alive_seconds),
+            pings,
             disconnect_reply: None,
         }
     }
@@ -131,13 +125,7 @@ impl Driver {
         };
         closed.get_or_init(|| how);
         if let Some(reply) = self.disconnect_reply.take() {
-            send_reply(
-                reply,
-                Ok(Response {
-                    codes: Vec::new(),
-                    text: None,
-                }),
-            );
+            send_reply(reply, Ok(Response::default()));
         }
     }
 
@@ -155,6 +143,7 @@ impl Driver {
                     if read? == 0 {
                         return Err(Closed::WithoutWord);
                     }
+                    self.pings.extend_deadline(Instant::now());
                     Event::BytesMoved
                 }
                 written = send(&mut self.writer, &mut self.out, &mut self.needs_flush),
@@ -238,18 +227,34 @@ impl Driver {
             }
             _ => false,
         };
-        let mut packet = self.decoder.decode(&mut self.received)?;
+        let mut packet = self.decode_tolerantly()?;
         if is_too_large && let Some(Packet::PubAck(ack) | Packet::PubRec(ack)) = &mut packet {
             ack.reason = ReasonCode::PacketTooLarge;
         }
         Ok(packet)
     }
 
+    /// A message with an invalid property is received without it.
+    fn decode_tolerantly(&mut self) -> Result<Option<Packet>, Closed> {
+        let version = self.decoder.version().filter(|version| version.is_v5());
+        match (self.decoder.decode(&mut self.received), version) {
+            (Err(_), Some(version)) if remove_invalid_properties(&mut self.received) => {
+                self.decoder = Decoder::client(version, *self.decoder.limits_mut());
+                Ok(self.decoder.decode(&mut self.received)?)
+            }
+            (decoded, _) => Ok(decoded?),
+        }
+    }
+
     fn handle_packet(&mut self, packet: Packet) -> Result<(), Closed> {
         let charge = self.admission.take_charge();
         match self.machine.handle_packet(packet, &mut self.out)? {
             Effect::Nothing => {}
-            Effect::PingResponse => self.pings.response_deadline = None,
+            Effect::PingResponse => {
+                if let Some(reply) = self.pings.response_received() {
+                    send_reply(reply, Ok(Response::default()));
+                }
+            }
             Effect::Responded(reply, response) => send_reply(reply, Ok(response)),
             Effect::Ended(how) => return Err(how),
             Effect::Deliver(message) => self.hand_over(message, charge),
@@ -288,15 +293,7 @@ impl Driver {
         let refused = match request {
             Request::Publish(message, reply) => match self.machine.publish(message, reply, out) {
                 Ok(None) => return,
-                Ok(Some(reply)) => {
-                    return send_reply(
-                        reply,
-                        Ok(Response {
-                            codes: Vec::new(),
-                            text: None,
-                        }),
-                    );
-                }
+                Ok(Some(reply)) => return send_reply(reply, Ok(Response::default())),
                 Err(refused) => refused,
             },
             Request::Subscribe(filters, reply) => {
@@ -311,6 +308,10 @@ impl Driver {
                     Err(refused) => refused,
                 }
             }
+            Request::Ping(reply) => match self.machine.ping(out) {
+                Ok(()) => return self.pings.ping_sent(Instant::now(), Some(reply)),
+                Err(error) => (reply, error),
+            },
         };
         let (reply, error): (Reply, EncodeError) = refused;
         send_reply(reply, Err(RequestError::from(error)));
@@ -321,14 +322,14 @@ impl Driver {
         if self.waits_for_application() {
             // PINGRESP may have arrived already, but nothing is read now.
             self.pings.extend_deadline(now);
-        } else if self.pings.response_deadline.is_some_and(|by| by <= now) {
+        } else if self.pings.is_overdue(now) {
             return Err(Closed::Silent);
         }
-        if self.pings.due <= now {
+        if self.pings.is_due(now) {
             self.machine
                 .ping(&mut self.out)
                 .map_err(|error| Closed::Protocol(error.to_string()))?;
-            self.pings.ping_sent(now);
+            self.pings.ping_sent(now, None);
         }
         Ok(())
     }
@@ -360,46 +361,6 @@ impl Driver {
         let mut nowhere = tokio::io::sink();
         let reading = tokio::io::copy(&mut self.reader, &mut nowhere);
         drop(timeout(CLOSE_WAIT_MAX, reading).await);
-    }
-}
-
-impl Pings {
-    fn new(keep_alive_seconds: u16) -> Self {
-        // Earlier than keep alive requires, so that a slow network does not matter. The server waits for one and
-        // a half times the keep alive.
-        let interval = Duration::from_secs(u64::from(keep_alive_seconds)) * 3 / 4;
-        let mut pings = Self {
-            interval,
-            due: Instant::now(),
-            response_deadline: None,
-        };
-        pings.bytes_sent(Instant::now());
-        pings
-    }
-
-    fn bytes_sent(&mut self, now: Instant) {
-        self.due = now
-            + if self.interval.is_zero() {
-                NO_PING
-            } else {
-                self.interval
-            };
-    }
-
-    fn ping_sent(&mut self, now: Instant) {
-        self.bytes_sent(now);
-        self.response_deadline.get_or_insert(now + self.interval);
-    }
-
-    fn extend_deadline(&mut self, now: Instant) {
-        if let Some(by) = &mut self.response_deadline {
-            *by = now + self.interval;
-        }
-    }
-
-    fn next(&self) -> Instant {
-        self.response_deadline
-            .map_or(self.due, |by| by.min(self.due))
     }
 }
 

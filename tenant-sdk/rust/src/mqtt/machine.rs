@@ -29,7 +29,7 @@ pub(crate) struct ServerLimits {
 }
 
 /// The server's response to a request: one reason code for each message or filter in it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Response {
     pub(crate) codes: Vec<ReasonCode>,
     pub(crate) text: Option<String>,

@@ -31,6 +31,7 @@ pub struct ConnectOptions {
     username: Option<String>,
     client_id: Option<String>,
     pub(crate) timeout: Duration,
+    pub(crate) ping_interval: Option<Duration>,
     pub(crate) packet_bytes_max: u32,
     pub(crate) messages_max: usize,
     pub(crate) budget: Option<ReceiveBudget>,
@@ -80,6 +81,7 @@ impl ConnectOptions {
             username: None,
             client_id: None,
             timeout: CONNECT_TIMEOUT,
+            ping_interval: None,
             packet_bytes_max: PACKET_BYTES_MAX,
             messages_max: MESSAGES_MAX,
             budget: None,
@@ -152,6 +154,14 @@ impl ConnectOptions {
         self
     }
 
+    /// Sends PINGREQ after this time without sending, and gives the connection up if the server then stays silent for the same
+    /// time. Default, and at most: three quarters of the keep alive.
+    #[must_use]
+    pub const fn ping_interval(mut self, interval: Duration) -> Self {
+        self.ping_interval = Some(interval);
+        self
+    }
+
     /// The message that the server publishes if the connection ends without a DISCONNECT.
     #[must_use]
     pub fn will(mut self, will: Will) -> Self {
@@ -208,7 +218,14 @@ impl ConnectOptions {
             None | Some("") => None,
             Some(text) => Some(ClientId::try_from(text)?),
         };
-        connect.packet_bytes_max = std::num::NonZeroU32::new(self.packet_bytes_max);
+        let truncates = self
+            .budget
+            .as_ref()
+            .is_some_and(|budget| budget.truncates_above.is_some());
+        // A frame of WebSocket is read whole, so it cannot be truncated.
+        if !truncates || self.server.carrier().is_websocket() {
+            connect.packet_bytes_max = std::num::NonZeroU32::new(self.packet_bytes_max);
+        }
         Ok(connect)
     }
 }

@@ -20,13 +20,6 @@ use tessera_sdk::types::{
     User, UserPatch, UserProperty, UserSession, WebhookAttempt, WhoamiDetails, WhoamiOrganization,
 };
 
-/// For enums that are `non_exhaustive`.
-macro_rules! have_at_least_these_cases {
-    ($($type:ident { $($case:ident),* $(,)? })*) => {
-        $(const _: &[$type] = &[$($type::$case),*];)*
-    };
-}
-
 have_at_least_these_members! {
     AffectedConnection { client_id, username, effect, action, topic }
     ApiKeyDetails {

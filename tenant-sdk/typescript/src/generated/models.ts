@@ -789,7 +789,7 @@ export interface CustomerIdPut {
 export interface DeadLetter {
   /** The client ID of its publisher. */
   client_id?: string | undefined;
-  /** Why it was refused. For people. */
+  /** Why it was refused, with the beginning of the target's response. For people. */
   error: string;
   /** The id of the message. A resend keeps it. */
   id: string;
@@ -1004,7 +1004,12 @@ export interface Event {
 export interface EventData {
   /** Its IP address. */
   address?: string | undefined;
-  /** Why a connection has ended or was refused, as a fixed code such as `taken_over`. */
+  /** `integration.*`: counts the events of this integration from 1. An event that comes again has the same number. */
+  alert_number?: number | undefined;
+  /**
+   * Why a connection has ended or was refused, or what is wrong with an integration, as a fixed code such as
+   * `taken_over`.
+   */
   cause?: string | undefined;
   /** The client identifier of the device. */
   client_id?: string | undefined;
@@ -1014,10 +1019,14 @@ export interface EventData {
   ended_by?: string | undefined;
   /** `session.begun`: how long the session lasts without a connection. */
   expiry_seconds?: number | undefined;
-  /** `connection.refused`: what was wrong, and what to do. */
+  /** `connection.refused` and `integration.*`: what has happened, and what to do. */
   explanation?: string | undefined;
   /** `subscription.refused`: the topic filter. */
   filter?: string | undefined;
+  /** `integration.*`: the name of the integration. */
+  integration?: string | undefined;
+  /** `integration.*`: its id. */
+  integration_id?: string | undefined;
   /** `limit.reached` and `limit.usage`: the name of the limit. */
   limit?: string | undefined;
   /** `spend.reached`: whose limit it is, `tenant` or `organization`. */
@@ -1096,7 +1105,7 @@ export interface EventWebhook {
 /** `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}` */
 export interface EventWebhookPut {
   /** The types of events that it gets; all if there are none. */
-  events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
+  events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
   /** How many events a request has; `batch` if it is absent. */
   format?: WebhookFormat | null | undefined;
   /**
@@ -1323,7 +1332,7 @@ export type IntegrationDirection = "out" | "in";
 export interface IntegrationError {
   /** When it happened. */
   at: string;
-  /** What happened. For people. */
+  /** What happened. For people. It has the target's own words only if the caller has the scope `messages:read`. */
   message: string;
 }
 
@@ -1373,6 +1382,12 @@ export interface IntegrationPut {
 }
 
 /**
+ * Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
+ * while the integration is paused, restarts or cannot keep up.
+ */
+export type IntegrationQos0 = "live" | "queue";
+
+/**
  * What an integration does. `starting`: it has not subscribed with its present settings yet. `active`: it
  * delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process runs
  * integrations.
@@ -1398,12 +1413,21 @@ export interface IntegrationStatus {
   last_delivered_at?: string | undefined;
   /** Its latest error, which may be over. */
   last_error?: IntegrationError | undefined;
-  /** How many it has delivered per second lately. */
+  /**
+   * How many messages a bridge has not passed on, because they had come from its destination. Absent for other
+   * targets.
+   */
+  looped?: number | undefined;
+  /** How many messages it has delivered per second lately. */
   messages_per_second: number;
   /** What else holds it back, and what to do. For people. */
   notice?: string | undefined;
   /** When the oldest of them was published. */
   oldest_message_at?: string | undefined;
+  /** The last time that an inbound bridge may have missed messages at the other broker, where nobody can count them. */
+  possible_loss?: IntegrationError | undefined;
+  /** How many retained messages an inbound bridge has copied. Absent for other integrations. */
+  retained_copied?: number | undefined;
   /** What it does. */
   state: IntegrationState;
 }
@@ -1430,7 +1454,10 @@ export interface IntegrationTarget {
 export interface IntegrationTest {
   /** How long it took, in milliseconds. */
   duration_ms: number;
-  /** What worked, or what is wrong. For people. */
+  /**
+   * What worked, or what is wrong. For people. It has the target's own words only if the caller has the scope
+   * `messages:read`.
+   */
   message: string;
   /** Whether it worked. */
   ok: boolean;
@@ -1619,8 +1646,15 @@ export interface JsonWebKeySet {
 export interface KafkaTarget {
   /** 1 to 16 bootstrap servers, each as `host:port`. */
   brokers: string[];
-  /** The CA certificates that verify the brokers, in PEM form. Needed only for a private CA. */
+  /**
+   * The CA certificates that verify the brokers, in PEM form: at most 262,144 bytes. Needed only for a private CA.
+   * A server whose own certificate is among them is accepted under any name.
+   */
   ca_certificate?: string | null | undefined;
+  /** A client certificate with its chain, in PEM form. */
+  client_certificate?: string | null | undefined;
+  /** Its private key, in PEM form. Write-only. */
+  client_key?: Secret | null | undefined;
   /** The SASL password. Write-only. */
   password?: Secret | null | undefined;
   /** How to log in; `plain` if it is absent and there is a username. */
@@ -1631,6 +1665,12 @@ export interface KafkaTarget {
   topic: string;
   /** The SASL username. */
   username?: string | null | undefined;
+  /**
+   * Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+   * does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is
+   * true.
+   */
+  verify_ca_only?: boolean | null | undefined;
 }
 
 /** The name of a label: a-z, 0-9 and . _ -, a letter first. */
@@ -1917,7 +1957,10 @@ export interface MessageError {
 
 /** Another MQTT broker, which gets the tenant's messages or supplies them. */
 export interface MqttTarget {
-  /** The CA certificates that verify the broker, in PEM form. Needed only for a private CA. */
+  /**
+   * The CA certificates that verify the broker, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+   * server whose own certificate is among them is accepted under any name.
+   */
   ca_certificate?: string | null | undefined;
   /** A client certificate with its chain, in PEM form. */
   client_certificate?: string | null | undefined;
@@ -1933,6 +1976,12 @@ export interface MqttTarget {
   url: string;
   /** The username at that broker. */
   username?: string | null | undefined;
+  /**
+   * Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+   * does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is
+   * true.
+   */
+  verify_ca_only?: boolean | null | undefined;
   /** The version of MQTT: `5` or `3.1.1`; `5` if it is absent. */
   version?: "5" | "3.1.1" | undefined;
 }
@@ -2588,7 +2637,10 @@ export type PostalAddress = string;
 
 /** A table in PostgreSQL that gets a row for each message. */
 export interface PostgresqlTarget {
-  /** The CA certificates that verify the server, in PEM form. Needed only for a private CA. */
+  /**
+   * The CA certificates that verify the server, in PEM form: at most 262,144 bytes. Needed only for a private CA. A
+   * server whose own certificate is among them is accepted under any name.
+   */
   ca_certificate?: string | null | undefined;
   /** The name of the database. */
   database: string;
@@ -2604,6 +2656,12 @@ export interface PostgresqlTarget {
   tls?: boolean | null | undefined;
   /** The role that inserts the rows. */
   username: string;
+  /**
+   * Accept any certificate that `ca_certificate` has signed, without checking its name, as `sslmode=verify-ca`
+   * does. Certificates with only a common name, or of X.509 version 1, need this. A response has it only if it is
+   * true.
+   */
+  verify_ca_only?: boolean | null | undefined;
 }
 
 /** What one kind of usage costs. */
@@ -3513,6 +3571,11 @@ export interface TenantSettings {
   /** Records when clients connect and disconnect, and when each was last seen. */
   event_log?: EventLog | undefined;
   /**
+   * Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
+   * while the integration is paused, restarts or cannot keep up.
+   */
+  integration_qos0?: IntegrationQos0 | undefined;
+  /**
    * How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size and
    * the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
    */
@@ -3562,6 +3625,7 @@ export interface TenantSettings {
 /** Settings to change, by name. One that is null goes back to its default. */
 export interface TenantSettingsPatch {
   event_log?: "off" | "on" | null | undefined;
+  integration_qos0?: "live" | "queue" | null | undefined;
   max_inflight?: "auto" | "1" | "5" | "10" | "20" | "100" | "1000" | null | undefined;
   maximum_qos?: "0" | "1" | "2" | null | undefined;
   over_rate?: "refuse" | "wait" | null | undefined;

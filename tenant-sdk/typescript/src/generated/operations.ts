@@ -4823,7 +4823,8 @@ export class Operations {
   /**
    * Gets the state of an integration, with its backlog, its rate and its last error.
    *
-   * What was delivered is counted a few seconds later.
+   * What was delivered is counted a few seconds later. Errors have the target's own words only with the scope
+   * `messages:read`.
    *
    * `GET /v1/tenants/{tenant}/integrations/{integration}/status`
    *
@@ -5090,7 +5091,7 @@ export class Operations {
    * Gets a tenant's metrics, in the text format of Prometheus.
    *
    * For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least
-   * once a minute.
+   * once a minute. With the scope `tenants:read`, also the state and the backlog of each integration.
    *
    * `GET /v1/tenants/{tenant}/metrics`
    *
@@ -6098,9 +6099,10 @@ export interface StreamOrganizationEventsParams extends ResumeOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
 }
@@ -7192,9 +7194,10 @@ export interface ListEventsParams extends CallOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
   /** Which come first; the oldest unless given. One of `oldest`, `newest`. */
@@ -7207,9 +7210,10 @@ export interface StreamEventsParams extends ResumeOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
 }

@@ -42,6 +42,7 @@ async fn pause_integration(
     At((tenant, name)): At<(String, String)>,
     body: NoBody,
 ) -> Result<Response, ApiError> {
+    let write = write.harmless_twice();
     change(write, &tenant, name, body, |app, tx, old| {
         Box::pin(set_pause(app, tx, old, Some(Pause::Requested)))
     })
@@ -62,6 +63,7 @@ async fn resume_integration(
     At((tenant, name)): At<(String, String)>,
     body: NoBody,
 ) -> Result<Response, ApiError> {
+    let write = write.harmless_twice();
     change(write, &tenant, name, body, |app, tx, old| {
         Box::pin(set_pause(app, tx, old, None))
     })

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
-use tessera_api_types::{ErrorCode, IntegrationPut, IntegrationTarget, Secret};
+use tessera_api_types::{ErrorCode, IntegrationPut, IntegrationTarget, Secret, TargetSettings};
 use tessera_domain::Violation;
 use tessera_domain::integration::{
     DEFINITIONS_BYTES_MAX, Definition, FORMER_FILTERS_MAX, Pause, check_consumers, check_filters,
@@ -251,12 +251,12 @@ fn take_secrets(
     {
         return Err(fault("password", "missing", "is required with `username`").into());
     }
-    if target
-        .mqtt
-        .as_ref()
-        .is_some_and(|mqtt| mqtt.client_certificate.is_some())
-        && secrets.target.client_key.is_none()
-    {
+    let has_certificate = match target.settings() {
+        Some(TargetSettings::Kafka(kafka)) => kafka.client_certificate.is_some(),
+        Some(TargetSettings::Mqtt(mqtt)) => mqtt.client_certificate.is_some(),
+        Some(TargetSettings::Http(_) | TargetSettings::Postgresql(_)) | None => false,
+    };
+    if has_certificate && secrets.target.client_key.is_none() {
         return Err(fault(
             "client_key",
             "missing",

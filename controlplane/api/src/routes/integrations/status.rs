@@ -17,11 +17,12 @@ use utoipa_axum::router::OpenApiRouter;
 use super::lookup::{Found, find};
 use crate::app::App;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
 use crate::extract::{At, NoBody};
 use crate::fair_permits::Holder;
 use crate::handler::routes;
+use crate::integrations::backlogs::add_backlog;
 use crate::integrations::opened::Opened;
+use crate::integrations::quotes::{Quotes, TestOutcome};
 use crate::integrations::waiting::{self, Subscription, TEST_LIMIT};
 use crate::node_requests::ALL_NODES_LIMIT;
 use crate::outcome::Outcome;
@@ -41,7 +42,7 @@ pub(crate) fn resource() -> Resource {
 
 /// Gets the state of an integration, with its backlog, its rate and its last error.
 ///
-/// What was delivered is counted a few seconds later.
+/// What was delivered is counted a few seconds later. Errors have the target's own words only with the scope `messages:read`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/status", tag = "integrations",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("integration" = String, Path, description = "Its name")),
@@ -55,13 +56,10 @@ async fn get_integration_status(
         integration,
         workers,
     } = find(&read, Scope::TenantsRead, &tenant, &name).await?;
-    let mut status = integration.status(&tenant, &workers);
+    let quotes = Quotes::for_caller(&read.caller, &tenant);
+    let mut status = integration.status(&tenant, &workers, quotes);
     if let Some(backlog) = backlog(&read.app, &integration.row).await {
-        status.backlog_messages = Some(backlog.messages);
-        status.backlog_bytes = Some(backlog.bytes);
-        status.oldest_message_at = backlog.oldest_ms.map(time_of);
-        status.dropped = Some(backlog.dropped.saturating_add(integration.progress.dropped));
-        status.dead_letters = Some(backlog.dead_letters);
+        add_backlog(&mut status, backlog, &integration.progress);
     }
     Ok(Json(status).into_response())
 }
@@ -127,13 +125,14 @@ async fn test_integration(
         let _permit = permit;
         run_test(&app, &integration).await
     });
-    let result = testing.await.map_err(|_| ApiError::internal())??;
+    let outcome = testing.await.map_err(|_| ApiError::internal())??;
+    let result = Quotes::for_caller(&read.caller, &tenant).test(&outcome);
     Ok(Outcome::shown(&result, config).into_answer(None))
 }
 
-async fn run_test(app: &App, integration: &Opened) -> Result<IntegrationTest, ApiError> {
+async fn run_test(app: &App, integration: &Opened) -> Result<TestOutcome, ApiError> {
     if let Some(advice) = integration.secrets_advice() {
-        return Ok(IntegrationTest::new(false, advice, 0));
+        return Ok(TestOutcome::failed(advice, 0));
     }
     let (row, test) = (&integration.row, u64::from_be_bytes(random_bytes()?));
     let ordering = async {
@@ -144,27 +143,32 @@ async fn run_test(app: &App, integration: &Opened) -> Result<IntegrationTest, Ap
     timeout(app.database_limit, ordering)
         .await
         .map_err(|_| ApiError::unavailable())??;
-    let Some(mut result) = waiting::test_result(app, row.tenant, test).await else {
+    let Some(outcome) = waiting::test_result(app, row.tenant, test).await else {
         let detail = format!(
             "no integration worker has finished the test within {} seconds",
             TEST_LIMIT.as_secs()
         );
         return Err(ApiError::new(ErrorCode::NoWorker, detail));
     };
-    timeout(app.database_limit, record_test(app, row, &result))
+    timeout(app.database_limit, record_test(app, row, &outcome))
         .await
         .map_err(|_| ApiError::unavailable())??;
-    if result.ok && waiting::subscription(app, row.tenant, row.id).await == Subscription::Missing {
+    if outcome.result.ok
+        && waiting::subscription(app, row.tenant, row.id).await == Subscription::Missing
+    {
         let message = "The target works, but the integration has not subscribed to its topics yet. Check its status.";
-        result = IntegrationTest::new(false, message.to_owned(), result.duration_ms);
+        return Ok(TestOutcome::failed(
+            message.to_owned(),
+            outcome.result.duration_ms,
+        ));
     }
-    Ok(result)
+    Ok(outcome)
 }
 
 async fn record_test(
     app: &App,
     tested: &IntegrationRow,
-    result: &IntegrationTest,
+    outcome: &TestOutcome,
 ) -> Result<(), StoreError> {
     let now_ms =
         u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_millis()).unwrap_or_default();
@@ -173,9 +177,10 @@ async fn record_test(
         && row.revision == tested.revision
     {
         let mut progress = Opened::new(app, row).progress;
-        progress.take_test(tested.revision, result, now_ms);
+        progress.take_test(tested.revision, outcome, now_ms);
         tx.set_integration_progress(vec![(tested.id, json!(progress))])
             .await?;
+        tx.order_checks(&[(tested.id, 0)]).await?;
     }
     tx.commit().await
 }

@@ -28,7 +28,7 @@ const KEEP_ALIVE: &str = "
 pub(crate) struct MockWorker {
     /// The next one.
     pub(super) request: PollRequest,
-    pub(super) assignments: Vec<Assignment>,
+    pub(crate) assignments: Vec<Assignment>,
     tests: Vec<TestOrder>,
 }
 
@@ -109,6 +109,7 @@ impl MockWorker {
         let pass = |order: TestOrder| TestResult {
             id: order.id,
             result: IntegrationTest::new(true, message.to_owned(), 7),
+            summary: None,
         };
         self.request.test_results = self.tests.drain(..).map(pass).collect();
         !self.request.test_results.is_empty()

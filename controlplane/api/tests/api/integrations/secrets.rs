@@ -104,6 +104,7 @@ async fn a_marked_secret_reaches_only_the_worker() {
     let echo = ConsumerError {
         at_ms: 1,
         message: format!("401: {MARK} is wrong"),
+        summary: Some(format!("401: {MARK}")),
     };
     worker
         .report(&rig, |status| status.last_error = Some(echo.clone()))

@@ -9,6 +9,7 @@ use tessera_api_types::worker::{
 };
 use tessera_tenancy::ObjectId;
 
+use super::alerts::error_at;
 use super::mock_worker::MockWorker;
 use super::{ALL, MAIN, T, act, body, http_with, pushed_credentials, start, status};
 use crate::rig::INTEGRATION_KEY;
@@ -181,6 +182,7 @@ async fn a_report_counts_once_and_only_for_the_settings_that_it_is_about() {
     let error = ConsumerError {
         at_ms: 1_000,
         message: format!("\0{}", "é".repeat(2_000)),
+        summary: None,
     };
     worker
         .report(&rig, |status| {
@@ -197,26 +199,39 @@ async fn a_report_counts_once_and_only_for_the_settings_that_it_is_about() {
     worker
         .report(&rig, |status| status.state = ConsumerState::Refused)
         .await;
-    assert!(worker.assignments[0].paused);
-    assert!(
-        rig.get(MAIN)
-            .expect(200)
-            .await
-            .field("/paused_reason")
-            .contains("rejected")
-    );
-    let log = rig
-        .get(&format!("{T}/audit-log?actor=system"))
-        .expect(200)
-        .await;
-    assert_eq!(log.field("/data/0/operation"), "pause_integration");
-    act(&rig, "resume").expect(200).await;
+    assert!(!worker.assignments[0].paused);
+    let stopped = status(&rig).await;
+    assert_eq!(stopped["state"], "failing");
+    assert!(stopped["notice"].to_string().contains("pause and resume"));
+    for action in ["pause", "resume"] {
+        act(&rig, action).expect(200).await;
+    }
     worker
         .report(&rig, |status| status.state = ConsumerState::Refused)
         .await;
     assert_eq!(status(&rig).await["state"], "starting");
     worker.be_silent_for(&rig, 6).await;
     assert_eq!(status(&rig).await["state"], "no_worker");
+}
+
+#[tokio::test]
+async fn the_figures_of_a_bridge_outlast_its_runs() {
+    let rig = start().await;
+    rig.put(MAIN, &body("mqtt", json!({"direction": "in"})))
+        .expect(201)
+        .await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    for (run, count, loss_ms) in [(1, 5, Some(2_000)), (1, 3, Some(1_000)), (2, 2, None)] {
+        worker
+            .report(&rig, |status| {
+                (status.run, status.looped, status.retained_copied) = (run, count, 10 * count);
+                status.possible_loss = loss_ms.map(error_at);
+            })
+            .await;
+    }
+    let shown = status(&rig).await;
+    assert_eq!([&shown["looped"], &shown["retained_copied"]], [7, 70]);
+    assert_eq!(shown["possible_loss"]["at"], "1970-01-01T00:00:02Z");
 }
 
 #[tokio::test]

@@ -119,6 +119,7 @@ function KafkaFields({ bind, stored }: Props): ReactNode {
       </div>
       {bind("sasl_mechanism").value && <LoginFields {...{ bind, stored }} />}
       <TlsFields bind={bind} />
+      {bind("tls").value && <IdentityFields {...{ bind, stored }} />}
     </>
   );
 }
@@ -139,7 +140,15 @@ function MqttFields({ bind, stored }: Props): ReactNode {
         <TextField label="Client ID" placeholder="Generated" isOptional isMono {...bind("client_id")} />
       </div>
       <LoginFields {...{ bind, stored }} isOptional />
-      <AuthorityField bind={bind} />
+      <AuthorityFields bind={bind} />
+      <IdentityFields {...{ bind, stored }} />
+    </>
+  );
+}
+
+function IdentityFields({ bind, stored }: Props): ReactNode {
+  return (
+    <>
       <FileTextArea
         label="Client certificate"
         hint="For mutual TLS, in PEM format."
@@ -186,20 +195,29 @@ function TlsFields({ bind }: Props): ReactNode {
   return (
     <>
       <Checkbox label="Use TLS" hint="Required for servers on the internet." {...bind("tls")} />
-      {bind("tls").value && <AuthorityField bind={bind} />}
+      {bind("tls").value && <AuthorityFields bind={bind} />}
     </>
   );
 }
 
-function AuthorityField({ bind }: Props): ReactNode {
+function AuthorityFields({ bind }: Props): ReactNode {
   return (
-    <FileTextArea
-      label="CA certificate"
-      hint="In PEM format. Needed if the server's certificate comes from a private CA."
-      rows={2}
-      isOptional
-      {...bind("ca_certificate")}
-    />
+    <>
+      <FileTextArea
+        label="CA certificate"
+        hint="In PEM format. Needed if the server's certificate comes from a private CA. The server's own certificate works too."
+        rows={2}
+        isOptional
+        {...bind("ca_certificate")}
+      />
+      {bind("ca_certificate").value.trim() && (
+        <Checkbox
+          label="Verify only the CA"
+          hint="Accept any certificate that this CA has signed, without checking its name. Needed if it has only a common name, as with Cloud SQL."
+          {...bind("verify_ca_only")}
+        />
+      )}
+    </>
   );
 }
 

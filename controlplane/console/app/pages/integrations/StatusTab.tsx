@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { Integration, IntegrationStatus } from "tessera-sdk";
+import type { Integration, IntegrationError, IntegrationStatus } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { searchLink } from "../../api/search";
@@ -56,7 +56,7 @@ function Problems({ status }: Props): ReactNode {
       )}
       {state === "paused" && (
         <Notice tone="warn" title="Delivery is paused">
-          QoS 1 and 2 messages wait in the backlog. When it is full, the oldest are dropped.
+          Messages wait in the backlog. When it is full, the oldest are dropped.
         </Notice>
       )}
       {state === "no_worker" && (
@@ -113,8 +113,19 @@ function Figures({ integration, status, readAt }: Props): ReactNode {
   );
 }
 
+function Occurrence({ at, message }: IntegrationError): ReactNode {
+  return (
+    <>
+      <Time at={at} />
+      <p className="text-muted">
+        <Prose text={sentence(message)} />
+      </p>
+    </>
+  );
+}
+
 function StatusFacts({ integration: { filters, target }, status, readAt }: Props): ReactNode {
-  const { state, last_error: error } = status;
+  const { state, last_error: error, possible_loss: loss, retained_copied: copied, looped } = status;
   return (
     <Facts>
       <Fact name="State">
@@ -124,15 +135,19 @@ function StatusFacts({ integration: { filters, target }, status, readAt }: Props
         <Time at={status.last_delivered_at} />
       </Fact>
       <Fact name={state === "failing" || !error ? "Last error" : "Earlier error"}>
-        {error && (
-          <>
-            <Time at={error.at} />
-            <p className="text-muted">
-              <Prose text={sentence(error.message)} />
-            </p>
-          </>
-        )}
+        {error && <Occurrence {...error} />}
       </Fact>
+      {loss && (
+        <Fact name="Possible loss">
+          <Occurrence {...loss} />
+        </Fact>
+      )}
+      {copied !== undefined && <Fact name="Retained copied">{formatCount(copied, "message")}</Fact>}
+      {looped !== undefined && (
+        <Fact name="Loops stopped">
+          {formatCount(looped, "message")} <None>that had come from the destination</None>
+        </Fact>
+      )}
       <Fact name="Endpoint">
         <Mono text={locationOf(target)} wraps />
       </Fact>

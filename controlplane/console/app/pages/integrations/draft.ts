@@ -4,6 +4,7 @@ import type {
   IntegrationDirection,
   IntegrationPut,
   IntegrationTarget,
+  KafkaTarget,
   SaslMechanism,
 } from "tessera-sdk";
 import { InvalidField } from "../../api/failure";
@@ -39,6 +40,7 @@ export const NEW_DRAFT = {
   removesPassword: false,
   tls: true,
   ca_certificate: "",
+  verify_ca_only: false,
   client_certificate: "",
   client_key: "",
 };
@@ -88,6 +90,7 @@ const TARGETS: { [K in Kind]: (draft: Draft) => IntegrationTarget[K] } = {
       ? { sasl_mechanism: draft.sasl_mechanism, username: draft.username, password: passwordOf(draft) }
       : { password: "" }),
     ...encryptionOf(draft),
+    ...(draft.tls && identityOf(draft)),
   }),
   mqtt: (draft) => ({
     url: draft.url.trim(),
@@ -96,10 +99,8 @@ const TARGETS: { [K in Kind]: (draft: Draft) => IntegrationTarget[K] } = {
     client_id: draft.client_id || undefined,
     username: draft.username || undefined,
     password: passwordOf(draft),
-    ca_certificate: certificatesOf(draft.ca_certificate),
-    client_certificate: certificatesOf(draft.client_certificate),
-    // The key is removed together with its certificate.
-    client_key: draft.client_key || (draft.client_certificate.trim() ? undefined : ""),
+    ...trustOf(draft),
+    ...identityOf(draft),
   }),
 };
 
@@ -112,8 +113,19 @@ function passwordOf({ password, removesPassword }: Draft): string | undefined {
   return removesPassword ? "" : password || undefined;
 }
 
-function encryptionOf({ tls, ca_certificate }: Draft): { tls: boolean; ca_certificate?: string } {
-  return { tls, ca_certificate: tls ? certificatesOf(ca_certificate) : undefined };
+function encryptionOf(draft: Draft): Pick<KafkaTarget, "tls" | "ca_certificate" | "verify_ca_only"> {
+  return { tls: draft.tls, ...(draft.tls && trustOf(draft)) };
+}
+
+function trustOf(draft: Draft): Pick<KafkaTarget, "ca_certificate" | "verify_ca_only"> {
+  const ca_certificate = certificatesOf(draft.ca_certificate);
+  // Without a certificate, the form does not show the choice.
+  return { ca_certificate, verify_ca_only: ca_certificate && draft.verify_ca_only ? true : undefined };
+}
+
+/** The API removes a stored key together with its certificate. */
+function identityOf(draft: Draft): Pick<KafkaTarget, "client_certificate" | "client_key"> {
+  return { client_certificate: certificatesOf(draft.client_certificate), client_key: draft.client_key || undefined };
 }
 
 function certificatesOf(text: string): string | undefined {

@@ -11,6 +11,8 @@ type Row = [reason: string, count: number];
 const CAUSES: Record<string, string> = {
   expired: "The message expired before it was sent",
   not_authorized: "A policy or credential changed while the message was queued",
+  not_stored: "A QoS 0 message for an integration could not be stored",
+  offline: "A QoS 0 message came while its integration was not connected",
   outbox_full: "A subscriber read too slowly",
   queue_full: "A queue or the tenant's storage was full",
   rate_limited: "The message exceeded a rate limit",

@@ -18,6 +18,10 @@ interface Words {
 const AVAILABILITY = { yes: "Allowed", no: "Not allowed" };
 
 const WORDS: Readonly<Record<string, Words>> = {
+  integration_qos0: {
+    title: "QoS 0 messages for integrations",
+    values: { queue: "Keep in the backlog", live: "Deliver only while connected" },
+  },
   max_inflight: { title: "Maximum in-flight deliveries" },
   over_rate: { title: "When rate-limited", values: { wait: "Slow down" } },
   protocol_versions: {

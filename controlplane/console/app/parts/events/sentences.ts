@@ -1,5 +1,6 @@
 import type { Event, EventData } from "tessera-sdk";
 import { formatCount, formatNumber } from "../../format/numbers";
+import { sentence } from "../../format/text";
 import { formatDuration } from "../../format/time";
 import type { Tone } from "../../ui/Badge";
 import { titleOfLimit } from "../limits/titles";
@@ -77,6 +78,18 @@ const SENTENCES: Record<LoggedType, (data: EventData) => EventSentence> = {
   "tessera.spend.reached.v1": ({ limit_of, percent, month, stopped }) => ({
     tone: stopped ? "bad" : "warn",
     text: `The ${limit_of} reached ${percent}% of its spend limit for ${month}.${stopped ? " The tenant was stopped." : ""}`,
+  }),
+  "tessera.integration.failing.v1": ({ integration, explanation = "" }) => ({
+    tone: "bad",
+    text: `The integration “${integration}” is failing. ${sentence(explanation)}`,
+  }),
+  "tessera.integration.dropping.v1": ({ integration, count, explanation = "" }) => ({
+    tone: "bad",
+    text: `The integration “${integration}” ${count ? "lost" : "may have lost"} messages. ${sentence(explanation)}`,
+  }),
+  "tessera.integration.recovered.v1": ({ integration }) => ({
+    tone: "good",
+    text: `The integration “${integration}” works again.`,
   }),
 };
 

@@ -41,6 +41,17 @@ export const EVENT_TYPES: { readonly [T in EventType]: TypeInfo<T> } = {
     hint: "At 50, 80 and 100% of a spend limit.",
     isLogged: true,
   },
+  "tessera.integration.failing.v1": { title: "Integration failing", hint: "After five minutes.", isLogged: true },
+  "tessera.integration.dropping.v1": {
+    title: "Integration dropping",
+    hint: "It has lost messages, or may have.",
+    isLogged: true,
+  },
+  "tessera.integration.recovered.v1": {
+    title: "Integration recovered",
+    hint: "It has worked for five minutes.",
+    isLogged: true,
+  },
   "tessera.messages.received.v1": { title: "Messages received", hint: "Counted over 10 seconds.", isLogged: false },
   "tessera.messages.delivered.v1": { title: "Messages delivered", hint: "Counted over 10 seconds.", isLogged: false },
   "tessera.messages.retained.v1": { title: "Messages retained", hint: "Counted over 10 seconds.", isLogged: false },

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_dist::{NodeSession, SessionIncarnation};
-use tessera_inbox::{LiveGrant, PublishOrigin, WillNumber};
+use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, WillNumber};
 use tessera_mqtt::{ClientId, Message, TopicName};
 use tessera_session::Delivery;
 use tessera_tenancy::ClusterLevel;
 
+use crate::metrics::DropReason;
 use crate::outbox::{HeldCopies, HeldCopy, join_held};
 use crate::peers::{
     Clocks, Copies, Item, WireMessage, WireOrigin, WireOwner, client_id, subscription_ids,
@@ -259,13 +260,17 @@ impl<'a> BatchDelivery<'a> {
             will: origin.and_then(WillNumber::of),
         };
         let (inbox, incarnation) = (&self.state.inbox, SessionIncarnation(owner.incarnation));
-        inbox.deliver_live(
+        let outcome = inbox.deliver_live(
             self.tenant.id,
             &client,
             incarnation,
             &received.message,
             &grant,
         );
+        if outcome == LiveOutcome::Offline && owner.of_integration().is_some() {
+            let (counts, topic) = (&self.tenant.counts, Some(&received.message.topic));
+            counts.add_dropped_of_integration(DropReason::Offline, 1, &client, topic);
+        }
     }
 
     /// Call it before a message gets so many receivers. If the turn is full, other tasks run first.

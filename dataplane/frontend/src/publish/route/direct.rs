@@ -5,30 +5,31 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, SharedTarget, WillNumber};
 
 use super::Walk;
+use crate::metrics::DropReason;
 use crate::publish::targets::InboxTarget;
 use crate::state::stamps::{PublisherNames, add_stamp};
 use crate::tenant::deduplication::Receivers;
 
 impl Walk<'_> {
-    /// `false`: the client is not connected, or a member of a shared subscription cannot be reached now.
+    /// [`LiveOutcome::Offline`] also means that a member of a shared subscription cannot be reached now.
     #[inline]
     pub(super) fn direct(
         &mut self,
         target: &InboxTarget,
         retain: bool,
         share: Option<&SharedTarget>,
-    ) -> bool {
+    ) -> LiveOutcome {
         // The first attempt may have reached the queue, if the subscription had a higher QoS then. QoS 0 allows to leave
         // a message out, but not to deliver it twice.
         if self.fan_out.is_repeated {
-            return true;
+            return LiveOutcome::Delivered;
         }
         let origin = self.origin_of_copy(share);
         if origin
             .as_ref()
             .is_some_and(|origin| self.has_copy(target, origin))
         {
-            return true;
+            return LiveOutcome::Delivered;
         }
         let grant = LiveGrant {
             retain,
@@ -43,15 +44,19 @@ impl Walk<'_> {
             &self.publication.message,
             &grant,
         );
-        match outcome {
-            LiveOutcome::Delivered => true,
-            LiveOutcome::Offline if share.is_none() => self.owner_elsewhere(target, retain),
-            LiveOutcome::Offline => self.member_elsewhere(target, retain, origin.as_ref()),
-            LiveOutcome::NoSubscription => false,
+        let is_sent_elsewhere = outcome == LiveOutcome::Offline
+            && match share {
+                None => self.owner_elsewhere(target, retain),
+                Some(_) => self.member_elsewhere(target, retain, origin.as_ref()),
+            };
+        match is_sent_elsewhere {
+            true => LiveOutcome::Delivered,
+            false => outcome,
         }
     }
 
-    /// The same for an integration. Its copy differs, so it shares no item with others on the way to another node.
+    /// The same for an integration. Its copy differs, so it shares no item with others on the way to another node. `false`: the
+    /// consumer does not get it.
     #[inline(never)]
     pub(super) fn direct_with_stamp(
         &mut self,
@@ -62,21 +67,32 @@ impl Walk<'_> {
     ) -> bool {
         self.send_to_owners();
         let mut publication = self.publication.clone();
-        add_stamp(&mut publication.message, &self.new_stamp(names));
+        add_stamp(&mut publication.message, &self.new_stamp(names, false));
         let mut walk = Walk {
             state: self.state,
             tenant: self.tenant,
             publication: &publication,
             publisher: self.publisher,
             stamped_as: None,
+            queues_qos0: false,
             now: self.now,
             may_share_command: false,
             deferred_wakeups: Vec::new(),
             fan_out: &mut *self.fan_out,
         };
-        let is_sent = walk.direct(target, retain, share);
+        let outcome = walk.direct(target, retain, share);
         walk.send_to_owners();
-        is_sent
+        // A group has further members. An outdated route lies beside that of the session which has the message.
+        if outcome == LiveOutcome::Offline && share.is_none() {
+            self.count_offline(target);
+        }
+        outcome == LiveOutcome::Delivered
+    }
+
+    /// No consumer of this target's integration is connected.
+    pub(super) fn count_offline(&self, target: &InboxTarget) {
+        let (counts, topic) = (&self.tenant.counts, &self.publication.message.topic);
+        counts.add_dropped_of_integration(DropReason::Offline, 1, &target.client, Some(topic));
     }
 
     /// What identifies the copy, if the publish may come again. A client gets one copy for its own subscriptions, and one

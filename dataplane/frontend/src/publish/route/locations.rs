@@ -4,12 +4,12 @@
 
 use std::ops::Range;
 
-use tessera_mqtt::{ClientId, Qos};
+use tessera_mqtt::Qos;
 use tessera_session::delivered_qos;
 use tokio::time::timeout;
 
 use super::RECEIVERS_PER_TURN;
-use crate::publish::targets::Targets;
+use crate::publish::targets::{InboxTarget, Targets};
 use crate::tenant::Tenant;
 use crate::tenant::store_batch::STORE_TIMEOUT;
 use crate::tenant::store_future::Transient;
@@ -17,8 +17,23 @@ use crate::tenant::store_future::Transient;
 /// Whether a message with this QoS can be routed to the receivers at these positions. If not, this begins to locate them.
 #[inline]
 pub(crate) fn locate(tenant: &Tenant, qos: Qos, targets: &Targets, span: Range<usize>) -> bool {
-    let locator = tenant.locator.as_ref();
-    locator.is_none_or(|locator| locator.prepare(clients_to_locate(qos, targets, &span)))
+    locate_except_backlogs(tenant, (qos, false), targets, span)
+}
+
+/// The same, but it leaves integrations out if they [queue QoS 0](super::backlog): the publisher of such a message must not
+/// wait for the inbox. A group has the message in its own queue then.
+#[inline]
+pub(super) fn locate_except_backlogs(
+    tenant: &Tenant,
+    (qos, queues_qos0): (Qos, bool),
+    targets: &Targets,
+    span: Range<usize>,
+) -> bool {
+    tenant.locator.as_ref().is_none_or(|locator| {
+        let receivers = receivers_to_locate(qos, targets, &span);
+        let needed = receivers.filter(|target| !(queues_qos0 && target.is_integration()));
+        locator.prepare(needed.map(|target| &target.client))
+    })
 }
 
 /// Returns when [`locate`] succeeds for all receivers that it was called for.
@@ -52,16 +67,16 @@ pub(super) async fn locate_in_turns(
     }
 }
 
-fn clients_to_locate<'a>(
+fn receivers_to_locate<'a>(
     qos: Qos,
     targets: &'a Targets,
     span: &Range<usize>,
-) -> impl Iterator<Item = &'a ClientId> + use<'a> {
+) -> impl Iterator<Item = &'a InboxTarget> + use<'a> {
     let inboxes = within(&targets.inboxes, targets.local.len(), span).iter();
     let direct = inboxes.filter(move |one| delivered_qos(qos, one.terms.qos) == Qos::AtMostOnce);
     let groups = within(&targets.groups, targets.len() - targets.groups.len(), span);
     let members = groups.iter().flat_map(|group| &group.stored);
-    direct.chain(members).map(|target| &target.client)
+    direct.chain(members)
 }
 
 /// Those of the receivers whose positions are in the span. The first one has the position `first`.

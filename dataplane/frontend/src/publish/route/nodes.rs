@@ -58,8 +58,13 @@ impl Walk<'_> {
         let publication = self.publication;
         for (node, owners) in collected.by_node {
             let copies = owners.len() as u64;
+            // The copy for an integration is always alone.
+            let consumer = owners.first().and_then(WireOwner::of_integration);
             if !self.send_at_qos0(node, owners, publication.origin.as_ref()) {
                 self.note_dropped(copies);
+                if let Some(consumer) = consumer {
+                    self.tenant.counts.add_to_backlog_drops(&consumer, 1);
+                }
             }
         }
     }

@@ -78,12 +78,16 @@ impl Walk<'_> {
             Spread::AtRandom => self.draw(members),
             Spread::ByPublisher => 0,
         };
-        offer(
+        let is_given = offer(
             self,
             (first, len),
             |walk, at| walk.readiness(group.spread, members, at),
             |walk, at, readiness| members.give(walk, at, readiness),
         );
+        let member = group.stored.first();
+        if let Some(consumer) = member.filter(|member| !is_given && member.is_integration()) {
+            self.count_offline(consumer);
+        }
     }
 
     /// Any member that is ready. Simply taking the next one after a busy one would favour it.
@@ -105,7 +109,7 @@ impl Walk<'_> {
     }
 }
 
-/// Offers a message to `len` members, from `first` on, until one takes it.
+/// Offers a message to `len` members, from `first` on, until one takes it. `false`: none has.
 ///
 /// Each member's readiness is read once, because other threads change it. A search for one readiness after the other
 /// could miss every member, and the message would be lost.
@@ -114,7 +118,7 @@ fn offer<W>(
     (first, len): (usize, usize),
     readiness_of: impl Fn(&W, usize) -> Readiness,
     give: impl Fn(&mut W, usize, Readiness) -> bool,
-) {
+) -> bool {
     let mut not_ready = SmallVec::<[(usize, Readiness); 8]>::new();
     for step in 0..len {
         let at = first.wrapping_add(step) % len;
@@ -122,16 +126,17 @@ fn offer<W>(
         if readiness != Readiness::Ready {
             not_ready.push((at, readiness));
         } else if give(walk, at, readiness) {
-            return;
+            return true;
         }
     }
     for wanted in [Readiness::Busy, Readiness::Absent] {
         for &(at, readiness) in &not_ready {
             if readiness == wanted && give(walk, at, readiness) {
-                return;
+                return true;
             }
         }
     }
+    false
 }
 
 /// One member of a group has the message when this is done, if there is any.

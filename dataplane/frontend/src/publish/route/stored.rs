@@ -10,14 +10,17 @@ use futures_util::FutureExt as _;
 use tessera_dist::Receiver;
 use tessera_events::{Event, Sampled};
 use tessera_inbox::{
-    InsertOutcome, InsertRequest, PublishOrigin, SHARED_TARGETS_MAX, Target, WillNumber,
+    InsertError, InsertOutcome, InsertRequest, PublishOrigin, SHARED_TARGETS_MAX, Target,
+    WillNumber,
 };
+use tessera_mqtt::Qos;
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
 use tessera_tenancy::{ClusterLevel, LimitCode};
 use tokio::sync::oneshot;
 
 use self::spending::{cost_of, spend};
 use super::Walk;
+use super::backlog::{count_for_ended_sessions, count_not_stored, drive, is_unawaited};
 use super::share::give_to_group;
 use crate::clock::waited;
 use crate::diagnostics::Affected;
@@ -87,7 +90,11 @@ impl Walk<'_> {
         let copies @ 1.. = self.fan_out.inboxes.len() as u64 else {
             return;
         };
-        self.submit_copies();
+        if self.publication.message.qos > Qos::AtMostOnce {
+            self.submit_copies();
+        } else if !self.submit_qos0() {
+            return;
+        }
         if self.tenant.id.is_spread() {
             let bytes = copies * cost_of(&self.publication.message);
             spend(self.state, self.tenant, Total::SessionBytes, bytes);
@@ -104,11 +111,7 @@ impl Walk<'_> {
             && self.may_share_command
             && state.inbox.can_share_a_command(&request)
         {
-            let size = Size {
-                parts: request.targets.len(),
-                parts_max: SHARED_TARGETS_MAX,
-                bytes: request.message.body_bytes(),
-            };
+            let size = size_in_command(&request);
             let stored = tenant.inserts.add(request, size, send);
             self.wait_for(StoreFuture::Batched(stored));
             return;
@@ -133,18 +136,49 @@ impl Walk<'_> {
         }));
     }
 
+    /// The same for a message of QoS 0, which only [backlogs](super::backlog) get. `false`: it is dropped, because the inbox
+    /// is too far behind. That bounds the memory of these messages.
+    #[inline(never)]
+    fn submit_qos0(&mut self) -> bool {
+        let (state, tenant) = (self.state, self.tenant);
+        let is_will = self.publication.origin.is_some();
+        if !is_will && state.inbox.is_congested(tenant.id) {
+            let targets = std::mem::take(&mut self.fan_out.inboxes);
+            count_not_stored(tenant, &self.publication.message.topic, &targets);
+            return false;
+        }
+        let mut request = self.insert_request();
+        // Otherwise each waiting message could keep a whole read buffer.
+        request.message = request.message.detached();
+        let send = |requests| send_inserts(state, tenant, requests);
+        if !is_will && self.may_share_command && state.inbox.can_share_a_command(&request) {
+            let size = size_in_command(&request);
+            drop(tenant.inserts.add(request, size, send));
+            return true;
+        }
+        let submit = || state.inbox.submit_insert(tenant.id, &request);
+        let submitted = tenant.inserts.submit_before(send, submit);
+        let storing = finish_qos0(Arc::clone(state), Arc::clone(tenant), request, submitted);
+        match is_will {
+            true => self.wait_for(StoreFuture::boxed(within_deadline(storing))),
+            false => drop(drive(state, tenant, storing)),
+        }
+        true
+    }
+
     fn insert_request(&mut self) -> InsertRequest {
         let publication = self.publication;
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         let names = self
             .stamped_as
             .filter(|_| self.state.level.allows(ClusterLevel::INTEGRATIONS));
+        let is_qos0 = publication.message.qos == Qos::AtMostOnce;
         InsertRequest {
             message: publication.message.clone(),
             now_ms: self.state.environment.now_ms(),
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
-            stamp: names.map(|names| self.new_stamp(names).into_bytes().into()),
+            stamp: names.map(|names| self.new_stamp(names, is_qos0).into_bytes().into()),
             bounds: queue_bounds(&self.tenant.limits, publication.refusable),
             origin: publication.origin.clone(),
             targets: std::mem::take(&mut self.fan_out.inboxes),
@@ -194,8 +228,50 @@ impl Walk<'_> {
     }
 }
 
+fn size_in_command(request: &InsertRequest) -> Size {
+    Size {
+        parts: request.targets.len(),
+        parts_max: SHARED_TARGETS_MAX,
+        bytes: request.message.body_bytes(),
+    }
+}
+
+/// Waits for a message of QoS 0 that has commands of its own. Only a will fails, if another attempt may succeed soon. A full
+/// disk must not hold it back, because its client could not connect meanwhile.
+async fn finish_qos0(
+    state: Arc<FrontendState>,
+    tenant: Arc<Tenant>,
+    request: InsertRequest,
+    submitted: Result<impl Future<Output = Result<Vec<InsertOutcome>, InsertError>>, InsertError>,
+) -> Result<(), DeliveryError> {
+    let outcomes = async { submitted?.await };
+    match outcomes.await.map_err(DeliveryError::from) {
+        Ok(outcomes) => {
+            state.observe(&tenant.limits, LimitCode::SessionBytes);
+            check_outcomes(&state, &tenant, &request, &outcomes)?;
+            evict_if_full(&state, &tenant, std::slice::from_ref(&request)).await;
+        }
+        Err(error @ DeliveryError::Transient(_)) if !is_unawaited(&request) => return Err(error),
+        Err(_) => count_not_stored(&tenant, &request.message.topic, &request.targets),
+    }
+    Ok(())
+}
+
 /// Puts messages into stored queues with one command.
 fn send_inserts(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    requests: Vec<InsertRequest>,
+) -> Pending<Result<(), DeliveryError>> {
+    let has_unawaited = requests.iter().any(is_unawaited);
+    let storing = submit_inserts(state, tenant, requests);
+    match has_unawaited {
+        true => Box::pin(drive(state, tenant, storing)),
+        false => storing,
+    }
+}
+
+fn submit_inserts(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
     requests: Vec<InsertRequest>,
@@ -205,7 +281,12 @@ fn send_inserts(
     Box::pin(async move {
         let outcomes = match pending.await {
             Ok(outcomes) => outcomes,
-            Err(error) => return repeat_n(Err(error.into()), requests.len()).collect(),
+            Err(error) => {
+                for request in requests.iter().filter(|request| is_unawaited(request)) {
+                    count_not_stored(&tenant, &request.message.topic, &request.targets);
+                }
+                return repeat_n(Err(error.into()), requests.len()).collect();
+            }
         };
         state.observe(&tenant.limits, LimitCode::SessionBytes);
         let mut rest = &outcomes[..];
@@ -397,6 +478,9 @@ fn check_outcomes(
             InsertOutcome::Stored | InsertOutcome::Duplicate => {}
         }
     }
+    if request.stamp.is_some() && outcomes.contains(&InsertOutcome::NoSubscription) {
+        count_for_ended_sessions(tenant, request, outcomes);
+    }
     if !ended.is_empty() {
         let topic = request.message.topic.clone();
         state.remove_dead_routes(tenant.id, topic, ended);
@@ -421,7 +505,7 @@ fn ended_receiver(target: &Target) -> Option<Receiver> {
 #[cfg(test)]
 mod tests {
     use tessera_inbox::SharedTarget;
-    use tessera_mqtt::{ClientId, FilterSpec, Qos};
+    use tessera_mqtt::{ClientId, FilterSpec};
 
     use super::*;
 

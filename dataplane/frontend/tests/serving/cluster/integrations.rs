@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_shard::KnownLevel;
-use tessera_tenancy::{ClusterLevel, LimitCode};
+use tessera_tenancy::integration::Backlog;
+use tessera_tenancy::{ClusterLevel, LimitCode, LimitValues};
 
-use super::nodes::{Cluster, EPHEMERAL};
+use super::nodes::{Cluster, EPHEMERAL, NODES, contains};
 use crate::client::{Hello, message};
 use crate::harness::{ACME, WIDE, free_but, revoke, set_tenant, tenant_id};
 use crate::integrations::{
-    MANAGED, backlog_with, consumer, hold, in_group, publish_numbers, set_filters, stamp_of,
+    MANAGED, backlog_when, backlog_with, both_filters, consumer, hold, in_group, publish_at_qos0,
+    publish_numbers, queue_qos0, set_filters, stamp_of,
 };
 
 #[tokio::test(start_paused = true)]
@@ -89,5 +91,87 @@ async fn no_consumer_connects_below_level_5() {
     cluster.change(&set_filters(ACME, &["t"]));
     let answer = cluster.device(1).await.hello(&consumer(ACME, 0)).await;
     assert_eq!(answer.reason, ReasonCode::ServerUnavailable);
+    cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn qos_0_from_any_node_waits_in_order_or_is_counted() {
+    let cluster = Cluster::with_spread_tenant().await;
+    for (tenant, filter) in [ACME, WIDE].into_iter().zip(both_filters()) {
+        cluster.change(&set_filters(tenant, &["t/#"]));
+        let mut first = cluster.connected(1, &consumer(tenant, 0)).await;
+        first.subscribe(&filter, Qos::AtLeastOnce).await;
+        first.farewell().await;
+        let mut publishers = Vec::new();
+        for (node, client) in [(2, "near"), (EPHEMERAL[0], "far")] {
+            let mut publisher = cluster.connected(node, &Hello::new(tenant, client)).await;
+            publish_at_qos0(&mut publisher, "t/a", "lost", 10).await;
+            publishers.push((client, publisher));
+        }
+        backlog_when(cluster.frontend(3), tenant, |now| now.dropped == 20).await;
+
+        cluster.change(&queue_qos0(tenant, LimitValues::UNSET));
+        let mut last = cluster.connected(EPHEMERAL[1], &consumer(tenant, 0)).await;
+        for (client, mut publisher) in publishers {
+            publisher.publish("t/a", "0", Qos::AtMostOnce, 0).await;
+            publish_numbers(&mut publisher, "t/a", 1..2).await;
+            publisher.publish("t/a", "2", Qos::AtMostOnce, 0).await;
+            publisher.farewell().await;
+            for (number, got) in last.receive_all(3).await.iter().enumerate() {
+                let stamp = stamp_of(got);
+                assert_eq!(got.payload, number.to_string());
+                assert_eq!(stamp.was_qos_0(), number != 1);
+                assert_eq!(stamp.client_id.as_deref(), Some(client));
+            }
+        }
+        let empty = backlog_with(cluster.frontend(3), tenant, 0).await;
+        assert_eq!(empty.dropped, 20);
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn live_qos_0_that_finds_its_consumer_gone_from_another_node_is_counted() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_filters(ACME, &["t"]));
+    let mut publisher = cluster.connected(2, &Hello::new(ACME, "sensor")).await;
+    let mut neighbour = None;
+    // First the consumer is the tenant's last connection on its node, and then it is not.
+    for dropped in [3, 6] {
+        let mut leaving = cluster.connected(1, &consumer(ACME, 0)).await;
+        leaving.subscribe("t", Qos::AtLeastOnce).await;
+        cluster.block(2, |request| contains(request, "on its way"));
+        publish_at_qos0(&mut publisher, "t", "on its way", 3).await;
+        cluster.until_blocked(1).await;
+        leaving.farewell().await;
+        let has_others = || cluster.frontend(1).has_connections(tenant_id(ACME));
+        cluster.until(|| has_others() == neighbour.is_some()).await;
+        cluster.heal();
+        backlog_when(cluster.frontend(3), ACME, |now| now.dropped == dropped).await;
+        neighbour = Some(cluster.connected(1, &Hello::new(ACME, "app")).await);
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn below_level_6_qos_0_is_not_queued_and_its_drops_are_stored_after_the_upgrade() {
+    let level = KnownLevel::new(ClusterLevel(5));
+    let cluster = Cluster::start_at(&level).await;
+    cluster.change(&queue_qos0(ACME, LimitValues::UNSET));
+    cluster.change(&set_filters(ACME, &["t"]));
+    let mut first = cluster.connected(1, &consumer(ACME, 0)).await;
+    first.subscribe("t", Qos::AtLeastOnce).await;
+    first.farewell().await;
+    let mut publisher = cluster.connected(1, &Hello::new(ACME, "sensor")).await;
+    publish_at_qos0(&mut publisher, "t", "lost", 4).await;
+    for node in NODES {
+        let backlog = backlog_with(cluster.frontend(node), ACME, 0).await;
+        assert_eq!(backlog.dropped, 4);
+    }
+
+    level.raise(ClusterLevel::QUEUED_QOS_0);
+    publish_at_qos0(&mut publisher, "t", "kept", 2).await;
+    let is_stored = |now: &Backlog| (now.messages, now.dropped) == (2, 4);
+    backlog_when(cluster.frontend(2), ACME, is_stored).await;
     cluster.stop().await;
 }

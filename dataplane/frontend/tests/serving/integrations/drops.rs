@@ -2,14 +2,15 @@
 
 use std::num::NonZeroU32;
 
-use tessera_mqtt::Ack;
+use tessera_dist::{OwnerEpoch, Receiver, RouteOptions, SessionIncarnation};
+use tessera_mqtt::{Ack, ClientId, FilterSpec};
 use tessera_tenancy::stored::StoredRequest;
-use tessera_tenancy::{LimitCode, QueueOverflow, TenantSettings};
+use tessera_tenancy::{LimitCode, QueueOverflow, WideSubscriptions};
 
 use super::*;
 use crate::client::message;
 use crate::clock::{TIMEOUT, unix_ms, until_next_check};
-use crate::harness::{purge, revoke, set_tenant_with};
+use crate::harness::{purge, revoke};
 
 const OVERFLOWS: [QueueOverflow; 3] = [
     QueueOverflow::DropOldest,
@@ -27,19 +28,6 @@ fn limit(harness: &Harness, (code, value): (LimitCode, u64), queue_overflow: Que
         LimitValues::UNSET.with(code, Some(value)),
         settings,
     ));
-}
-
-/// Those of one consumer, and of several.
-fn both_filters() -> [String; 2] {
-    ["t/#".to_owned(), in_group("t/#")]
-}
-
-/// Subscribes a consumer that then goes offline.
-async fn leave_subscribed(harness: &Harness, filter: &str) {
-    subscribed(harness, &consumer(ACME, 0), filter)
-        .await
-        .farewell()
-        .await;
 }
 
 async fn expect_numbers(consumer: &mut Device, numbers: Range<u32>) {
@@ -185,6 +173,80 @@ async fn an_eviction_a_request_and_a_clean_start_are_counted() {
         harness.until_removed(ACME).await;
         assert_eq!(backlog(&harness.frontend, ACME).await.dropped, 20);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dead_letters_that_overflow_are_evicted_or_cannot_be_sent_again_are_counted() {
+    let (harness, mut device) = start().await;
+    let topic = integration::dead_letter_topic(ID);
+    let letters = subscribed(&harness, &dead_letter_session(), &topic).await;
+    letters.farewell().await;
+    let mut worker = harness.connected(&consumer(ACME, 16)).await;
+    let payload = "x".repeat(1_000);
+    limit(&harness, (LimitCode::QueueMessages, 9), OVERFLOWS[0]);
+    for _ in 0..12 {
+        worker.publish_acknowledged(&topic, &payload).await;
+    }
+    let full = backlog(&harness.frontend, ACME).await;
+    assert_eq!((full.dead_letters, full.dropped), (9, 3));
+
+    limit(&harness, (LimitCode::SessionBytes, 8_000), OVERFLOWS[0]);
+    let app = subscribed(&harness, &Hello::persistent(ACME, "app"), "app").await;
+    app.farewell().await;
+    publish_numbers(&mut device, "app", 0..1).await;
+    let is_counted = |now: &Backlog| now.dead_letters < 9 && now.dead_letters + now.dropped == 12;
+    let evicted = backlog_when(&harness.frontend, ACME, is_counted).await;
+    assert!(evicted.dead_letters > 0);
+
+    let mut resending = harness.device().await;
+    resending
+        .hello_with(&dead_letter_session(), |connect| {
+            connect.packet_bytes_max = NonZeroU32::new(500);
+        })
+        .await;
+    let is_counted = |now: &Backlog| (now.dead_letters, now.dropped) == (0, 12);
+    backlog_when(&harness.frontend, ACME, is_counted).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_message_for_an_ended_session_is_counted_unless_its_successor_has_it() {
+    let (harness, mut publisher) = start().await;
+    leave_subscribed(&harness, "t/new").await;
+    let ended = Receiver::Persistent {
+        client: ClientId::try_from(consumer(ACME, 0).client).unwrap(),
+        incarnation: SessionIncarnation(1_000),
+    };
+    let options = RouteOptions {
+        qos: Qos::AtLeastOnce,
+        no_local: false,
+        retain_as_published: false,
+        subscription_id: None,
+    };
+    for topic in ["t/new", "t/old"] {
+        let filter = FilterSpec::try_from(topic).unwrap();
+        let (dist, routes) = (&harness.dist, [(&filter, options)]);
+        let added = dist.add_routes(tenant_id(ACME), &ended, &routes, OwnerEpoch::LAST);
+        added.await.unwrap();
+        publish_numbers(&mut publisher, topic, 0..1).await;
+    }
+    let counted = backlog_when(&harness.frontend, ACME, |now| now.dropped > 0).await;
+    assert_eq!((counted.messages, counted.dropped), (1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_does_not_know_a_filter_yet_queues_its_messages() {
+    let (harness, mut publisher) = start().await;
+    let settings = TenantSettings {
+        wide_subscriptions: WideSubscriptions::Filter,
+        ..TenantSettings::default()
+    };
+    harness.change(set_tenant_with(ACME, LimitValues::UNSET, settings));
+    leave_subscribed(&harness, "t/#").await;
+    harness.change(set_filters(ACME, &["former"]));
+    publish_numbers(&mut publisher, "t/a", 0..3).await;
+    harness.change(set_filters(ACME, &["t/#"]));
+    let mut consumer = harness.connected(&consumer(ACME, 0)).await;
+    expect_numbers(&mut consumer, 0..3).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -112,23 +112,6 @@ async fn a_will_on_a_topic_of_the_server_is_dropped_and_its_client_accepted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn v3_mqtt_3_1_2_2_a_bridge_is_told_to_say_3_1_1() {
-    let harness = Harness::start().await;
-    let whole = bytes_of(
-        &Packet::Connect(Box::new(clean("bridge"))),
-        ProtocolVersion::V311,
-    );
-    let mut client = Client::open(&harness, ProtocolVersion::V311).await;
-    let with_bridge_bit = [&whole[..8], &[0x84], &whole[9..]].concat();
-    client.send_bytes(&with_bridge_bit).await;
-    client.expect(&[0x20, 2, 0, 1]).await;
-    client.expect_end().await;
-    let mut client = Client::open(&harness, ProtocolVersion::V311).await;
-    client.send_bytes(&whole).await;
-    client.expect(&[0x20, 2, 0, 0]).await;
-}
-
-#[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_5_2_a_message_that_may_not_be_published_is_acknowledged_and_reaches_nobody() {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;

@@ -22,6 +22,9 @@ pub(super) fn apply(
         IntegrationCommand::Attach(request) => attach_managed(change, request),
         IntegrationCommand::Settle(fence, settlement) => settle(change, *fence, *settlement),
         IntegrationCommand::Remove(integration) => remove_step(change, *integration),
+        IntegrationCommand::CountDropped(integration, count) => {
+            managed::add_dropped(change, *integration, *count).map(|()| Reply::Done)
+        }
     }
 }
 

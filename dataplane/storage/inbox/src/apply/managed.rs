@@ -76,10 +76,19 @@ pub(super) fn count_dropped(
     name: &[u8],
     count: u64,
 ) -> Result<(), RowError> {
-    if count > 0
-        && let Some(integration) = integration_of(name)
-        && let Some(mut row) = integration_row(change, integration)?
-    {
+    match integration_of(name) {
+        Some(integration) if count > 0 => add_dropped(change, integration, count),
+        Some(_) | None => Ok(()),
+    }
+}
+
+/// Does nothing if the integration is deleted.
+pub(super) fn add_dropped(
+    change: &mut Change<'_>,
+    integration: ObjectId,
+    count: u64,
+) -> Result<(), RowError> {
+    if let Some(mut row) = integration_row(change, integration)? {
         row.dropped = row.dropped.saturating_add(count);
         change.put(Row::Integration(integration), &row.encode())?;
     }

@@ -16,12 +16,15 @@ pub(crate) enum IntegrationCommand<'a> {
     Settle(Fence<'a>, Settlement),
     /// Ends one session or shared queue of a deleted integration.
     Remove(ObjectId),
+    /// Counts so many messages that no queue has counted. It needs
+    /// [`ClusterLevel::QUEUED_QOS_0`](tessera_tenancy::ClusterLevel::QUEUED_QOS_0).
+    CountDropped(ObjectId, u64),
 }
 
 impl<'a> IntegrationCommand<'a> {
     pub(super) const fn disk_use(&self) -> DiskUse {
         match self {
-            Self::Attach(_) => DiskUse::Serves,
+            Self::Attach(_) | Self::CountDropped(..) => DiskUse::Serves,
             Self::Settle(..) | Self::Remove(_) => DiskUse::Frees,
         }
     }
@@ -35,6 +38,10 @@ impl<'a> IntegrationCommand<'a> {
             }
             Self::Remove(integration) => {
                 out.u8(kind::REMOVE_INTEGRATION).raw(integration.as_bytes());
+            }
+            Self::CountDropped(integration, count) => {
+                out.u8(kind::COUNT_DROPPED).raw(integration.as_bytes());
+                out.varint(*count);
             }
         }
     }
@@ -51,6 +58,9 @@ impl<'a> IntegrationCommand<'a> {
                 },
             ),
             kind::REMOVE_INTEGRATION => Self::Remove(ObjectId::from_bytes(reader.id()?)),
+            kind::COUNT_DROPPED => {
+                Self::CountDropped(ObjectId::from_bytes(reader.id()?), reader.varint()?)
+            }
             _ => return None,
         })
     }

@@ -218,7 +218,8 @@ impl Inbox {
         let sent_below = sent_below.map(Option::unwrap_or_default);
         let share = target.share.as_ref().map(|turn| Share {
             filter: turn.filter.to_string().into_bytes(),
-            qos: request.message.qos,
+            // A message of QoS 0 waits for an integration as one of QoS 1.
+            qos: request.message.qos.max(Qos::AtLeastOnce),
             retain: request.message.retain,
         });
         let will = request

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use futures_util::future::try_join_all;
-use tessera_shard::{Freshness, ReadError, Rows};
+use tessera_shard::{Freshness, ProposeError, ReadError, Rows};
 use tessera_tenancy::{ObjectId, PrincipalId, TenantId};
 
 use super::Inbox;
@@ -35,6 +35,18 @@ impl Inbox {
         if let Ok(progress) = session.progress() {
             progress.note_unsent(from, unsent);
         }
+    }
+
+    /// Adds messages that no queue has counted to the drops of an integration. `partition` is that of one of its sessions. It
+    /// needs level 6.
+    pub async fn count_dropped(
+        &self,
+        partition: TenantId,
+        integration: ObjectId,
+        count: u64,
+    ) -> Result<(), ProposeError> {
+        let command = Command::Integration(IntegrationCommand::CountDropped(integration, count));
+        self.propose(partition, command).await.map(drop)
     }
 
     /// What was committed for an integration before the call, in all partitions. It needs level 5.

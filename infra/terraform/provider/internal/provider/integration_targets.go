@@ -42,16 +42,20 @@ type postgresqlTarget struct {
 	Password      *string `tfsdk:"password_wo"`
 	TLS           *bool   `tfsdk:"tls"`
 	CACertificate *string `tfsdk:"ca_certificate"`
+	VerifyCAOnly  bool    `tfsdk:"verify_ca_only"`
 }
 
 type kafkaTarget struct {
-	Brokers       []string     `tfsdk:"brokers"`
-	Topic         string       `tfsdk:"topic"`
-	SASLMechanism types.String `tfsdk:"sasl_mechanism"`
-	Username      *string      `tfsdk:"username"`
-	Password      *string      `tfsdk:"password_wo"`
-	TLS           *bool        `tfsdk:"tls"`
-	CACertificate *string      `tfsdk:"ca_certificate"`
+	Brokers           []string     `tfsdk:"brokers"`
+	Topic             string       `tfsdk:"topic"`
+	SASLMechanism     types.String `tfsdk:"sasl_mechanism"`
+	Username          *string      `tfsdk:"username"`
+	Password          *string      `tfsdk:"password_wo"`
+	TLS               *bool        `tfsdk:"tls"`
+	CACertificate     *string      `tfsdk:"ca_certificate"`
+	VerifyCAOnly      bool         `tfsdk:"verify_ca_only"`
+	ClientCertificate *string      `tfsdk:"client_certificate"`
+	ClientKey         *string      `tfsdk:"client_key_wo"`
 }
 
 type mqttTarget struct {
@@ -62,16 +66,23 @@ type mqttTarget struct {
 	Username          *string                      `tfsdk:"username"`
 	Password          *string                      `tfsdk:"password_wo"`
 	CACertificate     *string                      `tfsdk:"ca_certificate"`
+	VerifyCAOnly      bool                         `tfsdk:"verify_ca_only"`
 	ClientCertificate *string                      `tfsdk:"client_certificate"`
 	ClientKey         *string                      `tfsdk:"client_key_wo"`
 }
 
 var (
-	secretsVersion  = path.MatchRoot("secrets_wo_version")
-	targetPassword  = writeOnlyText("The password.")
-	targetAuthority = optionalText("The CA certificates that verify the server (PEM). Needed only for a private CA.")
-	targetTLS       = schema.BoolAttribute{
+	secretsVersion          = path.MatchRoot("secrets_wo_version")
+	targetPassword          = writeOnlyText("The password.")
+	targetAuthority         = optionalText("The CA certificates that verify the server (PEM), or its own certificate. Needed only for a private CA.")
+	targetClientCertificate = optionalText("A client certificate with its chain (PEM).")
+	targetClientKey         = writeOnlyText("Its private key (PEM).")
+	targetTLS               = schema.BoolAttribute{
 		Description: "Whether to use TLS. Default: true.", Optional: true, Computed: true, Default: booldefault.StaticBool(true),
+	}
+	targetVerifyCAOnly = schema.BoolAttribute{
+		Description: "Accept any certificate that ca_certificate has signed, without checking its name. Default: false.",
+		Optional:    true, Computed: true, Default: booldefault.StaticBool(false),
 	}
 )
 
@@ -128,6 +139,7 @@ func postgresqlAttributes() attributes {
 		"password_wo":    targetPassword,
 		"tls":            targetTLS,
 		"ca_certificate": targetAuthority,
+		"verify_ca_only": targetVerifyCAOnly,
 	}
 }
 
@@ -136,13 +148,16 @@ func kafkaAttributes() attributes {
 	// Otherwise the API would choose a mechanism, and each plan would show that as a change.
 	username.Validators = []validator.String{stringvalidator.AlsoRequires(path.MatchRoot("kafka").AtName("sasl_mechanism"))}
 	return attributes{
-		"brokers":        schema.ListAttribute{Description: "The bootstrap servers, each as HOST:PORT.", ElementType: types.StringType, Required: true},
-		"topic":          requiredText("The Kafka topic. It must exist."),
-		"sasl_mechanism": optionalText("plain, scram_sha_256 or scram_sha_512."),
-		"username":       username,
-		"password_wo":    targetPassword,
-		"tls":            targetTLS,
-		"ca_certificate": targetAuthority,
+		"brokers":            schema.ListAttribute{Description: "The bootstrap servers, each as HOST:PORT.", ElementType: types.StringType, Required: true},
+		"topic":              requiredText("The Kafka topic. It must exist."),
+		"sasl_mechanism":     optionalText("plain, scram_sha_256 or scram_sha_512."),
+		"username":           username,
+		"password_wo":        targetPassword,
+		"tls":                targetTLS,
+		"ca_certificate":     targetAuthority,
+		"verify_ca_only":     targetVerifyCAOnly,
+		"client_certificate": targetClientCertificate,
+		"client_key_wo":      targetClientKey,
 	}
 }
 
@@ -159,8 +174,9 @@ func mqttAttributes() attributes {
 		"username":           optionalText("The username at that broker."),
 		"password_wo":        targetPassword,
 		"ca_certificate":     targetAuthority,
-		"client_certificate": optionalText("A client certificate with its chain (PEM)."),
-		"client_key_wo":      writeOnlyText("Its private key (PEM)."),
+		"verify_ca_only":     targetVerifyCAOnly,
+		"client_certificate": targetClientCertificate,
+		"client_key_wo":      targetClientKey,
 	}
 }
 
@@ -185,22 +201,27 @@ func targetsOf(found tessera.IntegrationTarget) (result targets) {
 	if t := found.Postgresql; t != nil {
 		result.Postgresql = &postgresqlTarget{
 			Host: t.Host, Port: t.Port, Database: t.Database, Table: t.Table, Username: t.Username,
-			TLS: t.TLS, CACertificate: t.CACertificate,
+			TLS: t.TLS, CACertificate: t.CACertificate, VerifyCAOnly: isTrue(t.VerifyCAOnly),
 		}
 	}
 	if t := found.Kafka; t != nil {
 		result.Kafka = &kafkaTarget{
 			Brokers: t.Brokers, Topic: t.Topic, Username: t.Username, TLS: t.TLS, CACertificate: t.CACertificate,
+			VerifyCAOnly: isTrue(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate,
 			SASLMechanism: types.StringPointerValue(nilIfZero(string(t.SASLMechanism))),
 		}
 	}
 	if t := found.MQTT; t != nil {
 		result.MQTT = &mqttTarget{
 			URL: t.URL, Direction: t.Direction, Version: t.Version, ClientID: t.ClientID, Username: t.Username,
-			CACertificate: t.CACertificate, ClientCertificate: t.ClientCertificate,
+			CACertificate: t.CACertificate, VerifyCAOnly: isTrue(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate,
 		}
 	}
 	return result
+}
+
+func isTrue(value *bool) bool {
+	return value != nil && *value
 }
 
 func (planned targets) request(ctx context.Context, secrets targetSecrets) (result tessera.IntegrationTarget) {
@@ -210,19 +231,21 @@ func (planned targets) request(ctx context.Context, secrets targetSecrets) (resu
 	if t := planned.Postgresql; t != nil {
 		result.Postgresql = &tessera.PostgresqlTarget{
 			Host: t.Host, Port: t.Port, Database: t.Database, Table: t.Table, Username: t.Username,
-			TLS: t.TLS, CACertificate: t.CACertificate, Password: secrets.text(ctx, "postgresql", "password_wo"),
+			TLS: t.TLS, CACertificate: t.CACertificate, VerifyCAOnly: nilIfZero(t.VerifyCAOnly),
+			Password: secrets.text(ctx, "postgresql", "password_wo"),
 		}
 	}
 	if t := planned.Kafka; t != nil {
 		result.Kafka = &tessera.KafkaTarget{
 			Brokers: t.Brokers, Topic: t.Topic, Username: t.Username, TLS: t.TLS, CACertificate: t.CACertificate,
 			SASLMechanism: tessera.SASLMechanism(t.SASLMechanism.ValueString()), Password: secrets.text(ctx, "kafka", "password_wo"),
+			VerifyCAOnly: nilIfZero(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate, ClientKey: secrets.given(ctx, "kafka", "client_key_wo"),
 		}
 	}
 	if t := planned.MQTT; t != nil {
 		result.MQTT = &tessera.MQTTTarget{
 			URL: t.URL, Direction: t.Direction, Version: t.Version, ClientID: t.ClientID, Username: t.Username,
-			CACertificate: t.CACertificate, ClientCertificate: t.ClientCertificate,
+			CACertificate: t.CACertificate, VerifyCAOnly: nilIfZero(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate,
 			Password: secrets.text(ctx, "mqtt", "password_wo"), ClientKey: secrets.text(ctx, "mqtt", "client_key_wo"),
 		}
 	}
@@ -236,8 +259,14 @@ type targetSecrets struct {
 	areManaged bool
 }
 
-func (s targetSecrets) text(ctx context.Context, kind, name string) (secret *tessera.Secret) {
+// given never asks for a removal. The API removes a key with its certificate, and before 0.5.0 it refuses one for Kafka.
+func (s targetSecrets) given(ctx context.Context, kind, name string) (secret *tessera.Secret) {
 	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, path.Root(kind).AtName(name), &secret)...)
+	return secret
+}
+
+func (s targetSecrets) text(ctx context.Context, kind, name string) *tessera.Secret {
+	secret := s.given(ctx, kind, name)
 	if secret == nil && s.areManaged {
 		return new(tessera.Secret)
 	}

@@ -1,6 +1,9 @@
 package provider
 
 import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"net"
 	"net/http"
@@ -101,5 +104,33 @@ func TestAccIntegrationTargets(t *testing.T) {
 		i.integrationStep(config("mqtt", `url = "mqtt://%s", version = "3.1.1"`, address), plancheck.ResourceActionReplace, hasPassword),
 		imported,
 		i.integrationStep(config("mqtt", `url = "mqtt://%s", direction = "in"`, address), plancheck.ResourceActionReplace, hasPassword),
+	})
+}
+
+func TestAccIntegrationCertificates(t *testing.T) {
+	i := connect(t, "integration-certificates")
+	// It only holds a port, and supplies a certificate.
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	der, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	bundle := bytes.Repeat(certificate, 170_000/len(certificate))
+	kafka := func(members string) string {
+		const config = "kafka = { brokers = [%q], topic = \"t\", ca_certificate = %q, %s }\nsecrets_wo_version = 1"
+		return fmt.Sprintf(config, server.Listener.Addr(), bundle, members)
+	}
+	identity := fmt.Sprintf("client_certificate = %q, client_key_wo = %q", certificate, key)
+	path := i.path("integrations", "main")
+	i.run([]resource.TestStep{
+		i.integrationStep(kafka(identity+", verify_ca_only = true"), plancheck.ResourceActionCreate,
+			i.has(path, `"verify_ca_only":true`), i.has(path, `"stored_secrets":["client_key"]`),
+			resource.TestCheckNoResourceAttr(theIntegration, "kafka.client_key_wo")),
+		importsInTenant(theIntegration, i.slug+"/main", "secrets_wo_version"),
+		i.integrationStep(kafka(""), plancheck.ResourceActionUpdate, i.has(path, `"stored_secrets":[]`),
+			resource.TestCheckResourceAttr(theIntegration, "kafka.verify_ca_only", "false")),
 	})
 }

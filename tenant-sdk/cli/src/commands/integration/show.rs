@@ -16,7 +16,7 @@ const INTEGRATIONS_MAX: usize = 10_000;
 const NAME_COLUMNS: usize = 20;
 
 /// The members of all targets that are shown, with their names for people.
-const SETTINGS: [(&str, &str); 14] = [
+const SETTINGS: [(&str, &str); 15] = [
     ("direction", "Direction"),
     ("url", "URL"),
     ("format", "Format"),
@@ -28,6 +28,7 @@ const SETTINGS: [(&str, &str); 14] = [
     ("topic", "Kafka topic"),
     ("version", "MQTT version"),
     ("tls", "TLS"),
+    ("verify_ca_only", "Verify only the CA"),
     ("sasl_mechanism", "SASL mechanism"),
     ("client_id", "Client ID"),
     ("username", "Username"),
@@ -110,6 +111,10 @@ fn status_facts(status: &IntegrationStatus, is_inward: bool) -> Facts {
         );
         facts.add("", &moment_text(error.at));
     }
+    if let Some(loss) = &status.possible_loss {
+        facts.add("Possible loss", &loss.message);
+        facts.add("", &moment_text(loss.at));
+    }
     facts.add("Backlog", &backlog);
     if let Some(at) = status.oldest_message_at {
         facts.add("Oldest message", &moment_text(at));
@@ -121,6 +126,12 @@ fn status_facts(status: &IntegrationStatus, is_inward: bool) -> Facts {
     facts.add("Delivered", &count_text(status.delivered));
     if let Some(at) = status.last_delivered_at {
         facts.add("Last delivery", &moment_text(at));
+    }
+    for (name, count) in [
+        ("Retained copied", status.retained_copied),
+        ("Loops stopped", status.looped),
+    ] {
+        facts.add(name, &count.map(count_text).unwrap_or_default());
     }
     facts.add("Dropped", &known(status.dropped));
     facts.add("Dead letters", &known(status.dead_letters));

@@ -68,6 +68,8 @@ pub(super) struct KafkaArgs {
     #[command(flatten)]
     login: TargetLogin,
     #[command(flatten)]
+    identity: Identity,
+    #[command(flatten)]
     encryption: Encryption,
 }
 
@@ -87,6 +89,12 @@ pub(super) struct MqttArgs {
     client_id: Option<String>,
     #[command(flatten)]
     login: TargetLogin,
+    #[command(flatten)]
+    identity: Identity,
+}
+
+#[derive(Debug, clap::Args)]
+struct Identity {
     /// A client certificate with its chain (PEM).
     #[arg(long, value_name = "FILE")]
     client_certificate: Option<PathBuf>,
@@ -106,9 +114,12 @@ struct TargetLogin {
     /// The password. Prefer the variable or a file: other users of this machine can read arguments.
     #[arg(long, env = "TESSERA_TARGET_PASSWORD", hide_env_values = true)]
     password: Option<String>,
-    /// The CA certificates that verify the target (PEM). Needed only for a private CA.
+    /// The CA certificates that verify the target (PEM), or its own certificate. Needed only for a private CA.
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
+    /// Accept any certificate that this CA has signed, without checking its name, like sslmode=verify-ca.
+    #[arg(long)]
+    verify_ca_only: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -155,12 +166,12 @@ impl KafkaArgs {
     pub(super) fn change(&self) -> anyhow::Result<TargetChange> {
         Ok(TargetChange {
             kind: "kafka",
-            members: self.login.added_to(json!({
+            members: self.login.added_to(self.identity.added_to(json!({
                 "brokers": self.brokers,
                 "topic": self.topic,
                 "sasl_mechanism": self.sasl_mechanism,
                 "tls": self.encryption.choice(),
-            }))?,
+            }))?)?,
             required: &[("brokers", "--broker"), ("topic", "--topic")],
         })
     }
@@ -168,21 +179,27 @@ impl KafkaArgs {
 
 impl MqttArgs {
     pub(super) fn change(&self) -> anyhow::Result<TargetChange> {
-        let certificate = self.client_certificate.as_deref().map(certificates_in);
-        let key = self.client_key.as_deref().map(read_text).transpose()?;
-        refuse_empty("client-key", key.as_deref())?;
         Ok(TargetChange {
             kind: "mqtt",
-            members: self.login.added_to(json!({
+            members: self.login.added_to(self.identity.added_to(json!({
                 "url": self.url,
                 "direction": self.direction,
                 "version": self.mqtt_version,
                 "client_id": self.client_id,
-                "client_certificate": certificate.transpose()?,
-                "client_key": key,
-            }))?,
+            }))?)?,
             required: &[("url", "--url")],
         })
+    }
+}
+
+impl Identity {
+    fn added_to(&self, mut members: Value) -> anyhow::Result<Value> {
+        let certificate = self.client_certificate.as_deref().map(certificates_in);
+        let key = self.client_key.as_deref().map(read_text).transpose()?;
+        refuse_empty("client-key", key.as_deref())?;
+        members["client_certificate"] = json!(certificate.transpose()?);
+        members["client_key"] = json!(key);
+        Ok(members)
     }
 }
 
@@ -198,6 +215,7 @@ impl TargetLogin {
         members["username"] = json!(self.username);
         members["password"] = json!(password);
         members["ca_certificate"] = json!(authorities.transpose()?);
+        members["verify_ca_only"] = json!(self.verify_ca_only.then_some(true));
         Ok(members)
     }
 }

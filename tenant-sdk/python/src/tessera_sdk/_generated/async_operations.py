@@ -933,7 +933,7 @@ class AsyncOperations:
         /,
         *,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         last_event_id: str | None = None,
     ) -> AsyncEventStream[models.Event]:
@@ -951,7 +951,8 @@ class AsyncOperations:
             after: Begins after the event with this `cursor`. Without it, the stream begins now.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
                 `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`.
+                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
+                `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             last_event_id: The stream begins after this position.
         """
@@ -4914,7 +4915,7 @@ class AsyncOperations:
         limit: int | None = None,
         cursor: str | None = None,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         order: Literal["oldest", "newest"] | None = None,
     ) -> AsyncPager[models.Event, models.Page[models.Event]]:
@@ -4934,7 +4935,8 @@ class AsyncOperations:
             after: Only those that came after the event with this `cursor`.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
                 `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`.
+                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
+                `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             order: Which come first; the oldest unless given. One of `oldest`, `newest`.
         """
@@ -4959,7 +4961,7 @@ class AsyncOperations:
         /,
         *,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         last_event_id: str | None = None,
     ) -> AsyncEventStream[models.Event]:
@@ -4977,7 +4979,8 @@ class AsyncOperations:
             after: Begins after the event with this `cursor`. Without it, the stream begins now.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
                 `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`.
+                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
+                `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             last_event_id: The stream begins after this position.
         """
@@ -5313,7 +5316,8 @@ class AsyncOperations:
     async def get_integration_status(self, tenant: str, integration: str, /) -> Response[models.IntegrationStatus]:
         """Gets the state of an integration, with its backlog, its rate and its last error.
 
-        What was delivered is counted a few seconds later.
+        What was delivered is counted a few seconds later. Errors have the target's own words only with the scope
+        `messages:read`.
 
         `GET /v1/tenants/{tenant}/integrations/{integration}/status`
 
@@ -5586,7 +5590,7 @@ class AsyncOperations:
         """Gets a tenant's metrics, in the text format of Prometheus.
 
         For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at
-        least once a minute.
+        least once a minute. With the scope `tenants:read`, also the state and the backlog of each integration.
 
         `GET /v1/tenants/{tenant}/metrics`
 

@@ -327,3 +327,20 @@ async fn a_puback_with_packet_too_large_fails_only_its_message() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_message_with_an_invalid_property_arrives_without_it() {
+    let (mut server, Connected { mut messages, .. }) = connected().await;
+    let with_empty_response_topic = b"\x30\x08\0\x01a\x03\x08\0\0\x31";
+    server
+        .stream
+        .write_all(with_empty_response_topic)
+        .await
+        .unwrap();
+    let later = Publish::new(message(2, Qos::AtMostOnce), None);
+    server.send(Packet::Publish(later)).await;
+    for number in [1, 2] {
+        let received = messages.next().await.unwrap();
+        assert_eq!(received.message, message(number, Qos::AtMostOnce));
+    }
+}

@@ -195,7 +195,8 @@ impl EventStream<types::Event, StreamOrganizationEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }
@@ -237,7 +238,8 @@ impl Listing<types::Event, ListEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }
@@ -266,7 +268,8 @@ impl EventStream<types::Event, StreamEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }

@@ -224,7 +224,8 @@ impl Api<'_> {
 
     /// Gets the state of an integration, with its backlog, its rate and its last error.
     ///
-    /// What was delivered is counted a few seconds later.
+    /// What was delivered is counted a few seconds later. Errors have the target's own words only with the scope
+    /// `messages:read`.
     ///
     /// `GET /v1/tenants/{tenant}/integrations/{integration}/status`
     ///

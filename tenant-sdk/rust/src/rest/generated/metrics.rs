@@ -18,7 +18,7 @@ impl Api<'_> {
     /// Gets a tenant's metrics, in the text format of Prometheus.
     ///
     /// For each quota: its limit, what is used of it, and how often it was exceeded. Nodes report changes at least once a
-    /// minute.
+    /// minute. With the scope `tenants:read`, also the state and the backlog of each integration.
     ///
     /// `GET /v1/tenants/{tenant}/metrics`
     ///

@@ -74,6 +74,19 @@ fn a_repeated_or_late_settlement_counts_nothing_again() {
 }
 
 #[test]
+fn drops_outside_of_the_queues_are_added_and_leave_no_row_of_a_deleted_tenant() {
+    let count = Command::Integration(IntegrationCommand::CountDropped(ID, 300));
+    let (mut world, _owned) = overflowed();
+    world.apply(tenant(1), &count);
+    assert_eq!(dropped(&world), 303);
+    let rows = world.rows.0.len();
+    world.apply(tenant(2), &count);
+    assert_eq!(world.rows.0.len(), rows);
+    let golden = format!("017b{}ac02", "22".repeat(16));
+    assert_eq!(encode_hex(&count.encode()), golden);
+}
+
+#[test]
 fn a_backup_keeps_stamps_and_drops_and_needs_level_5() {
     let (mut world, owned) = overflowed();
     world.apply(tenant(1), &settle(owned.fence(), 2, 1));

@@ -2,9 +2,12 @@
 
 use std::ops::RangeInclusive;
 
-use rustls_pki_types::{SignatureVerificationAlgorithm, alg_id};
+use rustls::client::danger::HandshakeSignatureValid;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
+use rustls::pki_types::{SignatureVerificationAlgorithm, alg_id};
+use rustls::{CertificateError, DigitallySignedStruct, Error, PeerMisbehaved};
 
-use super::der::{Element, Signed};
+use crate::der::{Element, Signed};
 
 /// The sizes of RSA keys whose signatures the library verifies.
 const RSA_BITS: RangeInclusive<usize> = 2_048..=8_192;
@@ -21,13 +24,13 @@ impl<'a> PublicKey<'a> {
     /// The key of a certificate in DER form. Version, dates and extensions do not matter.
     ///
     /// `None`: the certificate cannot be read, or its key is of a kind or size that is not supported. Then no handshake
-    /// can prove that a device has the private key.
+    /// can prove that a peer has the private key.
     pub fn of_certificate(der: &'a [u8]) -> Option<Self> {
         Self::read(Signed::read(der)?.public_key()?.whole)
     }
 
     /// Reads a `SubjectPublicKeyInfo`.
-    pub(super) fn read(info: &'a [u8]) -> Option<Self> {
+    pub fn read(info: &'a [u8]) -> Option<Self> {
         let [algorithm, key] = Element::read(info)?.members()?;
         let (algorithm, key) = (algorithm.content, key.bits()?);
         let is_supported = if algorithm == alg_id::RSA_ENCRYPTION.as_ref() {
@@ -48,8 +51,35 @@ impl<'a> PublicKey<'a> {
         self.info
     }
 
+    /// Verifies the signature of a handshake in TLS 1.2.
+    pub fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        signed: &DigitallySignedStruct,
+        supported: &WebPkiSupportedAlgorithms,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        let mut offered = supported.mapping.iter();
+        let (_, algorithms) = offered
+            .find(|(scheme, _)| *scheme == signed.scheme)
+            .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
+        if !self.has_signed(message, signed.signature(), algorithms.iter().copied()) {
+            return Err(CertificateError::BadSignature.into());
+        }
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    /// Verifies the signature of a handshake in TLS 1.3.
+    pub fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        signed: &DigitallySignedStruct,
+        supported: &WebPkiSupportedAlgorithms,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature_with_raw_key(message, &self.info.into(), signed, supported)
+    }
+
     /// Whether this key has signed a message with one of these algorithms.
-    pub fn has_signed<'b>(
+    fn has_signed<'b>(
         &self,
         message: &[u8],
         signature: &[u8],
@@ -62,7 +92,7 @@ impl<'a> PublicKey<'a> {
     }
 
     /// Whether this key has signed a certificate or a revocation list.
-    pub(super) fn has_issued(&self, der: &[u8]) -> bool {
+    pub fn has_issued(&self, der: &[u8]) -> bool {
         Signed::read(der).is_some_and(|signed| {
             let all = webpki::ALL_VERIFICATION_ALGS.iter().copied();
             let named =

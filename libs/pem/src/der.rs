@@ -11,41 +11,45 @@ const VERSION: u8 = 0xA0;
 
 /// One DER element.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Element<'a> {
+pub struct Element<'a> {
     /// With tag and length.
-    pub(super) whole: &'a [u8],
-    pub(super) content: &'a [u8],
+    pub whole: &'a [u8],
+    /// Without them.
+    pub content: &'a [u8],
 }
 
 /// A certificate or a revocation list.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Signed<'a> {
+pub struct Signed<'a> {
     /// What is signed.
-    pub(super) body: Element<'a>,
-    pub(super) algorithm: Element<'a>,
-    pub(super) signature: Element<'a>,
+    pub body: Element<'a>,
+    /// How it is signed.
+    pub algorithm: Element<'a>,
+    /// A BIT STRING.
+    pub signature: Element<'a>,
 }
 
 impl<'a> Element<'a> {
     /// The element, if nothing follows it.
-    pub(super) fn read(der: &'a [u8]) -> Option<Self> {
+    pub fn read(der: &'a [u8]) -> Option<Self> {
         let [only] = exactly(der)?;
         Some(only)
     }
 
     /// The members of a SEQUENCE, if it has exactly `N`.
-    pub(super) fn members<const N: usize>(self) -> Option<[Self; N]> {
+    pub fn members<const N: usize>(self) -> Option<[Self; N]> {
         exactly(self.content).filter(|_| self.whole.starts_with(&[SEQUENCE]))
     }
 
     /// The bytes of a BIT STRING without unused bits.
-    pub(super) fn bits(self) -> Option<&'a [u8]> {
+    pub fn bits(self) -> Option<&'a [u8]> {
         self.content.strip_prefix(&[0])
     }
 }
 
 impl<'a> Signed<'a> {
-    pub(super) fn read(der: &'a [u8]) -> Option<Self> {
+    /// `None`: it is not a SEQUENCE of three.
+    pub fn read(der: &'a [u8]) -> Option<Self> {
         let [body, algorithm, signature] = Element::read(der)?.members()?;
         Some(Self {
             body,
@@ -55,17 +59,17 @@ impl<'a> Signed<'a> {
     }
 
     /// The `SubjectPublicKeyInfo` of a certificate of any version.
-    pub(super) fn public_key(&self) -> Option<Element<'a>> {
+    pub fn public_key(&self) -> Option<Element<'a>> {
         self.field(5)
     }
 
     /// The name of its issuer.
-    pub(super) fn issuer(&self) -> Option<Element<'a>> {
+    pub fn issuer(&self) -> Option<Element<'a>> {
         self.field(2)
     }
 
     /// Its own name.
-    pub(super) fn subject(&self) -> Option<Element<'a>> {
+    pub fn subject(&self) -> Option<Element<'a>> {
         self.field(4)
     }
 
@@ -80,7 +84,7 @@ impl<'a> Signed<'a> {
 }
 
 /// Encodes a SEQUENCE with this content.
-pub(super) fn sequence(content: &[&[u8]]) -> Vec<u8> {
+pub fn sequence(content: &[&[u8]]) -> Vec<u8> {
     let content = content.concat();
     let length = content.len().to_be_bytes();
     let length = &length[length.iter().take_while(|byte| **byte == 0).count()..];

@@ -1,28 +1,28 @@
-//! Bounds the search for a path through the certificates that a device shows.
+//! Bounds the search for a path through the certificates that a peer shows.
 //!
 //! webpki tries every order that their names allow, and parses all of them again at each step. For a dozen certificates of
 //! one name that takes seconds. So the names are followed here first, which needs no signature.
 
 use std::collections::BTreeSet;
 
-use rustls_pki_types::CertificateDer;
+use rustls::pki_types::CertificateDer;
 
-use super::der::Signed;
+use crate::der::Signed;
 
 /// Steps of a search at most. The four certificates with which a root changes its key take twelve.
 const STEPS_MAX: usize = 24;
 
 /// The search for a path would be too long.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct TooManyPaths;
+pub struct TooManyPaths;
 
 /// What a search for a path will do.
 #[derive(Debug, Default)]
-pub(super) struct Search<'a> {
-    /// The certificates to which names lead from the device's. No other one can be part of a path.
-    pub(super) reachable: Vec<CertificateDer<'a>>,
+pub struct Search<'a> {
+    /// The certificates to which names lead from the peer's own. No other one can be part of a path.
+    pub reachable: Vec<CertificateDer<'a>>,
     /// How often it makes a path longer by one of them.
-    pub(super) steps: usize,
+    pub steps: usize,
 }
 
 /// A certificate with its names.
@@ -47,10 +47,8 @@ impl<'a> Link<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn plan(
-        device: &[u8],
-        between: &'a [impl AsRef<[u8]>],
-    ) -> Result<Self, TooManyPaths> {
+    /// Follows the names from the certificate `own`.
+    pub fn plan(own: &[u8], between: &'a [impl AsRef<[u8]>]) -> Result<Self, TooManyPaths> {
         let mut seen = BTreeSet::new();
         let different = between
             .iter()
@@ -58,8 +56,8 @@ impl<'a> Search<'a> {
             .filter(|der| seen.insert(*der));
         let links = Vec::from_iter(different.filter_map(Link::read));
         let mut search = Self::default();
-        if let Some(device) = Link::read(device) {
-            search.follow(device.issuer, &links)?;
+        if let Some(own) = Link::read(own) {
+            search.follow(own.issuer, &links)?;
         }
         Ok(search)
     }
