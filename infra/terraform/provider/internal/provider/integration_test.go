@@ -130,7 +130,7 @@ func TestAccIntegrationCertificates(t *testing.T) {
 			i.has(path, `"verify_ca_only":true`), i.has(path, `"stored_secrets":["client_key"]`),
 			resource.TestCheckNoResourceAttr(theIntegration, "kafka.client_key_wo")),
 		importsInTenant(theIntegration, i.slug+"/main", "secrets_wo_version"),
-		i.integrationStep(kafka(""), plancheck.ResourceActionUpdate, i.has(path, `"stored_secrets":[]`),
+		i.integrationStep(kafka(""), plancheck.ResourceActionUpdate, i.omits(path, "client_key"),
 			resource.TestCheckResourceAttr(theIntegration, "kafka.verify_ca_only", "false")),
 	})
 }

@@ -101,13 +101,21 @@ func (i installation) change(method, path string, body api.Object) change {
 
 // has checks that the API's answer contains a text.
 func (i installation) has(path, text string) resource.TestCheckFunc {
+	return i.checkText(path, text, true)
+}
+
+func (i installation) omits(path, text string) resource.TestCheckFunc {
+	return i.checkText(path, text, false)
+}
+
+func (i installation) checkText(path, text string, isExpected bool) resource.TestCheckFunc {
 	return func(*terraform.State) error {
 		var answer json.RawMessage
 		if _, err := i.client.Get(i.t.Context(), path, &answer); err != nil {
 			return err
 		}
-		if !strings.Contains(string(answer), text) {
-			return fmt.Errorf("%s is not in %s", text, answer)
+		if strings.Contains(string(answer), text) != isExpected {
+			return fmt.Errorf("%s is expected: %t, but the answer is %s", text, isExpected, answer)
 		}
 		return nil
 	}
