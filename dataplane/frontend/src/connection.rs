@@ -36,6 +36,7 @@ mod qos2;
 mod rate;
 mod rate_wait;
 mod read;
+mod read_ahead;
 mod reading;
 mod replay;
 mod response_lock;
@@ -54,6 +55,7 @@ mod subscription_state;
 mod subscriptions;
 mod traced;
 mod turn;
+mod waiting_packets;
 mod writer;
 
 use std::fmt;
@@ -294,6 +296,9 @@ impl Connection {
             self.run_step(step).await?;
             self.complete_ready()?;
             next = self.handle_and_submit()?;
+            if next.is_none() && self.is_behind() {
+                next = Some(Box::new(Step::CatchUp));
+            }
         }
         Ok(())
     }

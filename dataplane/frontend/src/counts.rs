@@ -181,6 +181,15 @@ impl TenantCounts {
         self.diagnostics.note_loss(loss, 1, affected);
     }
 
+    /// Messages of QoS 0 still waited for a rate when their publisher's connection ended.
+    pub(crate) fn add_left_waiting(&self, more: u64, affected: Affected<'_>) {
+        if more > 0 {
+            self.count_dropped(DropReason::RateLimited, more);
+            self.diagnostics
+                .note_loss(Loss::LeftWaiting, more, affected);
+        }
+    }
+
     fn count_dropped(&self, reason: DropReason, more: u64) {
         self.dropped.add(reason, more);
         self.metrics.messages_dropped.add(reason, more);

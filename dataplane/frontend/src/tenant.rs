@@ -93,6 +93,8 @@ pub(crate) struct Tenant {
     pub(crate) backlogs: Backlogs,
     /// The connections whose next PUBLISH waits for a rate of the tenant.
     pub(crate) publish_line: Line,
+    /// What its connections have read behind packets that wait for a rate.
+    pub(crate) read_ahead_bytes: Arc<AtomicUsize>,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
@@ -246,6 +248,7 @@ impl Tenants {
             allowances: Allowances::default(),
             backlogs: Backlogs::default(),
             publish_line: Line::default(),
+            read_ahead_bytes: Arc::default(),
             received: ReceivedStreams::default(),
             peer_streams: Mutex::default(),
             dist: dist.clone(),

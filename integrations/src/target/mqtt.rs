@@ -176,7 +176,7 @@ impl MqttTarget {
                 .is_flapping()
                 .then(|| (why(), Instant::now()));
         }
-        // Our broker reads nothing while it holds a publisher to its rate, so this one is more patient than a consumer.
+        // Our broker may answer late while it holds a publisher to its rate, so this one is more patient than a consumer.
         let ping_interval = match self.destination.is_own() {
             true => self.stability.ping_interval() * 2,
             false => Duration::MAX,

@@ -35,8 +35,7 @@ impl Connection {
     pub(super) async fn close(mut self, end: End) {
         tracing::debug!(peer = %self.peer, ?end, "connection ended");
         // The flush and the will must come after the last messages.
-        self.submit_batches();
-        self.store_last_publishes(&end).await;
+        let end = self.finish_publishes(end).await;
         self.note_if_broken(&end);
         let pending_disconnect = self.report_ended(&end);
         let Some(session) = &mut self.session else {
@@ -117,6 +116,16 @@ impl Connection {
         if !is_detached {
             detaching.await;
         }
+    }
+
+    /// Stores the accepted publishes, and gives up those that wait for a rate. A DISCONNECT behind these may change the end.
+    async fn finish_publishes(&mut self, mut end: End) -> End {
+        self.submit_batches();
+        if self.is_behind() {
+            end = Box::pin(self.discard_waiting(end)).await;
+        }
+        self.store_last_publishes(&end).await;
+        end
     }
 
     /// Waits until the client's publishes are stored, so that they can be acknowledged. Otherwise the client would send

@@ -47,6 +47,9 @@ impl Connection {
         let mut whole = BytesMut::with_capacity(len + READ_BYTES_MIN);
         whole.extend_from_slice(&self.unread);
         self.unread = whole;
+        while self.unread.len() < len && self.take_read_ahead() {
+            tokio::task::coop::consume_budget().await;
+        }
         self.read_until(len).await?;
         let packet = self.decoder.decode(&mut self.unread)?.ok_or(End::Lost)?;
         // The next packets must not keep this one in memory.

@@ -92,7 +92,7 @@ impl Connection {
             .check(limits, now, (bytes, &session.charges), can_refuse, is_http)
         {
             RateDecision::Accept => {}
-            RateDecision::Pause(pause) => return self.pause_unless_gone(publish, pause),
+            RateDecision::Pause(pause) => return Ok(Admission::Paused(pause)),
             RateDecision::Refuse(refusal) => {
                 self.turn.note_refusal();
                 self.turn.note_refused_bytes(bytes);

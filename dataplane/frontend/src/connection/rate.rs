@@ -5,6 +5,7 @@ use std::time::Duration;
 use tessera_limits::{ClientRates, Delay, Refusal, TenantLimits, TenantRate};
 use tessera_tenancy::{LimitCode, OverRate};
 
+use super::waiting_packets::Behind;
 use crate::clock::Clock;
 use crate::outbox::bounds::STORED_BYTES_MIN;
 
@@ -29,8 +30,8 @@ struct State {
     /// `None`: it was within the rates for [`PAUSE_MAX`].
     over: Option<Over>,
     own: ClientRates,
-    /// When a waiting publish first found that the client had closed the connection.
-    closed_at: Option<Duration>,
+    /// `None`: none of its packets waits for a rate.
+    behind: Option<Box<Behind>>,
 }
 
 /// What the publishes of one turn have cost. The tenant is charged once for all of them, because all its connections
@@ -119,7 +120,7 @@ impl RateLimit {
                 state.decide(refusal, now, can_refuse && may_refuse)
             }
         };
-        if state.over.is_none() && state.own.is_empty() && state.closed_at.is_none() {
+        if state.is_unused() {
             self.0 = None;
         } else if self.0.is_none() {
             self.0 = Some(Box::new(new));
@@ -127,13 +128,32 @@ impl RateLimit {
         decision
     }
 
-    /// The client has closed the connection. Returns the time since the first call.
-    pub(super) fn closed_for(&mut self, now: Duration) -> Duration {
-        now.saturating_sub(*self.0.get_or_insert_default().closed_at.get_or_insert(now))
+    pub(super) fn behind(&self) -> Option<&Behind> {
+        self.0.as_ref()?.behind.as_deref()
+    }
+
+    pub(super) fn behind_mut(&mut self) -> Option<&mut Behind> {
+        self.0.as_mut()?.behind.as_deref_mut()
+    }
+
+    pub(super) fn ensure_behind(&mut self, begin: impl FnOnce() -> Behind) -> &mut Behind {
+        let state = self.0.get_or_insert_default();
+        state.behind.get_or_insert_with(|| Box::new(begin()))
+    }
+
+    pub(super) fn take_behind(&mut self) -> Option<Box<Behind>> {
+        let behind = self.0.as_mut()?.behind.take();
+        self.0.take_if(|state| state.is_unused());
+        behind
     }
 }
 
 impl State {
+    #[inline]
+    fn is_unused(&self) -> bool {
+        self.over.is_none() && self.own.is_empty() && self.behind.is_none()
+    }
+
     fn decide(&mut self, refusal: Refusal, now: Duration, can_refuse: bool) -> RateDecision {
         let over = self.over.get_or_insert(Over {
             since: now,

@@ -1,61 +1,68 @@
-//! A PUBLISH that waits for a rate. Its client is not read meanwhile, so its later messages stay in the network and take no
-//! memory here.
+//! A PUBLISH that waits for a rate. Its client is [served meanwhile](super::read_ahead).
 
-use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_mqtt::ReasonCode;
 use tessera_session::InboundPublish;
 use tokio::time::{Instant, sleep_until};
 
 use super::publish::Admission;
 use super::rate::Pause;
 use super::steps::{ReceivedPublish, Step};
-use super::{Connection, End, WakeCause, wait_for_lease};
+use super::{Connection, End};
+use crate::diagnostics::Affected;
 
-/// How long the QoS 0 messages of a client go on waiting after it has closed its connection. Its will waits as long.
+/// How long one message may find no room in a rate after its client has closed the connection. The time in the line does not count.
 const AFTER_CLOSE_MAX: Duration = Duration::from_secs(30);
 
 impl Connection {
-    /// A client that has gone sends its unacknowledged messages again. It takes those of QoS 0 as sent, so they still wait.
-    #[cold]
-    pub(super) fn pause_unless_gone(
-        &mut self,
-        publish: &InboundPublish,
-        pause: Pause,
-    ) -> Result<Admission, End> {
-        if !self.is_closed_by_client() {
-            return Ok(Admission::Paused(pause));
-        }
-        let session = self.session.as_mut().ok_or(End::Lost)?;
-        let is_overdue = session.rate_limit.closed_for(self.now) >= AFTER_CLOSE_MAX;
-        match publish.ticket {
-            Some(_) if pause.is_long || is_overdue => Err(End::Lost),
-            None if is_overdue => {
-                self.turn.note_refusal();
-                self.note_refused(ReasonCode::QuotaExceeded, Some(&publish.message.topic));
-                Ok(Admission::Refused)
-            }
-            Some(_) | None => Ok(Admission::Paused(pause)),
-        }
-    }
-
     /// Tries the publish again until it passes or is refused. Returns the step that follows.
     pub(super) async fn wait_for_rate(
         &mut self,
-        publish: ReceivedPublish,
-        mut pause: Pause,
+        received: ReceivedPublish,
+        pause: Pause,
     ) -> Result<Option<Box<Step>>, End> {
+        match self.until_admitted(&received.publish, pause).await {
+            Ok(true) => self.route_publish(received),
+            Ok(false) => Ok(None),
+            Err(end) => {
+                self.note_left_waiting(&received.publish);
+                Err(end)
+            }
+        }
+    }
+
+    /// The connection ends while this publish waits.
+    #[cold]
+    pub(super) fn note_left_waiting(&self, publish: &InboundPublish) {
+        if let (None, Some(session)) = (publish.ticket, &self.session) {
+            let affected = Affected::new(session.outbox.client(), &publish.message.topic);
+            session.tenant.counts.add_left_waiting(1, affected);
+        }
+    }
+
+    /// `false`: the publish is refused.
+    async fn until_admitted(
+        &mut self,
+        publish: &InboundPublish,
+        mut pause: Pause,
+    ) -> Result<bool, End> {
         let tenant = Arc::clone(&self.session.as_ref().ok_or(End::Lost)?.tenant);
-        let mut place = None;
+        let (mut place, mut gone_since) = (None, None);
         loop {
+            // A client that has gone sends its unacknowledged messages again. It takes those of QoS 0 as sent, so they still wait.
+            let is_gone = self.is_client_gone();
+            if is_gone && publish.ticket.is_some() && pause.is_long {
+                return Err(End::Lost);
+            }
             let due = Instant::now() + pause.time;
             if !pause.is_in_line {
                 place = None;
             } else if place.is_none() {
                 place = Some(self.serve_until(tenant.publish_line.reach_front()).await?);
+            }
+            if is_gone && gone_since.get_or_insert_with(Instant::now).elapsed() >= AFTER_CLOSE_MAX {
+                return Err(End::Lost);
             }
             // A timer takes a millisecond at least, which would bound how fast the line moves.
             if Instant::now() < due {
@@ -64,38 +71,11 @@ impl Connection {
             self.complete_ready()?;
             self.exchange_in_turns().await?;
             self.now = self.state.clock.now();
-            match self.admit_publish(&publish.publish)? {
-                Admission::Accepted => return self.route_publish(publish),
-                Admission::Refused => return Ok(None),
+            match self.admit_publish(publish)? {
+                Admission::Accepted => return Ok(true),
+                Admission::Refused => return Ok(false),
                 Admission::Paused(next) => pause = next,
             }
         }
-    }
-
-    /// Sends the client its messages and acknowledgements until `work` is done, and reads nothing.
-    async fn serve_until<T>(&mut self, work: impl Future<Output = T>) -> Result<T, End> {
-        let mut work = pin!(work);
-        loop {
-            let wake = tokio::select! {
-                biased;
-                done = &mut work => return Ok(done),
-                wake = self.wait_without_reading() => wake?,
-            };
-            if let WakeCause::Completed(completion) = wake {
-                self.complete(completion)?;
-            }
-            self.exchange_in_turns().await?;
-            self.turn_permit = None;
-        }
-    }
-
-    async fn wait_without_reading(&mut self) -> Result<WakeCause, End> {
-        if !self.is_blocked() {
-            return poll_fn(|cx| self.poll_wake(cx, false)).await;
-        }
-        if self.holds_lease() {
-            return self.wait_until_unblocked(false).await;
-        }
-        wait_for_lease(&self.state, self.session.as_mut().ok_or(End::Lost)?).await
     }
 }

@@ -131,7 +131,7 @@ impl Connection {
         }
     }
 
-    fn handle_event(
+    pub(super) fn handle_event(
         &mut self,
         event: Event,
         qos2: &mut Qos2Steps,

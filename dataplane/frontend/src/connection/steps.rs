@@ -22,6 +22,8 @@ pub(crate) enum Step {
         publish: ReceivedPublish,
         pause: Pause,
     },
+    /// The connection is behind a rate, and its next packets may have been read ahead.
+    CatchUp,
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
     PublishQos2(ReceivedPublish),
     /// The publish has too many receivers to hand it to all of them at once, or it is blocked.
@@ -91,7 +93,12 @@ impl Connection {
         let mut next = Some(step);
         while let Some(step) = next {
             self.release_unread();
-            self.exchange_in_turns().await?;
+            if let Err(end) = self.exchange_in_turns().await {
+                if let Step::Pause { publish, .. } = &*step {
+                    self.note_left_waiting(&publish.publish);
+                }
+                return Err(end);
+            }
             self.turn_permit = None;
             next = self.run_one(*step).await?;
         }
@@ -104,6 +111,7 @@ impl Connection {
             Step::Pause { publish, pause } => {
                 return Box::pin(self.wait_for_rate(publish, pause)).await;
             }
+            Step::CatchUp => Box::pin(self.catch_up()).await?,
             Step::PublishQos2(publish) => return Box::pin(self.publish_qos2(publish)).await,
             Step::FanOut(first) if first.may_interleave => {
                 return Box::pin(self.fan_out_interleaved(*first)).await;

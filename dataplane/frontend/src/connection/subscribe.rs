@@ -98,10 +98,10 @@ impl Connection {
                 break;
             };
             let pause = debt_pause(wait);
-            if pause < wait && self.is_closed_by_client() {
+            if pause < wait && self.is_client_gone() {
                 return Err(End::Lost);
             }
-            self.write_during(tokio::time::sleep(pause)).await;
+            Box::pin(self.serve_until(tokio::time::sleep(pause))).await?;
             self.complete_ready()?;
             self.exchange_in_turns().await?;
         }

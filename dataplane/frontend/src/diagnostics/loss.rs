@@ -12,6 +12,8 @@ pub(crate) enum Loss {
     Refused(ReasonCode),
     /// The publisher was refused at this limit with this value.
     RateLimited(LimitCode, u64),
+    /// It has QoS 0, and still waited for a rate when its publisher's connection ended.
+    LeftWaiting,
     /// One receiver did not get it.
     Dropped(DropReason),
     /// No subscription matches its topic.
@@ -25,14 +27,17 @@ pub(crate) enum Loss {
 impl Loss {
     /// Whether the publisher was refused. Otherwise the message was accepted.
     pub(super) const fn is_refusal(self) -> bool {
-        matches!(self, Self::Refused(_) | Self::RateLimited(..))
+        matches!(
+            self,
+            Self::Refused(_) | Self::RateLimited(..) | Self::LeftWaiting
+        )
     }
 
     /// A name for programs.
     pub(super) fn name(self) -> String {
         match self {
             Self::Refused(reason) => return name_of(reason),
-            Self::RateLimited(..) => DropReason::RateLimited.name(),
+            Self::RateLimited(..) | Self::LeftWaiting => DropReason::RateLimited.name(),
             Self::Dropped(reason) => reason.name(),
             Self::NoReceivers => "no_receivers",
             Self::Offline => "offline",
@@ -53,6 +58,9 @@ impl Loss {
             Self::Refused(reason) => return format!("the message is refused: {}", reason.name()),
             Self::RateLimited(limit, value) => {
                 return format!("the limit {limit} of {value} is reached");
+            }
+            Self::LeftWaiting => {
+                "the QoS 0 message still waited for a rate limit when its publisher's connection ended"
             }
             Self::Dropped(DropReason::QueueFull) => "the subscriber's queue is full",
             Self::Dropped(DropReason::OutboxFull) => {

@@ -30,7 +30,7 @@ impl RecentDrops {
         let reason = match loss {
             Loss::Dropped(reason) => reason as usize,
             Loss::Refused(_) => DropReason::Refused as usize,
-            Loss::RateLimited(..) => DropReason::RateLimited as usize,
+            Loss::RateLimited(..) | Loss::LeftWaiting => DropReason::RateLimited as usize,
             Loss::NoReceivers | Loss::Offline | Loss::Filtered => return,
         };
         let at_ms = milliseconds(now);

@@ -62,6 +62,7 @@ mod settled;
 mod shared;
 mod stored;
 mod subscriptions;
+mod throttled;
 mod turns;
 mod usage;
 mod v311;

@@ -3,7 +3,7 @@
 use futures_util::future::{join_all, try_join_all};
 use tessera_mqtt::ProtocolVersion::{V5, V311};
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::*;
 use crate::limits::device::{self, Stop};
@@ -108,6 +108,62 @@ fn devices_with_a_backlog_take_turns_and_only_the_first_asks_for_the_rate() {
         assert!(attempts <= 2_000, "{attempts} for 1,000 messages");
         Ok(())
     });
+}
+
+#[test]
+fn a_fleet_with_a_keep_alive_that_returns_above_its_rate_settles() {
+    const DEVICES: usize = 20;
+    for (count, version) in [(1, V311), (3, V5)] {
+        on_nodes(count, async |nodes| {
+            let tenant = nodes.new_tenant(version)?;
+            let rates = [
+                (LimitCode::PublishesPerSecond, 25),
+                (LimitCode::ConnectsPerSecond, 5),
+            ];
+            configure(tenant, &rates, &[])?;
+            let mut dashboard = tenant.subscriber(0, "dashboard", "#").await?;
+            let fleet = try_join_all((0..DEVICES).map(|n| announce_and_ping(tenant, n)));
+            let announced = async {
+                let mut next_values = [1; DEVICES];
+                while next_values != [VALUES + 1; DEVICES] {
+                    let Packet::Publish(publish) = dashboard.next().await? else {
+                        panic!("PUBLISH comes next")
+                    };
+                    let topic = publish.topic.name().unwrap();
+                    let next = &mut next_values[topic.as_str().parse::<usize>()?];
+                    assert_eq!(numbers(&[publish]), [*next]);
+                    *next += 1;
+                }
+                Ok(())
+            };
+            tokio::select! {
+                biased;
+                given_up = fleet => given_up.map(drop),
+                announced = announced => announced,
+            }
+        });
+    }
+}
+
+/// The values that a device announces when it has connected.
+const VALUES: u16 = 25;
+
+/// Returns only when the device would connect again: a ping was not answered within the keep alive.
+async fn announce_and_ping(tenant: Tenant<'_>, number: usize) -> Outcome {
+    const KEEP_ALIVE_SECONDS: u16 = 3;
+    let keep_alive = Duration::from_secs(KEEP_ALIVE_SECONDS.into());
+    let name = number.to_string();
+    let connected = tenant.connect_with(number, &name, |connect| {
+        connect.keep_alive_seconds = KEEP_ALIVE_SECONDS;
+    });
+    let (mut device, _) = connected.await?;
+    let values = (1..=VALUES).map(|value| Packet::Publish(numbered(&name, value, AtMostOnce)));
+    device.send(values).await?;
+    loop {
+        sleep(keep_alive).await;
+        let answer = timeout(keep_alive, device.ask(Packet::PingReq)).await??;
+        assert_eq!(answer, Packet::PingResp);
+    }
 }
 
 #[test]

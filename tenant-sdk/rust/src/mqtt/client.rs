@@ -251,7 +251,7 @@ impl Client {
     }
 
     /// Sends PINGREQ and waits for its response. That shows that the server has read all earlier packets, also messages of
-    /// `QoS` 0.
+    /// `QoS` 0. Tessera answers earlier if these wait for a rate limit for over a second, unless the keep alive is 0.
     pub async fn ping(&self) -> Result<(), RequestError> {
         self.request(Request::Ping).await.map(drop)
     }
