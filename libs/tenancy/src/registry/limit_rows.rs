@@ -143,7 +143,7 @@ limits! {
     RetainedMessages {
         name: "retained_messages", unit: "messages",
         kind: LimitKind::Total, at_limit: at_limit::RETAIN,
-        defaults: plans(Some(500), Some(50_000), Some(5_000_000)),
+        defaults: plans(Some(5_000), Some(50_000), Some(5_000_000)),
         value_max: 1_000_000_000, if_unset: Some(1_000_000),
     }
     /// Total size of retained messages, including topics and properties.
@@ -227,7 +227,7 @@ limits! {
     ClientSubscriptionsMax {
         name: "client_subscriptions_max", unit: "subscriptions",
         kind: LimitKind::Each("client"), at_limit: at_limit::SUBSCRIBE,
-        defaults: plans(Some(100), Some(1_000), Some(10_000)),
+        defaults: plans(Some(1_000), Some(10_000), Some(10_000)),
         value_max: 10_000, if_unset: Some(10_000),
     }
     /// Messages in the queue of one persistent session.
@@ -283,7 +283,7 @@ limits! {
     PacketBytesMax {
         name: "packet_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::PACKET,
-        defaults: plans(Some(256 * KIB), Some(MIB), Some(MIB)),
+        defaults: all_plans(Some(MIB)),
         value_max: 16 * MIB, if_unset: Some(MIB),
     }
     /// Messages that a client can publish before it must wait for an acknowledgement.
