@@ -2,6 +2,7 @@
 
 mod conversion;
 mod many_tenants;
+mod older;
 mod operator;
 mod s3;
 mod scheduled;
@@ -81,6 +82,7 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
     online
         .publish("large/a", QoS::AtLeastOnce, true, &large)
         .await;
+    let _gone = v311::Client::announce(&demo, "gone", "status/gone").await;
     let taken = operator.run(BACKUP_NODE).await;
     assert_eq!(taken[0]["slug"], "acme");
     assert_eq!(taken[0]["data"]["queued_messages"], QUEUED + 1);
@@ -114,8 +116,16 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
         client["online"] == false && client["subscriptions"] == 1
     })
     .await;
+    until_offline(&demo).await;
     assert_eq!(operator.files_on_nodes(), 0);
     dev.stop().await;
+}
+
+async fn until_offline(login: &Login) {
+    until("the will of the backup is published", async || {
+        retained(login, "status").await == BTreeSet::from(["offline".to_owned()])
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -134,8 +144,7 @@ async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
     neighbour
         .publish("state/door", QoS::AtLeastOnce, true, "of demo")
         .await;
-    let _with_will =
-        v311::Client::connect_with_will(&through(2), "will", "queued/will", "gone").await;
+    let _gone = v311::Client::announce(&through(2), "gone", "status/gone").await;
     let config = operator.config().await;
     operator.run(BACKUP_TENANT).await;
 
@@ -150,6 +159,7 @@ async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
     operator.run(RESTORE_DATA).await;
     assert!(later.is_accepted().await);
     take_everything(&through(2)).await;
+    until_offline(&through(0)).await;
 
     assert!(!neighbour.has_messages().await, "it is still connected");
     assert_eq!(
@@ -430,7 +440,7 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
     operator
         .is_refused(RESTORE_FROM_S3, "stays suspended")
         .await;
-    assert!(!device.is_accepted().await);
+    assert!(device.is_closed_unanswered().await);
     for disturbing in [
         "tenant resume acme",
         "credential create acme sensor",

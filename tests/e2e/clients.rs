@@ -31,17 +31,27 @@ impl Login {
     /// Whether the server accepts a client with this login.
     pub(crate) async fn is_accepted(&self) -> bool {
         use rumqttc::{ConnectReturnCode, ConnectionError, Event, Packet};
+        match self.first_event().await {
+            Ok(Event::Incoming(Packet::ConnAck(_))) => true,
+            Err(ConnectionError::ConnectionRefused(ConnectReturnCode::NotAuthorized)) => false,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Whether the server closes the connection without a CONNACK, so that every client tries again.
+    pub(crate) async fn is_closed_unanswered(&self) -> bool {
+        use rumqttc::{ConnectionError::MqttState, StateError::ConnectionAborted};
+        matches!(self.first_event().await, Err(MqttState(ConnectionAborted)))
+    }
+
+    async fn first_event(&self) -> Result<rumqttc::Event, rumqttc::ConnectionError> {
         // Each user has a client identifier of its own. The server may not have noticed yet that the client of the last
         // call has left, and while a client is connected, no other user may take its identifier.
         let client_id = format!("probe-{}", self.username);
         let mut options = MqttOptions::new(client_id, "127.0.0.1", self.port);
         options.set_credentials(&self.username, &self.password);
         let (_client, mut events) = open(options);
-        match timeout(TIMEOUT, events.poll()).await.unwrap() {
-            Ok(Event::Incoming(Packet::ConnAck(_))) => true,
-            Err(ConnectionError::ConnectionRefused(ConnectReturnCode::NotAuthorized)) => false,
-            other => panic!("{other:?}"),
-        }
+        timeout(TIMEOUT, events.poll()).await.unwrap()
     }
 }
 
@@ -94,6 +104,18 @@ pub(crate) mod v311 {
                 options.set_last_will(LastWill::new(topic, payload, QoS::AtLeastOnce, false));
             })
             .await
+        }
+
+        /// Connects, and retains `online` on a topic. Its will retains `offline` there.
+        pub(crate) async fn announce(login: &Login, client_id: &str, topic: &str) -> Self {
+            let mut client = Self::connect_with(login, client_id, |options| {
+                options.set_last_will(LastWill::new(topic, "offline", QoS::AtLeastOnce, true));
+            })
+            .await;
+            client
+                .publish(topic, QoS::AtLeastOnce, true, "online")
+                .await;
+            client
         }
 
         async fn connect_with(

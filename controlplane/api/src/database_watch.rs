@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use tessera_outage::Outage;
 use tessera_store::{StoreError, View};
+use tessera_tenancy::ClusterLevel;
 use tokio::time::{sleep, timeout};
 
 use crate::app::App;
@@ -56,6 +57,8 @@ impl App {
         tx.commit().await?;
         self.hub.set_gone(gone, began);
         self.raised_level.set(level, began);
+        let is_raised = self.raised_level.get() >= Some(ClusterLevel::CONVERSION);
+        self.store.announce_restores(is_raised);
         Ok(())
     }
 

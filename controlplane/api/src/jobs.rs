@@ -17,7 +17,7 @@ use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
 use crate::spend_job::enforce_spend_limits;
-use crate::{mail_delivery, second_factor, spend_events};
+use crate::{converting, mail_delivery, second_factor, spend_events};
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
@@ -35,10 +35,11 @@ enum Job {
     CheckIntegrations,
     EnforceSpendLimits,
     CloseInvoices,
+    FinishConversions,
 }
 
 impl Job {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
@@ -47,6 +48,7 @@ impl Job {
         Self::CheckIntegrations,
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
+        Self::FinishConversions,
     ];
 
     /// The name of its row. Control planes of different versions must agree on it.
@@ -60,6 +62,7 @@ impl Job {
             Self::CheckIntegrations => "check_integrations",
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
+            Self::FinishConversions => "finish_conversions",
         }
     }
 
@@ -69,6 +72,7 @@ impl Job {
             Self::EndOverrides
             | Self::PurgeDeletedTenants
             | Self::CheckIntegrations
+            | Self::FinishConversions
             | Self::EnforceSpendLimits => Duration::from_secs(1),
             Self::Prune
             | Self::ResealSecondFactors
@@ -88,6 +92,7 @@ impl Job {
             Self::CheckIntegrations => alerts::check_integrations(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
+            Self::FinishConversions => converting::finish_repeated(tx, app).await,
         }
     }
 }

@@ -71,6 +71,7 @@ mod billing_mail;
 mod caller;
 mod client_address;
 mod contract;
+mod converting;
 mod csv;
 mod database_watch;
 mod device_secret_key;

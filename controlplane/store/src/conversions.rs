@@ -55,6 +55,21 @@ impl Tx {
         Ok(row.is_some_and(|row| row.status_after == TenantStatus::Active))
     }
 
+    /// The new id of an unfinished conversion that names this export.
+    pub async fn conversion_target(
+        &mut self,
+        backup: BackupId,
+    ) -> Result<Option<TenantId>, StoreError> {
+        let found = sqlx::query_scalar!(
+            "select to_id from tenant_conversions where backup_id = $1 limit 1",
+            backup.as_bytes()
+        );
+        let found = found.fetch_optional(&mut *self.sql).await?;
+        found
+            .map(|id| id_bytes(&id).map(TenantId::from_bytes))
+            .transpose()
+    }
+
     /// Whether a conversion copies data to this id, and has not switched to it yet.
     pub async fn is_copy_target(&mut self, id: TenantId) -> Result<bool, StoreError> {
         let found = sqlx::query_scalar!(

@@ -222,14 +222,24 @@ impl Tx {
             id.as_bytes()
         ))
         .await?;
-        let former = messages.judged_by(old);
-        if let Some((statements, _)) = &former {
+        self.record_removal(tenant, id, messages.judged_by(old))
+            .await
+    }
+
+    /// Records for the nodes that a credential is deleted. `former` stays for ever, and so is in every later snapshot.
+    pub(crate) async fn record_removal(
+        &mut self,
+        tenant: TenantId,
+        id: CredentialId,
+        former: Option<(Statements, CredentialRecord)>,
+    ) -> Result<Revision, StoreError> {
+        if let Some((statements, record)) = &former {
             self.run(sqlx::query!(
                 r#"insert into former_credentials (tenant_id, credential_id, username, statements)
                 values ($1, $2, $3, $4)"#,
                 tenant.as_bytes(),
                 id.as_bytes(),
-                old.username.as_str(),
+                record.username.as_str(),
                 to_json(statements)?
             ))
             .await?;

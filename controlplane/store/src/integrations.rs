@@ -5,7 +5,7 @@
 use tessera_domain::integration::Definition;
 use tessera_domain::labels::Labels;
 use tessera_tenancy::{
-    ChangeBody, CredentialId, ObjectId, ObjectName, Policy, Revision, TenantId, integration,
+    CredentialId, CredentialRecord, ObjectId, ObjectName, Policy, Revision, TenantId, integration,
 };
 use time::OffsetDateTime;
 
@@ -368,11 +368,15 @@ impl Tx {
             row.credential.as_bytes()
         ))
         .await?;
-        let removal = ChangeBody::CredentialRemoved {
-            id: row.credential,
-            former: None,
-        };
-        let number = self.record(row.tenant, &removal).await?;
+        let statements = integration::former_statements(&row.definition.filters)
+            .map_err(|_| StoreError::Corrupt("filters of an integration"))?;
+        let record = CredentialRecord::new(
+            integration::username(&row.definition.name),
+            Policy::Statements(statements.clone()),
+        );
+        let number = self
+            .record_removal(row.tenant, row.credential, Some((statements, record)))
+            .await?;
         self.renew_assignments().await?;
         Ok(number)
     }

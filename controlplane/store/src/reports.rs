@@ -101,7 +101,8 @@ impl Tx {
                 self.note_credential_uses(uses).await?;
                 Ok(Vec::new())
             }
-            Report::Unknown => Ok(Vec::new()),
+            // The caller has taken a lost conversion before, in a transaction of its own.
+            Report::LostConversion { .. } | Report::Unknown => Ok(Vec::new()),
         }
     }
 }

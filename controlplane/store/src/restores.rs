@@ -84,6 +84,27 @@ impl Tx {
         Ok(row.filter(|row| row.stage != RestoreStage::Finished))
     }
 
+    /// Whether nodes are told that only a restore suspends this tenant.
+    pub(crate) async fn resumes_after_restore(
+        &mut self,
+        tenant: TenantId,
+    ) -> Result<bool, StoreError> {
+        let row = self.unfinished_restore(tenant).await?;
+        Ok(self.announces_restores
+            && row.is_some_and(|row| row.status_after == TenantStatus::Active))
+    }
+
+    /// All such tenants. A command restores only a few at a time.
+    pub(crate) async fn all_resuming_after_restore(&mut self) -> Result<Vec<Vec<u8>>, StoreError> {
+        if !self.announces_restores {
+            return Ok(Vec::new());
+        }
+        let ids = sqlx::query_scalar!(
+            "select tenant_id from tenant_restores where stage <> 'finished' and status_after = 'active'"
+        );
+        Ok(ids.fetch_all(&mut *self.sql).await?)
+    }
+
     /// Stores the restore of a tenant that this transaction has locked.
     pub async fn set_restore(
         &mut self,

@@ -25,6 +25,8 @@ pub struct SnapshotReader {
     head: ConfigHeadRow,
     /// Deleted tenants whose rows are not all purged yet. Nodes must not get these rows.
     deleted: BTreeSet<Vec<u8>>,
+    /// Tenants that only a restore suspends.
+    restoring: BTreeSet<Vec<u8>>,
     /// The limits of each plan and version that was needed so far.
     granted: BTreeMap<(String, i64), LimitValues>,
     stage: Stage,
@@ -48,10 +50,12 @@ impl Store {
         let mut tx = self.begin_at_one_moment(View::Platform).await?;
         let head = tx.config_head().await?;
         let deleted = tx.unpurged_tenants().await?.into_iter().collect();
+        let restoring = tx.all_resuming_after_restore().await?.into_iter().collect();
         Ok(SnapshotReader {
             tx,
             head,
             deleted,
+            restoring,
             granted: BTreeMap::new(),
             stage: Stage::Tenants { after: Vec::new() },
         })
@@ -121,7 +125,7 @@ impl SnapshotReader {
                 limits: overrides_of(row.limits)?.effective(&granted),
                 plan: parsed(&row.plan, "plan")?,
                 settings: from_json(row.settings, "settings")?,
-                is_converting: row.is_converting,
+                is_converting: row.is_converting || self.restoring.contains(&row.tenant_id),
             };
             page.push(self.change(&row.tenant_id, ChangeBody::Tenant(record))?);
         }

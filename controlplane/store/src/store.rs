@@ -69,6 +69,8 @@ pub struct Store {
     _relay: Option<Arc<Relay>>,
     /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
     has_pooler: Arc<AtomicBool>,
+    /// See [`Store::announce_restores`].
+    announces_restores: Arc<AtomicBool>,
     timeouts: Timeouts,
 }
 
@@ -95,6 +97,8 @@ pub struct Tx {
     pub(crate) may_batch_changes: bool,
     /// See [`Tx::has_audit_entry`].
     pub(crate) has_audit_entry: bool,
+    /// See [`Store::announce_restores`].
+    pub(crate) announces_restores: bool,
 }
 
 impl Store {
@@ -131,6 +135,7 @@ impl Store {
             pool,
             _relay: route.relay.map(Arc::new),
             has_pooler,
+            announces_restores: Arc::default(),
             timeouts: Timeouts::new(options.timeout),
         };
         store.check_role().await?;
@@ -193,7 +198,13 @@ impl Store {
             recorded: None,
             may_batch_changes: false,
             has_audit_entry: false,
+            announces_restores: self.announces_restores.load(Ordering::Relaxed),
         })
+    }
+
+    /// Says whether a tenant's record may tell nodes that only a restore suspends it. Nodes below level 5 would refuse that record.
+    pub fn announce_restores(&self, is_allowed: bool) {
+        self.announces_restores.store(is_allowed, Ordering::Relaxed);
     }
 
     /// Whether the database is reached through a connection pooler.

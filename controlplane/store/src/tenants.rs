@@ -300,8 +300,8 @@ impl Tx {
     pub async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
         let tenant = self.known_tenant(id).await?;
         let quotas = self.quotas(id).await?;
-        let is_converting =
-            tenant.status == TenantStatus::Suspended && self.resumes_after_conversion(id).await?;
+        let is_converting = tenant.status == TenantStatus::Suspended
+            && (self.resumes_after_conversion(id).await? || self.resumes_after_restore(id).await?);
         let record = TenantRecord {
             status: tenant.effective_status(),
             slug: tenant.slug,

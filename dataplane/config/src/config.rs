@@ -17,6 +17,7 @@ use crate::draft::{Draft, DraftError, Purpose};
 use crate::history::History;
 use crate::keys::{self, Bank};
 use crate::listener::{ConfigChange, Listener};
+use crate::lost_conversions::suspend_outdated;
 use crate::memory::{Memory, TenantUpdate, View};
 use crate::options::{ConfigOptions, OpenError};
 use crate::refused::PushRefused;
@@ -201,6 +202,8 @@ impl Config {
             bank,
         };
         let filtered = self.memory().read().coverage.filter(pushed);
+        let filtered =
+            suspend_outdated(self.disk(), filtered).map_err(|error| writer.fail(error))?;
         let changes = &*filtered;
         let draft = Draft::new(self.disk(), bank, Purpose::Changes);
         let mut writes = self.draft(&mut writer, draft, changes)?;

@@ -194,6 +194,9 @@ impl<'a> Draft<'a> {
             }));
         }
         self.put(slug, tenant.as_bytes().to_vec());
+        if tenant.is_spread() {
+            self.put(keys::spread(tenant.as_bytes()), record.slug.as_str().into());
+        }
         self.put(keys::tenant(self.bank, tenant), rows::encode_tenant(record));
         Ok(())
     }
@@ -229,6 +232,9 @@ impl<'a> Draft<'a> {
         self.known_tenant = None;
         // Also of a tenant that is not known: the node may have data of it all the same.
         self.put(keys::erasure(tenant), Vec::new());
+        if tenant.is_spread() {
+            self.delete(keys::spread(tenant.as_bytes()));
+        }
         Ok(self.orphan(tenant)?)
     }
 

@@ -9,6 +9,7 @@
 //! | erasure | nobody's, no bank (0) | tenant (16) | nothing |
 //! | provided | nobody's, no bank (0) | tenant (16) | limits and settings of the node's provider |
 //! | issuer keys | nobody's, no bank (0) | tenant (16) · object (16) | address and keys of a token issuer |
+//! | spread | nobody's, no bank (0) | tenant (16) | slug |
 //! | tenant | nobody's | tenant (16) | tenant record |
 //! | slug | nobody's | slug | tenant (16) |
 //! | key id | nobody's | key id (8) | tenant (16) · credential (16) |
@@ -80,6 +81,7 @@ pub(crate) enum Kind {
     Hint = 10,
     Provided = 11,
     IssuerKeys = 12,
+    Spread = 14,
 }
 
 /// Stands where a bank would.
@@ -132,6 +134,11 @@ pub(crate) fn issuer_of_keys(key: &[u8]) -> Option<(TenantId, ObjectId)> {
     let (tenant, issuer) = key.get(HEAD_LEN..)?.split_first_chunk()?;
     let issuer = ObjectId::from_bytes(issuer.try_into().ok()?);
     Some((TenantId::from_bytes(*tenant), issuer))
+}
+
+/// The spread tenants that were ever known and not deleted, as far as their ids begin with `start`. In no bank, as above.
+pub(crate) fn spread(start: &[u8]) -> Vec<u8> {
+    [&position()[..], &[NO_BANK, Kind::Spread as u8], start].concat()
 }
 
 /// Every row of a kind of a tenant's (or of nobody's) in a bank.
@@ -256,6 +263,7 @@ mod tests {
             ),
             (former(ACME, Bank::Left, DEVICE), format!("{aa}0107{cc}")),
             (erasure(ACME), format!("{zeros}0008{aa}")),
+            (spread(ACME.as_bytes()), format!("{zeros}000e{aa}")),
             (provided(ACME), format!("{zeros}000b{aa}")),
             (
                 issuer_keys(ACME, ObjectId::from_bytes([0xcc; 16])),

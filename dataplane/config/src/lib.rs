@@ -13,6 +13,7 @@
 //! - [`PushStream`]: reads the lines of one push stream, without I/O of its own.
 //! - [`PushRefused`], [`InvalidChange`]: why a push was refused.
 //! - [`Config::erasures`]: deleted tenants whose data the node has still to remove.
+//! - [`Config::outdated_id_of`]: finds a tenant whose conversion a restored database lacks.
 //! - [`Config::kept_keys`]: the last good keys of token issuers.
 //! - [`LastChange`]: tells whether another node has changes of a tenant that this one lacks.
 //! - [`ProvidedValues`]: limits and settings that the node's own provider gives a tenant instead of the pushed ones.
@@ -79,6 +80,7 @@ mod issuer_keys;
 mod keys;
 mod last_change;
 mod listener;
+mod lost_conversions;
 mod memory;
 mod objects;
 mod options;

@@ -20,6 +20,7 @@ use crate::draft::{Draft, Purpose};
 use crate::history::History;
 use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::listener::ConfigChange;
+use crate::lost_conversions::suspend_outdated;
 use crate::memory::{Memory, TenantUpdate};
 use crate::refused::PushRefused;
 use crate::rows::{self, Position};
@@ -88,6 +89,8 @@ impl Staging {
         self.expect_current(&writer)?;
         let draft = Draft::new(config.disk(), self.position.bank, Purpose::Snapshot);
         let filtered = config.memory().read().coverage.filter(changes);
+        let filtered =
+            suspend_outdated(config.disk(), filtered).map_err(|error| writer.fail(error))?;
         let writes = config.draft(&mut writer, draft, &filtered)?;
         if !writes.is_empty() {
             config.write(&mut writer, writes)?;

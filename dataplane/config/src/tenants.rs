@@ -99,7 +99,7 @@ impl Config {
         }
     }
 
-    fn read_slug(&self, slug: &TenantSlug) -> Result<Option<TenantId>, DiskError> {
+    pub(crate) fn read_slug(&self, slug: &TenantSlug) -> Result<Option<TenantId>, DiskError> {
         let row = self.read_stable(|bank| self.disk().get(&keys::slug(bank, slug)))?;
         row.map(|owner| rows::decode_slug_owner(&owner)).transpose()
     }

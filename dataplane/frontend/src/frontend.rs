@@ -42,6 +42,7 @@ use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
 use crate::state::FrontendState;
 use crate::state::due_purges::DuePurges;
+use crate::state::interruptions::Interruptions;
 use crate::state::stamps::Stamper;
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
@@ -295,6 +296,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
             services.login,
         )),
         due_purges: DuePurges::default(),
+        interruptions: Interruptions::default(),
         stamper: Stamper::new(),
         config: services.config,
         limits,
@@ -379,6 +381,7 @@ impl Listener for ConfigListener {
                 record,
             } => set_tenant(&state, tenant, former.map(Arc::as_ref), record),
             ConfigChange::TenantRemoved { tenant } | ConfigChange::TenantUnknown { tenant } => {
+                state.interruptions.end(tenant, state.environment.now_ms());
                 limits.remove(tenant);
                 if matches!(change, ConfigChange::TenantUnknown { .. }) {
                     state.inbox.note_lock_out_changed(tenant);
@@ -431,6 +434,10 @@ fn set_tenant(
     if former.is_none() {
         // The tenant may have been here before, with a purge that did not end.
         state.due_purges.add(tenant);
+    }
+    match record.is_converting {
+        true => state.interruptions.begin(tenant),
+        false => state.interruptions.end(tenant, state.environment.now_ms()),
     }
     state.limits.change(tenant, record);
     if tenant.is_spread() {

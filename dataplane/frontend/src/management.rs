@@ -5,7 +5,7 @@
 //! in use. `stored` dispatches the requests about `retained` messages, `queues` and the `receivers` of a topic.
 //! `sorted_clients` reads all clients, from which `client_selection` takes a sorted page.
 //! `diagnosis` inspects a client, previews a policy, and serves traces.
-//! `event_log` reads events and when clients were last seen.
+//! `event_log` reads events and when clients were last seen. `integrations` repairs their sessions after a restore.
 
 mod client_search;
 mod client_selection;
@@ -15,6 +15,7 @@ mod diagnosis;
 pub(crate) mod error;
 pub(crate) mod event_log;
 mod excerpt;
+mod integrations;
 mod queues;
 mod receivers;
 mod requests;

@@ -3,6 +3,7 @@
 mod bans;
 pub(crate) mod config_lag;
 pub(crate) mod due_purges;
+pub(crate) mod interruptions;
 pub(crate) mod stamps;
 pub(crate) mod sweep;
 
@@ -62,6 +63,7 @@ pub(crate) struct FrontendState {
     pub(crate) login: Arc<Login>,
     pub(crate) publisher_rights: PublisherRights,
     pub(crate) due_purges: due_purges::DuePurges,
+    pub(crate) interruptions: interruptions::Interruptions,
     pub(crate) stamper: stamps::Stamper,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,

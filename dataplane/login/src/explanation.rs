@@ -107,7 +107,7 @@ impl RefusedCause {
             Self::Busy => "Too many devices logged in at the same time, so this password was not checked. The device \
              can try again."
                 .into(),
-            Self::Unavailable => "The server could not read its configuration, or the tenant was becoming spread. The device \
+            Self::Unavailable => "The server could not read its configuration, or the tenant was being restored or becoming spread. The device \
              can try again."
                 .into(),
             Self::TooManyFailures => "Logins from this IP address are temporarily blocked after too many wrong \

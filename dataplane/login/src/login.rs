@@ -202,18 +202,24 @@ impl Login {
             .map_err(|cause| self.unless_unreadable(cause, failures))
     }
 
-    /// The devices of a tenant that is becoming spread must try again, also those whose credential has not moved yet.
+    /// The devices of a tenant that is being restored or becoming spread must try again, also those whose credential is missing.
     fn refusal(
         &self,
         tenant: Option<TenantId>,
         cause: RefusedCause,
         failures_before: u64,
     ) -> Refused {
-        let cause = match tenant.and_then(|tenant| self.config.tenant(tenant)) {
-            Some(record) if record.is_converting => RefusedCause::Unavailable,
-            Some(_) | None => self.unless_unreadable(cause, failures_before),
+        let cause = match tenant.is_some_and(|tenant| self.is_interrupted(tenant)) {
+            true => RefusedCause::Unavailable,
+            false => self.unless_unreadable(cause, failures_before),
         };
         Refused { tenant, cause }
+    }
+
+    /// No password of such a tenant is checked. A right one could count as wrong, and block its address for longer than that lasts.
+    fn is_interrupted(&self, tenant: TenantId) -> bool {
+        let record = self.config.tenant(tenant);
+        record.is_some_and(|record| record.is_converting)
     }
 
     /// A lookup that fails finds nothing. So if more have failed than `failures_before`, a device must not be told that its
@@ -412,6 +418,7 @@ impl Login {
         };
         let request = found.request(shown, attempt);
         let outcome = match self.webhooks_for(&request) {
+            _ if self.is_interrupted(request.tenant) => Err(RefusedCause::Unavailable),
             Some(webhooks) => webhooks.log_in(&request).await,
             None if self.credentials.could_accept(&request) => {
                 self.credentials.log_in(&request).await
@@ -435,6 +442,9 @@ impl Login {
     }
 
     async fn ask_providers(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
+        if self.is_interrupted(request.tenant) {
+            return Err(RefusedCause::Unavailable);
+        }
         let Some(webhooks) = self.webhooks_for(request) else {
             return self.credentials.log_in(request).await;
         };

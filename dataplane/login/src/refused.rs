@@ -77,7 +77,7 @@ pub enum RefusedCause {
     /// Too many wrong passwords came from the address, for this user name or for too many of the tenant.
     #[error("too many wrong passwords came from this address")]
     TooManyFailures,
-    /// The node could not read a part of its configuration, or the tenant is becoming spread. So the login may well be right.
+    /// The node could not read a part of its configuration, or the tenant is being restored or becoming spread. So the login may well be right.
     #[error("the node could not read its configuration")]
     Unavailable,
 }

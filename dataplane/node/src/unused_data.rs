@@ -1,21 +1,21 @@
 //! Finds data that is not used any more: of tenants that the configuration does not know, and routes without a
 //! session.
 //!
-//! It removes only the routes. It reports the tenants: the control plane knows which of them were deleted, and an
+//! It removes only the routes. It reports the tenants: the control plane knows which of them were deleted or have become spread, and an
 //! operator decides about the others.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures_util::future::{join, try_join_all};
-use tessera_config::Config;
+use futures_util::future::{join3, try_join_all};
+use tessera_config::{Config, DiskError};
 use tessera_dist::{PersistentRoute, Receiver, RouteCursor};
 use tessera_frontend::Stores;
 use tessera_shard::ReadError;
 use tessera_tenancy::{Report, TenantId, UnknownTenant};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info};
+use tracing::{debug, info, warn};
 
 use crate::control_plane::Reporter;
 
@@ -43,11 +43,19 @@ pub(crate) struct UnusedData {
 impl UnusedData {
     /// Works until `shutdown`.
     pub(crate) async fn run(self, shutdown: CancellationToken) {
-        let rounds = join(self.tenant_rounds(), self.route_rounds());
+        let rounds = join3(
+            self.after_snapshots("tenants", || self.compare_tenants()),
+            self.after_snapshots("conversions", || self.report_lost_conversions()),
+            self.route_rounds(),
+        );
         shutdown.run_until_cancelled(rounds).await;
     }
 
-    async fn tenant_rounds(&self) {
+    /// Each kind has its own rounds, because one through all tenants can take hours.
+    async fn after_snapshots<F>(&self, what: &str, round: impl Fn() -> F)
+    where
+        F: Future<Output = Result<(), ReadError>>,
+    {
         let (mut tenants_at, mut snapshots) = (None::<Instant>, 0);
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
@@ -57,7 +65,7 @@ impl UnusedData {
             let now = self.config.snapshots();
             if snapshots != now || is_due(tenants_at, TENANTS_EVERY) {
                 (tenants_at, snapshots) = (Some(Instant::now()), now);
-                finish(self.compare_tenants().await, "tenants");
+                finish(round().await, what);
             }
         }
     }
@@ -70,6 +78,30 @@ impl UnusedData {
                 routes_at = Some(Instant::now());
                 finish(self.compare_routes().await, "routes");
             }
+        }
+    }
+
+    /// Reports the spread tenants that the configuration has under their former ids. Their devices wait for that.
+    async fn report_lost_conversions(&self) -> Result<(), ReadError> {
+        let mut after = None;
+        loop {
+            let config = self.config.clone();
+            let looking = tokio::task::spawn_blocking(move || lost_conversions(&config, after));
+            let Ok(Ok((lost, last))) = looking.await else {
+                return Err(ReadError::Closed);
+            };
+            for (from, to) in lost {
+                warn!(tenant = %to, former_id = %from, "the database is older than the conversion of a tenant, whose devices wait until the control plane has repeated it");
+                let report = Report::LostConversion { from, to };
+                if let Err(error) = self.reporter.deliver(report).await {
+                    debug!(%error, "a lost conversion is reported later");
+                }
+            }
+            if last.is_none() {
+                return Ok(());
+            }
+            after = last;
+            tokio::time::sleep(STEP_PAUSE).await;
         }
     }
 
@@ -112,7 +144,9 @@ impl UnusedData {
         // Each store listed its first tenants up to the same number: so this list has no gap.
         let next: Vec<TenantId> = all.into_iter().take(TENANTS_PER_STEP).collect();
         let is_unknown = |tenant: &TenantId| {
-            self.config.has_tenant(*tenant) == Ok(false) && !self.config.is_being_erased(*tenant)
+            self.config.has_tenant(*tenant) == Ok(false)
+                && !self.config.is_being_erased(*tenant)
+                && (!tenant.is_spread() || self.config.outdated_id_of(*tenant) == Ok(None))
         };
         let unknown = next.iter().map(|id| id.whole()).filter(is_unknown);
         Ok((unknown.collect(), next.get(TENANTS_PER_STEP - 1).copied()))
@@ -189,6 +223,21 @@ impl UnusedData {
             .remove_route(tenant, &route.filter, &receiver);
         removed.await.is_ok()
     }
+}
+
+/// The former and the present id of a tenant.
+type IdPair = (TenantId, TenantId);
+
+/// Those among the next spread tenants, and the last tenant that was read; `None` at the end.
+fn lost_conversions(
+    config: &Config,
+    after: Option<TenantId>,
+) -> Result<(Vec<IdPair>, Option<TenantId>), DiskError> {
+    let (page, mut lost) = (config.spread_tenants(after, TENANTS_PER_STEP)?, Vec::new());
+    for to in &page {
+        lost.extend(config.outdated_id_of(*to)?.map(|from| (from, *to)));
+    }
+    Ok((lost, page.get(TENANTS_PER_STEP - 1).copied()))
 }
 
 fn finish(outcome: Result<(), ReadError>, what: &str) {

@@ -88,7 +88,7 @@ pub enum BackupRequest {
     },
     /// Confirm that the tenant is suspended, and that this node stores no more messages of it: [`BackupResponse::Done`].
     Quiesce,
-    /// Like [`Export`](Self::Export), with the wills and the event log. Only [`LoadNew`](Self::LoadNew) takes that file.
+    /// Like [`Export`](Self::Export), with the event log. Only [`LoadNew`](Self::LoadNew) takes that file.
     ExportForConversion {
         /// For which conversion.
         backup: BackupId,

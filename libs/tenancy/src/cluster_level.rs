@@ -109,6 +109,10 @@ impl ClusterLevel {
     pub const QUEUED_QOS_0: Self = Self(6);
     /// The control plane can publish events about integrations.
     pub const INTEGRATION_EVENTS: Self = Self(6);
+    /// A backup has the wills of its tenant.
+    pub const WILLS_IN_BACKUPS: Self = Self(6);
+    /// A restore of data gives integrations their subscriptions before it lets devices in.
+    pub const RESTORED_SUBSCRIPTIONS: Self = Self(6);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(6);
 }

@@ -9,7 +9,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::change::CredentialRecord;
-use crate::ids::ObjectId;
+use crate::ids::{CredentialId, ObjectId};
 use crate::names::{DeviceUsername, ObjectName};
 use crate::policy::{Action, Effect, Policy, PolicyError, Statement, Statements};
 
@@ -36,6 +36,19 @@ pub enum Direction {
     Out,
     /// From another broker to the tenant.
     In,
+}
+
+/// What the consumers of an outward integration subscribe to.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConsumerFilters {
+    /// Which integration.
+    pub integration: ObjectId,
+    /// Its managed credential.
+    pub credential: CredentialId,
+    /// Its topic filters.
+    pub filters: Vec<String>,
+    /// It has several consumers, which subscribe in its [group](share_group).
+    pub is_shared: bool,
 }
 
 /// The user name of an integration's managed credential. The name gives no rights.
@@ -124,6 +137,25 @@ pub fn policy(
         }
     }
     statements.map(Policy::Statements)
+}
+
+/// What the managed credential of a deleted integration leaves behind. Nodes remove a backlog only if they have this record,
+/// because a restored database may lack an integration that was never deleted. It lets what the integration has published be
+/// delivered.
+pub fn former_statements(filters: &[String]) -> Result<Statements, PolicyError> {
+    let publish = |topics| Statement {
+        effect: Effect::Allow,
+        actions: vec![Action::Publish],
+        topics,
+    };
+    let most = publish(vec!["#".to_owned()]);
+    let uncovered = filters.iter().filter(|filter| filter.starts_with('$'));
+    let uncovered = publish(uncovered.map(|filter| covering(filter, 1)).collect());
+    let all = match uncovered.topics.is_empty() {
+        true => None,
+        false => Statements::try_from(vec![most.clone(), uncovered]).ok(),
+    };
+    all.map_or_else(|| Statements::try_from(vec![most]), Ok)
 }
 
 /// A filter without variables that covers `filter`, and names at most so many of its levels.

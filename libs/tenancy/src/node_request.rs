@@ -11,7 +11,7 @@ use crate::cluster_request::ClusterRequest;
 use crate::diagnosis::{DiagnosisRequest, DiagnosisResponse};
 use crate::event_request::{EventRequest, EventResponse};
 use crate::ids::{CredentialId, NodeId, NodeRequestId, ObjectId, TenantId};
-use crate::integration::Backlog;
+use crate::integration::{Backlog, ConsumerFilters};
 use crate::message::{MessageError, PublishRequest, PublishResult};
 use crate::response_size::{ESCAPED_BYTES_MAX, RESPONSE_BYTES_MAX, REST_BYTES_MAX, count_fitting};
 use crate::stored::{StoredRequest, StoredResponse};
@@ -119,6 +119,8 @@ pub enum NodeRequestKind {
         /// At most [`NodeRequestKind::INTEGRATIONS_MAX`].
         integrations: Vec<ObjectId>,
     },
+    /// Subscribe the first consumer of an integration as its worker would: [`NodeResponse::Done`]. Nodes below level 6 do not know it.
+    SubscribeIntegration(ConsumerFilters),
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {
         /// What the node is to do.
@@ -152,7 +154,7 @@ impl NodeRequestKind {
         if let Self::Backup { request } = self {
             return request.is_large();
         }
-        matches!(self, Self::Publish(_))
+        matches!(self, Self::Publish(_) | Self::SubscribeIntegration(_))
     }
 }
 

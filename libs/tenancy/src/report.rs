@@ -58,6 +58,13 @@ pub enum Report {
         /// At most [`Report::UNKNOWN_TENANTS_MAX`]; more come in further reports.
         tenants: Vec<UnknownTenant>,
     },
+    /// The configuration has a tenant under the id that it had before it became spread. So the database is older than that.
+    LostConversion {
+        /// The id in the database.
+        from: TenantId,
+        /// The id under which the nodes have its data.
+        to: TenantId,
+    },
     /// Devices could not connect.
     RefusedConnections {
         /// At most [`Report::REFUSALS_MAX`].
@@ -245,6 +252,16 @@ mod tests {
             used.tenant, used.credential
         );
         let report = Report::CredentialUses { uses: vec![used] };
+        assert_eq!(serde_json::to_string(&report).unwrap(), golden);
+        assert_eq!(serde_json::from_str::<Report>(&golden).unwrap(), report);
+    }
+
+    #[test]
+    fn the_wire_form_of_a_lost_conversion_is_golden() {
+        let from = TenantId::from_bytes([1; 16]);
+        let to = from.spread_successor([2; 16]);
+        let golden = format!(r#"{{"kind":"lost_conversion","from":"{from}","to":"{to}"}}"#);
+        let report = Report::LostConversion { from, to };
         assert_eq!(serde_json::to_string(&report).unwrap(), golden);
         assert_eq!(serde_json::from_str::<Report>(&golden).unwrap(), report);
     }

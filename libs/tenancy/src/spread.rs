@@ -22,6 +22,9 @@ pub const SPREAD_IDS_START: [u8; 7] = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE]
 /// Where an id has the number of its partition, counted from 1.
 const NUMBER_AT: usize = SPREAD_IDS_START.len();
 
+/// Bytes of an ordinary tenant's id with which the random part of its id as a spread tenant begins.
+const INHERITED_LEN: usize = 4;
+
 /// How many slots lie between two partitions of a tenant.
 const SLOTS_APART: u8 = u8::MAX / Partition::COUNT + 1;
 
@@ -72,6 +75,26 @@ impl TenantId {
             random[1] = 0;
         }
         Self::from_bytes(random)
+    }
+
+    /// An id under which this ordinary tenant can become spread, from a random source.
+    #[must_use]
+    pub fn spread_successor(self, mut random: [u8; 16]) -> Self {
+        let start = self.start_of_successors();
+        random[..start.len()].copy_from_slice(&start);
+        Self::from_bytes(random)
+    }
+
+    /// What each [`spread_successor`](Self::spread_successor) of this tenant begins with. So does one in 2³² other spread tenants.
+    pub fn start_of_successors(self) -> Vec<u8> {
+        let inherited = self.as_bytes().iter().rev().take(INHERITED_LEN);
+        let start = SPREAD_IDS_START.iter().chain(&[0]).chain(inherited);
+        start.copied().collect()
+    }
+
+    /// Whether this id may be a [`spread_successor`](Self::spread_successor) of that one.
+    pub fn may_succeed(self, ordinary: Self) -> bool {
+        !ordinary.is_spread() && self.as_bytes().starts_with(&ordinary.start_of_successors())
     }
 
     /// Whether this is a spread tenant, or a partition of one.
@@ -185,6 +208,13 @@ mod tests {
             encode_hex(tenant.in_partition(Partition(3)).as_bytes()),
             "1afffffffffffe041212121212121212"
         );
+        let ordinary = TenantId::from_bytes(*b"0123456789abcdef");
+        let successor = ordinary.spread_successor([0x12; 16]);
+        assert_eq!(
+            encode_hex(successor.as_bytes()),
+            "fffffffffffffe006665646312121212"
+        );
+        assert!(successor.may_succeed(ordinary) && !tenant.may_succeed(ordinary));
         let of = |name: &str| Partition::of(name.as_bytes()).index();
         assert_eq!(
             ["", "a", "sensor-17", "plant/7/temperature"].map(of),

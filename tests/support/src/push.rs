@@ -16,6 +16,7 @@ const SNAPSHOT_REVISION: Revision = Revision(10);
 /// The stream of configuration that a node gets. What a method sends is in force when it returns.
 #[derive(Debug)]
 pub struct Push {
+    config: Config,
     stream: PushStream,
     key: FrameKey,
     frames_sent: u64,
@@ -26,11 +27,18 @@ impl Push {
     pub(crate) fn begin(config: &Config) -> Self {
         let key = FrameKey::from_bytes([2; 32]);
         Self {
+            config: config.clone(),
             stream: PushStream::new(config, key.clone(), NONCE),
             key,
             frames_sent: 0,
             revision: SNAPSHOT_REVISION,
         }
+    }
+
+    /// A new stream to the same node.
+    #[must_use]
+    pub fn reconnected(&self) -> Self {
+        Self::begin(&self.config)
     }
 
     /// Sends the whole configuration. This must come first.

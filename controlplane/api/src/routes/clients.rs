@@ -7,9 +7,10 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{ClientPage, ClientStatus, ErrorCode};
 use tessera_domain::{KnownClient, KnownClients, Scope};
+use tessera_tenancy::integration::owner_of;
 use tessera_tenancy::{
-    CLIENT_ID_LEN_MAX, ClientFilter, ClientRequest, NodeRequestKind, NodeResponse, Presence,
-    TenantId,
+    CLIENT_ID_LEN_MAX, ClientFilter, ClientRequest, NodeRequestKind, NodeResponse, ObjectId,
+    Presence, TenantId,
 };
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
@@ -141,6 +142,9 @@ async fn delete_client(
     read: Read,
     At((tenant, client_id)): At<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
+    if let Some(integration) = owner_of(client_id.as_bytes()) {
+        return delete_unknown_integration(&read, &tenant, client_id, integration).await;
+    }
     let (tenant, audit) = begin_order(&read, &tenant, &client_id).await?;
     let client = find_client(&read.app, tenant, &client_id).await?;
     let node = client.node.unwrap_or(client.told_by);
@@ -148,6 +152,32 @@ async fn delete_client(
     let request = (client_id, ClientRequest::DeleteSession);
     read.app.request_for_client(tenant, node, request).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Nodes keep the backlog of an integration that a restored database lacks, and nothing else can name it. It needs the right to
+/// delete an integration.
+async fn delete_unknown_integration(
+    read: &Read,
+    tenant: &str,
+    client_id: String,
+    integration: ObjectId,
+) -> Result<StatusCode, ApiError> {
+    let (mut tx, tenant) = read.begin_tenant(Scope::CredentialsWrite, tenant).await?;
+    let exists = tx.integration_with_id(integration).await?.is_some();
+    tx.commit().await?;
+    let missing = ApiError::no_such("client", &client_id);
+    let may_delete = read
+        .caller
+        .require_in_tenant(&tenant, Scope::TenantsWrite.into());
+    if exists || may_delete.is_err() || client_id.len() > CLIENT_ID_LEN_MAX {
+        return Err(missing);
+    }
+    read.record_order(Audit::of("clients", &client_id).in_tenant(&tenant))
+        .await?;
+    let request = ClientRequest::DeleteSession;
+    let kind = NodeRequestKind::Client { client_id, request };
+    let is_done = read.app.request_serving_node(tenant.id, kind).await? == NodeResponse::Done;
+    is_done.then_some(StatusCode::NO_CONTENT).ok_or(missing)
 }
 
 /// Ends a client's connection. Its stored session stays.
@@ -224,7 +254,7 @@ pub(super) fn unknown_client(client_id: &str, nodes_missing: u32) -> ApiError {
 
 /// The sessions of integrations are no clients: whoever could change them could lose or read the backlog.
 pub(super) fn is_of_integration(client_id: &str) -> bool {
-    tessera_tenancy::integration::owner_of(client_id.as_bytes()).is_some()
+    owner_of(client_id.as_bytes()).is_some()
 }
 
 /// No client has an identifier that is too long, or that MQTT does not allow.

@@ -8,9 +8,10 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::routing::post;
 use tessera_api_types::ErrorCode;
-use tessera_tenancy::ReportBatch;
+use tessera_tenancy::{Report, ReportBatch};
 
 use crate::app::App;
+use crate::converting;
 use crate::error::ApiError;
 use crate::extract::read_body;
 use crate::json::read_json;
@@ -34,6 +35,11 @@ async fn take_reports(
         let max = ReportBatch::REPORTS_MAX;
         let detail = format!("{count} reports at once; {max} are taken");
         return Err(ApiError::new(ErrorCode::MalformedRequest, detail));
+    }
+    for numbered in &batch.reports {
+        if let Report::LostConversion { from, to } = numbered.report {
+            Box::pin(converting::repeat(&app, from, to)).await?;
+        }
     }
     if let Some(change) = app.store.take_reports(&batch).await? {
         app.hub.note_commit(change);

@@ -227,6 +227,7 @@ pub(crate) fn answer_from(
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Backlog { .. }
             | NodeRequestKind::Backlogs { .. }
+            | NodeRequestKind::SubscribeIntegration(_)
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)
             | NodeRequestKind::Diagnosis { .. }

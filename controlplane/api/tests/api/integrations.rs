@@ -294,6 +294,10 @@ async fn only_nodes_know_the_managed_credential_and_its_sessions() {
     }
     rig.delete(MAIN).expect(204).await;
     assert!(pushed_credentials(&rig).await.is_empty());
+    // A node that was away removes the backlog only for this record.
+    let (_, changes) = Node::open(&rig, 7, None, 0).await.snapshot().await;
+    let is_record = |body: &ChangeBody| matches!(body, ChangeBody::CredentialRemoved { id, former: Some(_) } if *id == pushed[0].0);
+    assert!(changes.iter().any(|change| is_record(&change.body)));
     rig.post(&credentials, &twin).expect(201).await;
     rig.put(MAIN, &body("http", json!({})))
         .refused(409, "username_taken")

@@ -11,6 +11,7 @@ mod full;
 mod idle;
 mod last_change;
 mod listeners;
+mod lost_conversions;
 mod model;
 mod objects;
 mod poison;

@@ -1,13 +1,18 @@
-//! Ends the sessions and queues of integrations whose credential is gone. They would never expire.
+//! Ends the sessions and queues of integrations that were deleted. They would never expire.
 //!
 //! The leader of a tenant or partition compares its rows with the configuration: after a credential was deleted, after a start
 //! and after a restore. So the work needs no stored state, and survives the loss of a node.
+//!
+//! Only the record of a deletion counts. A restored database may lack an integration, and a newer one may bring it back.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_config::MessageWriter;
 use tessera_limits::TenantStanding;
-use tessera_tenancy::{ObjectId, PrincipalId, TenantId};
+use tessera_tenancy::integration::consumer_client_id;
+use tessera_tenancy::{CredentialId, ObjectId, PrincipalId, TenantId};
 use tokio::task::yield_now;
 use tokio::time::timeout;
 
@@ -17,8 +22,21 @@ use crate::state::FrontendState;
 const RETRY_PAUSE_MS: u64 = 1_000;
 /// How long other tenants wait for one.
 const TURN_MAX: Duration = Duration::from_secs(10);
+/// Unknown integrations that are logged, each once.
+const LOGGED_MAX: usize = 1_024;
 
 type StepError = Box<dyn std::error::Error + Send + Sync>;
+
+/// What the configuration says of an integration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standing {
+    /// It was deleted.
+    Deleted,
+    /// Nothing.
+    Unknown,
+    /// It exists, or that cannot be told now.
+    Kept,
+}
 
 /// Works until shutdown.
 pub(crate) async fn run(state: Arc<FrontendState>) {
@@ -29,9 +47,10 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
 }
 
 async fn remove_in_turns(state: &FrontendState) {
+    let mut logged = BTreeSet::new();
     loop {
         for partition in state.inbox.until_integrations_due().await {
-            let outcome = timeout(TURN_MAX, remove_deleted(state, partition)).await;
+            let outcome = timeout(TURN_MAX, remove_deleted(state, partition, &mut logged)).await;
             if !matches!(outcome, Ok(Ok(true))) {
                 tracing::debug!(tenant = %partition, ?outcome, "deleted integrations are removed later");
                 let later_ms = state.environment.now_ms().saturating_add(RETRY_PAUSE_MS);
@@ -42,16 +61,30 @@ async fn remove_in_turns(state: &FrontendState) {
 }
 
 /// `false`: something is left for later.
-async fn remove_deleted(state: &FrontendState, partition: TenantId) -> Result<bool, StepError> {
+async fn remove_deleted(
+    state: &FrontendState,
+    partition: TenantId,
+    logged: &mut BTreeSet<ObjectId>,
+) -> Result<bool, StepError> {
     let (tenant, mut after, mut is_done) = (partition.whole(), None, true);
     while let Some((integration, principal)) = state.inbox.next_integration(partition, after)? {
-        if principal.is_none_or(|principal| is_gone(state, tenant, principal))
-            && is_deleted(state, tenant, integration).await?
-        {
-            is_done &= state
-                .inbox
-                .remove_integration(partition, integration)
-                .await?;
+        let is_settled =
+            principal.is_some_and(|principal| match standing_here(state, tenant, principal) {
+                Standing::Deleted => false,
+                Standing::Unknown => logged.contains(&integration) || logged.len() >= LOGGED_MAX,
+                Standing::Kept => true,
+            });
+        if !is_settled {
+            match standing(state, tenant, integration).await? {
+                Standing::Deleted => {
+                    is_done &= state
+                        .inbox
+                        .remove_integration(partition, integration)
+                        .await?;
+                }
+                Standing::Unknown => log_once(logged, tenant, integration),
+                Standing::Kept => {}
+            }
         }
         after = Some(integration);
         yield_now().await;
@@ -59,30 +92,51 @@ async fn remove_deleted(state: &FrontendState, partition: TenantId) -> Result<bo
     Ok(is_done)
 }
 
-/// Another partition may know the integration's credential, and another node may have it before this one.
-async fn is_deleted(
+/// Another partition may know the integration's credential, and another node may have it before this one. If no partition
+/// knows it, the removal has begun.
+pub(crate) async fn standing(
     state: &FrontendState,
     tenant: TenantId,
     integration: ObjectId,
-) -> Result<bool, StepError> {
+) -> Result<Standing, StepError> {
     let principals = state
         .inbox
         .integration(tenant, integration)
         .await?
         .principals;
     state.check_config(tenant).await?;
-    let are_gone = principals
-        .iter()
-        .all(|principal| is_gone(state, tenant, *principal));
-    Ok(are_gone && is_active(state, tenant))
+    let each = principals.iter();
+    let safest = each.map(|principal| standing_here(state, tenant, *principal));
+    Ok(match is_active(state, tenant) {
+        true => safest.max().unwrap_or(Standing::Deleted),
+        false => Standing::Kept,
+    })
 }
 
-fn is_gone(state: &FrontendState, tenant: TenantId, principal: PrincipalId) -> bool {
-    is_active(state, tenant) && state.publisher_rights.of(tenant).is_deleted(principal)
+fn standing_here(state: &FrontendState, tenant: TenantId, principal: PrincipalId) -> Standing {
+    let credential = CredentialId::from_bytes(*principal.as_bytes());
+    let writer = state.config.message_writer(tenant, credential);
+    match writer.filter(|_| is_active(state, tenant)) {
+        Some(MessageWriter::Deleted(Some(_))) => Standing::Deleted,
+        Some(MessageWriter::Deleted(None)) => Standing::Unknown,
+        Some(MessageWriter::Present(_)) | None => Standing::Kept,
+    }
 }
 
 /// A suspended tenant may be in the middle of a restore. It is checked again when it is resumed.
 fn is_active(state: &FrontendState, tenant: TenantId) -> bool {
     let limits = state.limits.peek(tenant);
     limits.is_some_and(|limits| limits.status() == TenantStanding::Active)
+}
+
+fn log_once(logged: &mut BTreeSet<ObjectId>, tenant: TenantId, integration: ObjectId) {
+    if logged.len() < LOGGED_MAX && logged.insert(integration) {
+        tracing::warn!(
+            %tenant,
+            %integration,
+            "the database lacks an integration, whose backlog stays. If it will not return, remove that with \
+             `tessera client delete {tenant} '{}'`",
+            consumer_client_id(integration, 0)
+        );
+    }
 }

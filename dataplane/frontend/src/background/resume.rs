@@ -1,6 +1,7 @@
-//! Takes up what a restart may have interrupted: purges, and pauses of expiry for suspended tenants.
+//! Takes up what a restart may have interrupted: purges, pauses of expiry for suspended tenants, and the list of tenants
+//! that are being restored.
 //!
-//! Neither is urgent. A purged message is never delivered, and the configuration is asked again before a session expires.
+//! None is urgent. A purged message is never delivered, and the configuration is asked again before a session expires.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,8 +45,15 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
 
 fn resume(state: &FrontendState, tenant: TenantId) {
     state.due_purges.add(tenant);
-    let status = state.config.tenant(tenant).map(|record| record.status);
-    if status == Some(TenantStatus::Suspended) {
+    let record = || state.config.tenant(tenant);
+    if record().is_some_and(|record| record.is_converting) {
+        state.interruptions.begin(tenant);
+        // It may have ended just before that.
+        if record().is_none_or(|record| !record.is_converting) {
+            state.interruptions.end(tenant, state.environment.now_ms());
+        }
+    }
+    if record().is_some_and(|record| record.status == TenantStatus::Suspended) {
         state.inbox.note_lock_out_changed(tenant);
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tessera_inbox::{Attached, SessionKind};
 use tessera_limits::TenantLimits;
 use tessera_login::{
-    Attempt, DisclosedCause, Identity, LoggedIn, REFUSAL_STEP, Refused, RefusedCause,
+    Attempt, DisclosedCause, Identity, LoggedIn, NotNamed, REFUSAL_STEP, Refused, RefusedCause,
 };
 use tessera_mqtt::{ClientId, Connect, LastPacket, Packet, ReasonCode, TopicName};
 use tessera_session::{
@@ -23,7 +23,7 @@ use tracing::field::{Empty, display};
 
 use super::attach::{finish_previous, unavailable};
 use super::completions::Completions;
-use super::connect_rate::TEMPORARY;
+use super::connect_rate::{TEMPORARY, unanswered};
 use super::events::SentNames;
 use super::forward::Served;
 use super::inbox_session::InboxSession;
@@ -83,7 +83,7 @@ impl Connection {
         received: &mut Vec<u8>,
         is_attached: &AtomicBool,
     ) -> Result<Served, End> {
-        let mut scram = None;
+        let (mut scram, began_ms) = (None, self.state.environment.now_ms());
         loop {
             if let Some(packet) = self.decoder.decode(&mut self.unread)? {
                 let is_first = scram.is_none();
@@ -105,6 +105,12 @@ impl Connection {
                     tokio::time::sleep_until(answer_at).await;
                 } else if let (Err(violation), Some(names)) = (&event, &names) {
                     self.report_invalid_connect(names, violation);
+                }
+                if event.is_err()
+                    && let Some(tenant) = scram.as_deref().and_then(Scram::named_tenant)
+                    && self.is_interrupted(Some(tenant), began_ms)
+                {
+                    return Err(End::Refused);
                 }
                 match event? {
                     Event::Connect(request) => {
@@ -206,7 +212,7 @@ impl Connection {
         let device = match &scram {
             // The session layer returns the CONNECT only after the proof.
             Some(scram) => scram.take_proved().ok_or_else(not_authorized)?,
-            None => self.log_in(&request).await?,
+            None => self.log_in(&request, arrived_ms).await?,
         };
         span.record("tessera.tenant", display(device.identity.tenant));
         if self.peer.http().is_some() {
@@ -234,6 +240,9 @@ impl Connection {
             return Ok(Served::Here);
         };
         self.report_refused(&identity, client_id.as_ref(), &refusal);
+        if self.is_interrupted(Some(identity.tenant), arrived_ms) {
+            return Err(unanswered(refusal));
+        }
         Err(match TEMPORARY.contains(&refusal.reason) {
             true => self.for_retry(identity.tenant, refusal),
             false => refusal,
@@ -408,7 +417,11 @@ impl Connection {
         Arc::new(outbox)
     }
 
-    async fn log_in(&mut self, request: &ConnectRequest) -> Result<LoggedIn, Refusal> {
+    async fn log_in(
+        &mut self,
+        request: &ConnectRequest,
+        arrived_ms: u64,
+    ) -> Result<LoggedIn, Refusal> {
         let (state, peer) = (Arc::clone(&self.state), self.peer.clone());
         let connect = &request.connect;
         let attempt = Attempt {
@@ -432,6 +445,11 @@ impl Connection {
         };
         outcome.map_err(|refused| {
             state.report_refused_login(&attempt, &refused);
+            let may_have_tenant = refused.tenant.is_some()
+                || refused.cause == RefusedCause::NotNamed(NotNamed::Nothing);
+            if may_have_tenant && self.is_interrupted(refused.tenant, arrived_ms) {
+                return unanswered(refusal(&refused));
+            }
             let is_temporary = matches!(
                 refused.cause,
                 RefusedCause::Busy

@@ -32,6 +32,14 @@ pub(super) const TEMPORARY: [ReasonCode; 3] = [
     ReasonCode::ServerBusy,
 ];
 
+/// The same refusal without a CONNACK.
+pub(super) fn unanswered(refusal: Refusal) -> Refusal {
+    Refusal {
+        answer: Some(LastPacket::Close),
+        ..refusal
+    }
+}
+
 /// What the rates of a CONNECT are asked with.
 #[derive(Clone, Copy)]
 struct Charge<'a> {
@@ -48,12 +56,21 @@ impl Connection {
     }
 
     /// Leaves out the CONNACK of a refusal that passes, unless the tenant has chosen refusals.
-    pub(super) fn for_retry(&self, tenant: TenantId, mut refusal: Refusal) -> Refusal {
+    pub(super) fn for_retry(&self, tenant: TenantId, refusal: Refusal) -> Refusal {
         let limits = self.state.limits.peek(tenant);
-        if limits.is_some_and(|limits| self.prefers_waiting(&limits)) {
-            refusal.answer = Some(LastPacket::Close);
+        match limits.is_some_and(|limits| self.prefers_waiting(&limits)) {
+            true => unanswered(refusal),
+            false => refusal,
         }
-        refusal
+    }
+
+    /// Whether a CONNECT that arrived at this time overlaps with the restore or the conversion of its tenant. `None`: it names no
+    /// tenant, so its credential may be one that is missing meanwhile.
+    pub(super) fn is_interrupted(&self, tenant: Option<TenantId>, arrived_ms: u64) -> bool {
+        let state = &self.state;
+        let record = tenant.and_then(|tenant| state.config.tenant(tenant));
+        let is_ongoing = record.is_some_and(|record| record.is_converting);
+        !self.is_inner() && (is_ongoing || state.interruptions.has_any(tenant, arrived_ms))
     }
 
     /// Charges a CONNECT to the rates of its tenant and its client.

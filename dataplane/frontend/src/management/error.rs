@@ -1,6 +1,6 @@
 //! Why a request of the control plane was not carried out.
 
-use tessera_dist::LoadError;
+use tessera_dist::{LoadError, RouteError};
 use tessera_inbox::{AttachError, SessionError};
 use tessera_mqtt::{ClientIdError, FilterError, TopicError};
 use tessera_retain::PutError;
@@ -21,6 +21,9 @@ pub enum RequestError {
     /// The tenant's routes were not read.
     #[error(transparent)]
     Routes(#[from] LoadError),
+    /// Routes were not added.
+    #[error(transparent)]
+    Route(#[from] RouteError),
     /// A retained message was not cleared.
     #[error(transparent)]
     Put(#[from] PutError),

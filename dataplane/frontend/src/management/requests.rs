@@ -8,6 +8,7 @@ use tessera_tenancy::{
 };
 
 use super::error::RequestError;
+use super::integrations::belongs_to_integration;
 use crate::frontend::Frontend;
 
 /// The most items of a list in one response.
@@ -56,6 +57,9 @@ impl Frontend {
             }
             NodeRequestKind::Backlog { integration } => self.backlog(tenant, integration).await,
             NodeRequestKind::Backlogs { integrations } => self.backlogs(tenant, integrations).await,
+            NodeRequestKind::SubscribeIntegration(wanted) => {
+                self.subscribe_integration(tenant, &wanted).await
+            }
             NodeRequestKind::Diagnosis { request } => self.diagnose(tenant, request).await,
             NodeRequestKind::Client { client_id, request } => {
                 let client = ClientId::try_from(client_id.as_str())?;
@@ -77,6 +81,7 @@ impl Frontend {
                 | NodeRequestKind::FindClients { .. }
                 | NodeRequestKind::ConnectedCredentials { .. }
                 | NodeRequestKind::Client { .. }
+                | NodeRequestKind::SubscribeIntegration(_)
                 | NodeRequestKind::Stored {
                     request: StoredRequest::DropQueued { .. } | StoredRequest::Receivers { .. }
                 }
@@ -111,16 +116,18 @@ impl Frontend {
                 let page = self.client(tenant, client).await?;
                 return Ok(NodeResponse::Clients(page));
             }
-            ClientRequest::DeleteSession
-            | ClientRequest::Subscribe { .. }
-            | ClientRequest::Unsubscribe { .. }
+            ClientRequest::Subscribe { .. } | ClientRequest::Unsubscribe { .. }
                 if owner_of(client.as_bytes()).is_some() =>
             {
-                let reason = "the session belongs to an integration".to_owned();
-                return Ok(NodeResponse::Refused { reason });
+                return Ok(belongs_to_integration());
             }
             ClientRequest::Disconnect => self.disconnect(tenant, &client).await,
-            ClientRequest::DeleteSession => self.delete_session(tenant, &client).await?,
+            ClientRequest::DeleteSession => match owner_of(client.as_bytes()) {
+                Some(integration) => {
+                    return self.remove_unknown_integration(tenant, integration).await;
+                }
+                None => self.delete_session(tenant, &client).await?,
+            },
             ClientRequest::Subscriptions { after, limit } => {
                 let page = self.subscriptions(tenant, client, after, items(limit));
                 return Ok(page
@@ -158,6 +165,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         | NodeRequestKind::Stored { .. }
         | NodeRequestKind::Backlog { .. }
         | NodeRequestKind::Backlogs { .. }
+        | NodeRequestKind::SubscribeIntegration(_)
         | NodeRequestKind::Serves
         | NodeRequestKind::KeepsSessions => NodeResponse::Absent,
         NodeRequestKind::Client { .. }

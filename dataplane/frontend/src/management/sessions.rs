@@ -13,9 +13,9 @@ use crate::frontend::Frontend;
 use crate::management::error::RequestError;
 use crate::outbox::{EndReason, ListedClient};
 
-/// Owns a session for the moment in which it is ended.
+/// Owns a session for the moment in which it is changed.
 #[derive(Debug)]
-struct NoConnection;
+pub(super) struct NoConnection;
 
 impl Owner for NoConnection {
     fn taken_over(&self) {}

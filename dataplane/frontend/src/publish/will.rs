@@ -38,6 +38,8 @@ const TENANTS_AT_ONCE: usize = 16;
 const RETRY_PAUSE_MS: u64 = 1_000;
 /// The same for a will that waits for its credential during a suspension, which may last for years.
 const SUSPENDED_PAUSE_MS: u64 = 300_000;
+/// The same for a will whose tenant the configuration lacks.
+const UNKNOWN_TENANT_PAUSE_MS: u64 = 10_000;
 /// The longest time between two checks for due wills. The time of the stores steps forward when its clock is set.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -54,6 +56,8 @@ pub(crate) enum WillError {
     Config(#[from] ConfigLag),
     #[error("a will waits, because its credential may still be moving to the spread tenant")]
     CredentialMoving,
+    #[error("a will waits, because the configuration lacks its tenant")]
+    UnknownTenant,
     #[error("a will has not reached all receivers: {0}")]
     Deliver(#[from] DeliveryError),
     #[error("a published will was not removed: {0}")]
@@ -116,7 +120,10 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
         return TurnOutcome::More;
     }
     for error in &errors {
-        if !matches!(error, WillError::CredentialMoving) {
+        if !matches!(
+            error,
+            WillError::CredentialMoving | WillError::UnknownTenant
+        ) {
             tracing::warn!(%tenant, %error, "a will is published again");
         }
     }
@@ -134,9 +141,10 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
 }
 
 fn pause_ms_after(state: &FrontendState, tenant: TenantId, error: &WillError) -> u64 {
-    let record = state.config.tenant(tenant.whole());
-    let stays_suspended = record
-        .is_some_and(|record| record.status == TenantStatus::Suspended && !record.is_converting);
+    let Ok(Some(record)) = state.config.try_tenant(tenant.whole()) else {
+        return UNKNOWN_TENANT_PAUSE_MS;
+    };
+    let stays_suspended = record.status == TenantStatus::Suspended && !record.is_converting;
     match stays_suspended && matches!(error, WillError::CredentialMoving) {
         true => SUSPENDED_PAUSE_MS,
         false => RETRY_PAUSE_MS,
@@ -172,6 +180,10 @@ pub(crate) async fn publish_earlier(
 
 /// Publishes one will, then has the inbox forget it. It does nothing if the client has cancelled the will since it was read.
 async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillError> {
+    // A restored database may lack the tenant, and a conversion loads wills before nodes know its new id. A deletion erases them.
+    if matches!(state.config.try_tenant(will.tenant), Ok(None)) {
+        return Err(WillError::UnknownTenant);
+    }
     if !is_allowed(state, &will)? {
         if may_credential_be_moving(state, &will) {
             return Err(WillError::CredentialMoving);
@@ -193,7 +205,7 @@ async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillEr
     Ok(state.inbox.forget_will(&will).await?)
 }
 
-/// Whether the tenant exists and the credential may publish the will now. A suspension does not hold it back, or a retained
+/// Whether the credential may publish the will now. A suspension does not hold it back, or a retained
 /// `online` would stay.
 fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnreadable> {
     let topic = &will.message.topic;
@@ -203,7 +215,7 @@ fn is_allowed(state: &FrontendState, will: &DueWill) -> Result<bool, RightsUnrea
     Ok(is_fit && rights.may_publish_will(will.writer, &will.client, topic)?)
 }
 
-/// A conversion loads wills before nodes know the tenant's new id, and then moves the credentials while it is suspended.
+/// A conversion loads wills first, and then moves the credentials while the tenant is suspended.
 /// Nodes are not told of the conversion of a tenant that was suspended before, so any suspension counts.
 fn may_credential_be_moving(state: &FrontendState, will: &DueWill) -> bool {
     let (config, tenant) = (&state.config, will.tenant);

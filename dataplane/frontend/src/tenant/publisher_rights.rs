@@ -25,12 +25,12 @@ pub(crate) struct PublisherRights {
 pub(crate) struct TenantRights<'a> {
     all: &'a PublisherRights,
     tenant: TenantId,
-    /// `None`: the tenant was deleted.
-    epoch: Result<Option<u64>, RightsUnreadable>,
+    epoch: Result<u64, RightsUnreadable>,
     last: Option<(PrincipalId, CachedPublisher)>,
 }
 
-/// The configuration cannot be read from the disk. The message must be neither delivered nor dropped.
+/// The configuration cannot be read from the disk, or lacks the tenant, as that of a restored database may. The message
+/// must be neither delivered nor dropped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the rights of its publisher cannot be read")]
 pub(crate) struct RightsUnreadable;
@@ -49,7 +49,7 @@ struct CachedPublisher {
 /// What a publisher may publish.
 #[derive(Debug, Clone)]
 enum Rights {
-    /// Nothing: its tenant was deleted, or its messages were purged.
+    /// Nothing: its messages were purged.
     None,
     /// Everything.
     All,
@@ -87,7 +87,12 @@ impl PublisherRights {
         TenantRights {
             all: self,
             tenant,
-            epoch: self.config.epoch(tenant).or(Err(RightsUnreadable)),
+            epoch: self
+                .config
+                .epoch(tenant)
+                .ok()
+                .flatten()
+                .ok_or(RightsUnreadable),
             last: None,
         }
     }
@@ -185,19 +190,8 @@ impl TenantRights<'_> {
 
     /// Whether a publisher was surely deleted together with its messages.
     pub(crate) fn is_purged(&mut self, publisher: PrincipalId) -> bool {
-        // The data of a tenant that the configuration lacks must stay.
-        matches!(self.epoch, Ok(Some(_)))
-            && self
-                .publisher(publisher)
-                .is_ok_and(|known| matches!(known.rights, Rights::None))
-    }
-
-    /// Whether a principal surely cannot log in any more, although its tenant exists.
-    pub(crate) fn is_deleted(&mut self, principal: PrincipalId) -> bool {
-        matches!(self.epoch, Ok(Some(_)))
-            && self
-                .publisher(principal)
-                .is_ok_and(|known| !known.is_present)
+        self.publisher(publisher)
+            .is_ok_and(|known| matches!(known.rights, Rights::None))
     }
 
     /// Whether a client may publish its will now: its credential is there and allows it.
@@ -252,12 +246,7 @@ impl TenantRights<'_> {
     }
 
     fn publisher(&mut self, id: PrincipalId) -> Result<&CachedPublisher, RightsUnreadable> {
-        let Some(epoch) = self.epoch? else {
-            return Ok(&CachedPublisher {
-                is_present: false,
-                rights: Rights::None,
-            });
-        };
+        let epoch = self.epoch?;
         let last = match self.last.take() {
             Some(last) if last.0 == id => last,
             Some(_) | None => (id, self.all.cached(self.tenant, epoch, id)?),

@@ -212,6 +212,13 @@ impl Harness {
         self.push.lock().snapshot(first_tenants());
     }
 
+    /// Replaces the configuration with that of a restored database.
+    pub(crate) fn restore_database(&self, contents: impl Iterator<Item = (TenantId, ChangeBody)>) {
+        let mut push = self.push.lock();
+        *push = push.reconnected();
+        push.snapshot(contents);
+    }
+
     /// One more change, in force when this returns.
     pub(crate) fn change(&self, (tenant, body): (TenantId, ChangeBody)) {
         self.push.lock().change((tenant, body));

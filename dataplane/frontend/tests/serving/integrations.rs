@@ -4,6 +4,7 @@ mod drops;
 mod exemptions;
 mod names;
 mod qos0;
+mod restores;
 mod stamps;
 
 use std::ops::Range;
@@ -12,13 +13,15 @@ use tessera_frontend::Frontend;
 use tessera_mqtt::{ForwardedProperty, Packet, Publish, Qos, ReasonCode};
 use tessera_tenancy::integration::{self, Backlog, Direction, Stamp};
 use tessera_tenancy::{
-    ChangeBody, IntegrationQos0, LimitValues, NodeRequest, NodeRequestId, NodeRequestKind,
-    NodeResponse, ObjectId, TenantId, TenantSettings,
+    ChangeBody, CredentialRecord, IntegrationQos0, LimitValues, NodeRequest, NodeRequestId,
+    NodeRequestKind, NodeResponse, ObjectId, Policy, TenantId, TenantSettings,
 };
 
 use crate::client::{Device, Hello};
 use crate::clock::{TIMEOUT, until_next_check};
-use crate::harness::{ACME, Harness, credential, set_tenant, set_tenant_with, tenant_id};
+use crate::harness::{
+    ACME, Harness, credential, credential_id, set_tenant, set_tenant_with, tenant_id,
+};
 
 const ID: ObjectId = ObjectId::from_bytes([9; 16]);
 /// The user name of its credential.
@@ -33,6 +36,17 @@ pub(crate) fn set_filters(tenant: u8, filters: &[&str]) -> (TenantId, ChangeBody
         record.integration = true;
     }
     change
+}
+
+/// The change that deletes the integration.
+pub(crate) fn delete(tenant: u8) -> (TenantId, ChangeBody) {
+    let policy = Policy::Statements(integration::former_statements(&[]).unwrap());
+    let former = Some(CredentialRecord::new(MANAGED.parse().unwrap(), policy));
+    let id = credential_id(tenant, MANAGED);
+    (
+        tenant_id(tenant),
+        ChangeBody::CredentialRemoved { id, former },
+    )
 }
 
 /// The change that gives a tenant these limits, and lets QoS 0 wait in its backlogs.

@@ -54,6 +54,7 @@ mod reauthorised;
 mod receivers;
 mod refused;
 mod replay;
+mod restores;
 mod retained;
 mod scram;
 mod sessions;

@@ -38,6 +38,7 @@ struct Writer<F> {
     partition: Option<Partition>,
     retained: RetainedPages,
     records: Records<F>,
+    purpose: Purpose,
     date_ahead_ms: i64,
     /// Its checksum and length are those of the header.
     begun: ExportedFile,
@@ -76,6 +77,7 @@ impl<F: Write> Writer<F> {
             partition: None,
             retained,
             records,
+            purpose,
             date_ahead_ms: time.date_ahead_ms(),
             begun,
         })
@@ -112,7 +114,7 @@ impl<F: Write> Writer<F> {
             }));
         };
         self.records
-            .write(&record.with_times_shifted(self.date_ahead_ms)?)?;
+            .write(&record.with_times_shifted(self.date_ahead_ms, self.purpose)?)?;
         Ok(ControlFlow::Continue(()))
     }
 }

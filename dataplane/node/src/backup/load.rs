@@ -93,12 +93,14 @@ impl Load {
             }
             Stage::Erasing => erase(stores, tenant).await?,
             Stage::Reading => {
-                self.stage = match self.input.read()? {
-                    Some(record) => Stage::Storing(
-                        record.with_times_shifted(self.date_ahead_ms.saturating_neg())?,
-                    ),
-                    None => Stage::Routes(RoutesCursor::default()),
-                };
+                self.stage =
+                    match self.input.read()? {
+                        Some(record) => Stage::Storing(record.with_times_shifted(
+                            self.date_ahead_ms.saturating_neg(),
+                            self.purpose,
+                        )?),
+                        None => Stage::Routes(RoutesCursor::default()),
+                    };
                 return Ok(ControlFlow::Continue(()));
             }
             Stage::Storing(record) => {

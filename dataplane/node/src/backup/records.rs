@@ -6,10 +6,10 @@
 //! ```
 //! Kind 1 is a page of sessions, kind 2 one of retained messages. Routes follow from the sessions, so they are left out.
 //! Kind 3 has the index of the partition to which the next pages of sessions belong. Only spread tenants have it.
-//! Kind 4 is empty, and begins the file of a conversion. Its pages of sessions also have wills and the event log.
+//! Kind 4 is empty, and begins the file of a conversion. Its pages of sessions also have the event log.
 //!
 //! All times in the file are dates. The time of the stores can be far from the date, and differs between installations.
-//! Only wills and the event log keep the time of the stores, because they never leave their cluster.
+//! Only the wills and the event log of a conversion keep the time of the stores, because they never leave their cluster.
 
 use std::io::{self, Read, Write};
 
@@ -18,6 +18,7 @@ use tessera_tenancy::Partition;
 use tessera_tenancy::backup::{Checksum, Checksummer};
 
 use super::error::BackupError;
+use super::purpose::Purpose;
 
 /// How the file begins. Another form gets another number.
 const FORM: &[u8; 15] = b"tessera data 1\n";
@@ -42,11 +43,19 @@ pub(super) enum Record {
 
 impl Record {
     /// The same record, in which everything expires so much later.
-    pub(super) fn with_times_shifted(self, by_ms: i64) -> Result<Self, BackupError> {
+    pub(super) fn with_times_shifted(
+        self,
+        by_ms: i64,
+        purpose: Purpose,
+    ) -> Result<Self, BackupError> {
         let shifted = match self {
             _ if by_ms == 0 => Some(self),
             Self::Partition(_) | Self::Conversion => Some(self),
             Self::Sessions(page) => tessera_inbox::with_times_shifted(&page, by_ms)
+                .and_then(|page| match purpose {
+                    Purpose::Restore => tessera_inbox::with_wills_shifted(&page, by_ms),
+                    Purpose::Conversion => Some(page),
+                })
                 .map(|page| Self::Sessions(page.into())),
             Self::Retained(page) => tessera_retain::with_times_shifted(&page, by_ms)
                 .map(|page| Self::Retained(page.into())),

@@ -1,16 +1,19 @@
 //! What the rows of a tenant become in a backup, and the check of them before they are loaded.
 //!
-//! A backup has no wills and no registrations: they belong to connections, which a restore does not bring back.
-//! Nor has it the event log, which tells of such connections. The export for a conversion has the wills and the log.
+//! A backup has no registrations: they belong to connections, which a restore does not bring back. So to a will, a restore is
+//! the failure of its node. Only the export for a conversion has the event log, which tells of such connections.
 
 use std::hash::{BuildHasher as _, RandomState};
 
+use bytes::Bytes;
+use tessera_mqtt::ClientId;
 use tessera_shard::RowError;
 use tessera_store_base::payloads::{PayloadsCheck, is_payload_key};
 use tessera_store_base::{OwnedRow, read_page, row_in_page};
+use tessera_tenancy::TenantId;
 
 use crate::batch::Batch;
-use crate::body::large_payload_of;
+use crate::body::{decode_body, large_payload_of};
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::event_log::keys::is_log_key;
 use crate::integration::{IntegrationRow, ManagedRow};
@@ -21,11 +24,14 @@ use crate::rows::{
     EndedRow, Mark, Presence, PublisherRow, ReceivedRow, SessionRow, SubscriptionRow, TenantRow,
     decode_position, decode_refs,
 };
-use crate::will::{WILL_PUBLISH, WillRow};
+use crate::will::{WILL_PUBLISH, WillRow, WillState};
 
 /// A block is named by its log index, and the shard that loads a backup has another log. So a backup adds this number to
 /// each index. No log becomes so long.
 const INDEX_OFFSET: u64 = 1 << 48;
+
+/// Stands in keys, because a page does not name its tenant.
+const ANY_TENANT: TenantId = TenantId::from_bytes([0; 16]);
 
 /// Why the sessions of a backup cannot be loaded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -55,13 +61,15 @@ pub struct SessionsCheck {
     references: u64,
     /// The sum of the hashes of the blocks, minus those of the rows that count references.
     blocks: u64,
+    /// The sum of the hashes of the wills that have a time, minus those of the rows that find them by it.
+    wills: u64,
     payloads: PayloadsCheck,
     needs_level_5: bool,
     is_for_conversion: bool,
 }
 
 impl SessionsCheck {
-    /// A check that also accepts wills and an event log. It does not read the log, which the same cluster has just written.
+    /// A check that also accepts an event log. It does not read the log, which the same cluster has just written.
     pub fn for_conversion() -> Self {
         Self {
             is_for_conversion: true,
@@ -91,6 +99,9 @@ impl SessionsCheck {
 
     /// Checks that the rows of all pages fit together.
     pub const fn finish(&self) -> Result<(), BadSessions> {
+        if self.wills != 0 {
+            return Err(BadSessions::Row);
+        }
         match (self.references, self.blocks, self.payloads.is_complete()) {
             (0, 0, true) => Ok(()),
             _ => Err(BadSessions::Blocks),
@@ -153,14 +164,32 @@ impl SessionsCheck {
                 self.blocks = self.blocks.wrapping_sub(hash);
                 Some(())
             }
-            Row::Will { .. } if self.is_for_conversion => WillRow::decode(value).map(drop),
-            Row::WillDue { .. } if self.is_for_conversion => Some(()),
-            Row::Online { .. }
-            | Row::Will { .. }
-            | Row::WillDue { .. }
-            | Row::Registration { .. }
-            | Row::TransferPause => None,
+            Row::Will { client, .. } => {
+                self.needs_level_5 = true;
+                let will = WillRow::decode(value)?;
+                check_will(client, &will)?;
+                let due = will
+                    .state
+                    .due_ms()
+                    .map(|due_ms| self.hash_of_will(row, due_ms));
+                self.wills = self.wills.wrapping_add(due.unwrap_or_default());
+                Some(())
+            }
+            Row::WillDue {
+                due_ms,
+                client,
+                number,
+            } => {
+                let due = self.hash_of_will(Row::Will { client, number }, due_ms);
+                self.wills = self.wills.wrapping_sub(due);
+                Some(())
+            }
+            Row::Online { .. } | Row::Registration { .. } | Row::TransferPause => None,
         }
+    }
+
+    fn hash_of_will(&self, will: Row<'_>, due_ms: u64) -> u64 {
+        self.hasher.hash_one((will.key(ANY_TENANT), due_ms))
     }
 
     /// `None`: a later log entry could have the block's index.
@@ -189,6 +218,11 @@ fn check_session(row: &SessionRow) -> Option<()> {
     check_counters(&[row.epoch, row.next, row.queue_bytes, row.publish_next])
 }
 
+fn check_will(client: &[u8], row: &WillRow) -> Option<()> {
+    ClientId::try_from(Bytes::copy_from_slice(client)).ok()?;
+    decode_body(&Bytes::copy_from_slice(&row.body)).map(drop)
+}
+
 /// Commands add to counters without a check, because none ever reaches the upper half of its range.
 fn check_counters(counters: &[u64]) -> Option<()> {
     counters
@@ -197,7 +231,7 @@ fn check_counters(counters: &[u64]) -> Option<()> {
         .then_some(())
 }
 
-/// What a row becomes in a backup.
+/// What a row becomes in a backup that nodes below level 6 can load. It has no wills.
 pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
     if is_payload_key(key) {
         return Ok(Some((key.to_vec(), value.to_vec())));
@@ -244,6 +278,16 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     Ok(Some((row.key(tenant), value)))
 }
 
+/// The same with the wills. Without them, a retained `online` would stay for a device that does not return.
+pub(crate) fn to_backup_with_wills(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
+    match Row::parse(key).filter(|_| !is_payload_key(key)) {
+        Some((_, Row::Will { .. } | Row::WillDue { .. })) => {
+            Ok(Some((key.to_vec(), value.to_vec())))
+        }
+        Some(_) | None => to_backup(key, value),
+    }
+}
+
 /// What a row becomes in the export for a conversion. Wills and events stay, and so do the records of who has got them.
 pub(crate) fn to_conversion(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
     let row = Row::parse(key).map(|(_, row)| row);
@@ -280,12 +324,53 @@ pub(crate) fn without_received(page: &[u8]) -> Option<Vec<u8>> {
 
 /// A page of a backup in which sessions and messages expire so much later. `None`: it cannot be read.
 pub fn with_times_shifted(page: &[u8], by_ms: i64) -> Option<Vec<u8>> {
-    let mut shifted_page = Vec::with_capacity(page.len());
+    map_rows(page, |key, value| shifted_row(key, value, by_ms))
+}
+
+/// A page of a backup in which wills are due so much later. `None`: it cannot be read.
+pub fn with_wills_shifted(page: &[u8], by_ms: i64) -> Option<Vec<u8>> {
+    map_rows(page, |key, value| shifted_will(key, value, by_ms))
+}
+
+fn map_rows(page: &[u8], map: impl Fn(Vec<u8>, &[u8]) -> Option<OwnedRow>) -> Option<Vec<u8>> {
+    let mut mapped = Vec::with_capacity(page.len());
     for (rest, value) in read_page(page)? {
         let key = [&[0; 16][..], rest].concat();
-        shifted_page.extend(row_in_page(&shifted_row(key, value, by_ms)?));
+        mapped.extend(row_in_page(&map(key, value)?));
     }
-    Some(shifted_page)
+    Some(mapped)
+}
+
+fn shifted_will(key: Vec<u8>, value: &[u8], by_ms: i64) -> Option<OwnedRow> {
+    Some(match Row::parse(&key).filter(|_| !is_payload_key(&key)) {
+        Some((
+            tenant,
+            Row::WillDue {
+                due_ms,
+                client,
+                number,
+            },
+        )) => {
+            let due_ms = due_ms.saturating_add_signed(by_ms);
+            (
+                Row::WillDue {
+                    due_ms,
+                    client,
+                    number,
+                }
+                .key(tenant),
+                value.to_vec(),
+            )
+        }
+        Some((_, Row::Will { .. })) => {
+            let mut will = WillRow::decode(value)?;
+            if let WillState::Waiting { due_ms } | WillState::Grace { due_ms } = &mut will.state {
+                *due_ms = due_ms.saturating_add_signed(by_ms);
+            }
+            (key, will.encode())
+        }
+        Some(_) | None => (key, value.to_vec()),
+    })
 }
 
 fn shifted_row(key: Vec<u8>, value: &[u8], by_ms: i64) -> Option<OwnedRow> {

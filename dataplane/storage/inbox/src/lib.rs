@@ -153,7 +153,7 @@ mod wake;
 mod will;
 
 pub use attached::{Attached, SessionRef};
-pub use backup::{BadSessions, SessionsCheck, with_times_shifted};
+pub use backup::{BadSessions, SessionsCheck, with_times_shifted, with_wills_shifted};
 pub use bounds::SUBSCRIPTIONS_MAX;
 pub use clients::{StoredClient, StoredPresence};
 pub use division::{DividedPage, Division};

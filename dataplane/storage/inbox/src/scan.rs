@@ -17,7 +17,7 @@ use crate::keys::{
 use crate::owners::SessionKey;
 use crate::partition::Review;
 use crate::query::expiry_clock;
-use crate::rows::EndedRow;
+use crate::rows::{EndedRow, TenantRow};
 use crate::session::EndedSession;
 use crate::will::{ArmedWill, DueWill, WillNumber, WillRow, WillState};
 
@@ -100,7 +100,17 @@ pub(crate) fn first_will_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option
         }
         ControlFlow::Break(())
     })?;
+    if first.is_some() && is_being_replaced(rows, tenant)? {
+        return Ok(None);
+    }
     Ok(first)
+}
+
+/// The wills of a restore wait for its end. Otherwise one could precede the retained message that it must replace.
+fn is_being_replaced(rows: &dyn Rows, tenant: TenantId) -> Result<bool, RowError> {
+    let value = rows.get(&Row::Tenant.key(tenant))?;
+    let row = value.and_then(|value| TenantRow::decode(&value));
+    Ok(row.is_some_and(|row| row.is_erased))
 }
 
 /// Whether a tenant has ended sessions that still have rows.
@@ -189,6 +199,9 @@ pub(crate) fn due_wills(
     now_ms: u64,
     max: usize,
 ) -> Result<Vec<DueWill>, RowError> {
+    if is_being_replaced(rows, tenant)? {
+        return Ok(Vec::new());
+    }
     let (from, until) = wills_due_until(tenant, now_ms);
     let mut found = Vec::new();
     rows.scan(&from, &until, &mut |key, _| {

@@ -1,16 +1,15 @@
 //! The steps in the database by which an ordinary tenant becomes spread. Until the switch, its data is only read.
 
-use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::Conversion;
-use tessera_store::{ConversionRow, IntegrationRow, TenantRow, Tx, View};
-use tessera_tenancy::{BackupId, ClusterLevel, OperationId, TenantId, TenantStatus};
+use tessera_store::{ConversionRow, TenantRow, Tx, View};
+use tessera_tenancy::{BackupId, ClusterLevel, OperationId, TenantId};
 
-use super::restore::{commit, set_status};
+use super::restore::commit;
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
+use crate::audit::Auditor;
+use crate::converting;
 use crate::error::ApiError;
-use crate::integrations::secrets::Secrets;
 use crate::random::random_bytes;
 use crate::restoring::refuse_while_restoring;
 use crate::time_limits::WAIT_LIMIT;
@@ -36,18 +35,13 @@ pub(super) async fn begin(
         }
         None => (BackupId::from_bytes(random_bytes()?), tenant.status),
     };
-    let to = TenantId::new(random_bytes()?, true);
+    let to = from.spread_successor(random_bytes()?);
     let conversion = Conversion { from, to, backup };
-    let auditor = auditor.for_operation("begin_spread");
-    auditor
-        .record(&mut tx, audit_of(&tenant, conversion))
-        .await?;
     let row = ConversionRow {
         conversion,
         status_after,
     };
-    tx.add_conversion(from, row).await?;
-    set_status(&mut tx, &tenant, TenantStatus::Suspended).await?;
+    converting::begin(&mut tx, auditor, &tenant, row).await?;
     commit(app, tx).await?;
     Ok(conversion)
 }
@@ -75,15 +69,7 @@ pub(super) async fn switch(app: &App, wanted: Conversion) -> Result<(), ApiError
         .conversion(from)
         .await?
         .filter(|row| row.conversion == wanted);
-    let reseal = |integration: &IntegrationRow| {
-        let secrets = Secrets::open(&app.server_key, integration)?;
-        secrets.at_rest(app, to, integration.id).ok()
-    };
-    let (row, operation) = (
-        row.ok_or_else(cancelled)?,
-        OperationId::from_bytes(random_bytes()?),
-    );
-    Box::pin(tx.switch_tenant(row, operation, reseal)).await?;
+    converting::switch(app, &mut tx, row.ok_or_else(cancelled)?).await?;
     commit(app, tx).await?;
     tracing::info!(tenant = %to, former_id = %from, "a tenant has become spread");
     Ok(())
@@ -98,22 +84,7 @@ pub(super) async fn move_credentials(
     let mut tx = app.store.begin(View::Platform).await?;
     app.batch_changes_if_upgraded(&mut tx);
     let tenant = lock(&mut tx, to).await?;
-    let Some(row) = tx
-        .conversion(to)
-        .await?
-        .filter(|row| row.conversion.to == to)
-    else {
-        return Ok(false);
-    };
-    let has_more = tx.move_some_credentials(row.conversion).await?;
-    if !has_more {
-        tx.end_conversion(row.conversion).await?;
-        let auditor = auditor.for_operation("finish_spread");
-        auditor
-            .record(&mut tx, audit_of(&tenant, row.conversion))
-            .await?;
-        set_status(&mut tx, &tenant, row.status_after).await?;
-    }
+    let has_more = converting::move_credentials(&mut tx, auditor, &tenant).await?;
     let resumed = tx.recorded().filter(|_| !has_more);
     commit(app, tx).await?;
     if let Some(change) = resumed {
@@ -127,11 +98,6 @@ pub(super) async fn move_credentials(
 async fn lock(tx: &mut Tx, id: TenantId) -> Result<TenantRow, ApiError> {
     let tenant = tx.lock_tenant(id).await?;
     tenant.ok_or_else(|| ApiError::no_such("tenant", &id.to_string()))
-}
-
-fn audit_of(tenant: &TenantRow, Conversion { from, to, .. }: Conversion) -> Audit {
-    let audit = Audit::of("tenants", &tenant.slug).in_tenant(tenant);
-    audit.before(&json!({"id": from})).after(&json!({"id": to}))
 }
 
 fn cancelled() -> ApiError {

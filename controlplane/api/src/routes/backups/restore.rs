@@ -6,8 +6,8 @@ use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_o
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
 use tessera_store::billing::FormerTenant;
 use tessera_store::{
-    OrganizationRef, RestoreRow, RestoreStage, TenantDefaults, TenantNew, TenantRef, TenantRow,
-    TenantUpdate, Tx, View,
+    OrganizationRef, RestoreRow, RestoreStage, TenantDefaults, TenantNew, TenantRef, TenantRow, Tx,
+    View,
 };
 use tessera_tenancy::{
     AttemptId, BackupId, ClusterLevel, NodeId, TenantId, TenantObject, TenantStatus,
@@ -18,7 +18,7 @@ use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::integrations::recovery;
 use crate::random::random_bytes;
-use crate::restoring::{refuse_while_converting, refuse_while_restoring};
+use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
 use crate::routes::credentials::check_nodes_read;
 use crate::time_limits::WAIT_LIMIT;
 
@@ -180,6 +180,12 @@ pub(super) async fn check_load(
 }
 
 pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Result<(), ApiError> {
+    let (tx, _, row) = open(app, attempt).await?;
+    tx.commit().await?;
+    // A whole tenant gets the integrations of its data.
+    if row.stage == RestoreStage::Loading && row.scope != RestoreScope::Tenant {
+        recovery::subscribe(app, attempt.tenant).await?;
+    }
     let (mut tx, tenant, row) = open(app, attempt).await?;
     resume(&mut tx, auditor, &tenant, row).await?;
     commit(app, tx).await
@@ -373,19 +379,6 @@ async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow)
     let row = tx.restore(attempt.tenant).await?;
     let row = row.filter(|row| row.attempt == attempt.id);
     Ok((tx, tenant, row.ok_or_else(replaced)?))
-}
-
-pub(super) async fn set_status(
-    tx: &mut Tx,
-    tenant: &TenantRow,
-    status: TenantStatus,
-) -> Result<(), ApiError> {
-    let update = TenantUpdate {
-        status,
-        ..tenant.as_update()
-    };
-    tx.update_tenant(tenant, &update).await?;
-    Ok(())
 }
 
 pub(super) async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {

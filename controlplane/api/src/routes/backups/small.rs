@@ -133,7 +133,7 @@ async fn carry_out<T>(
     join_all(sending).await.into_iter().flatten().collect()
 }
 
-/// Begins the restore of the tenants that exist and have none yet.
+/// Begins the restore of the tenants that exist and have none yet. Only the single steps subscribe integrations.
 async fn suspend<'a>(
     app: &App,
     auditor: &Auditor,
@@ -149,6 +149,7 @@ async fn suspend<'a>(
     for data in checked {
         if let Some(tenant) = tx.lock_tenant(data.tenant).await?
             && tx.restore(tenant.id).await?.is_none()
+            && tx.integration_ids(tenant.id).await?.is_empty()
         {
             locked.push((data, tenant));
         }

@@ -9,9 +9,9 @@ use tessera_tenancy::{ClusterLevel, LimitCode, LimitValues};
 
 use super::nodes::{Cluster, EPHEMERAL, NODES, contains};
 use crate::client::{Hello, message};
-use crate::harness::{ACME, WIDE, free_but, revoke, set_tenant, tenant_id};
+use crate::harness::{ACME, WIDE, free_but, set_tenant, tenant_id};
 use crate::integrations::{
-    MANAGED, backlog_when, backlog_with, both_filters, consumer, hold, in_group, publish_at_qos0,
+    backlog_when, backlog_with, both_filters, consumer, delete, hold, in_group, publish_at_qos0,
     publish_numbers, queue_qos0, set_filters, stamp_of,
 };
 
@@ -78,7 +78,7 @@ async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_al
     assert_eq!(backlog_with(cluster.frontend(2), WIDE, 0).await.dropped, 1);
 
     publish_numbers(&mut publisher, "t", 0..3).await;
-    cluster.change(&revoke(WIDE, MANAGED));
+    cluster.change(&delete(WIDE));
     let (inbox, tenant) = (&cluster.stores(1).inbox, tenant_id(WIDE));
     let is_clean = |partition| inbox.next_integration(partition, None) == Ok(None);
     cluster.until(|| tenant.partitions().all(is_clean)).await;

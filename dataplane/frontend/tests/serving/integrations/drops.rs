@@ -286,7 +286,7 @@ async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() 
     .await;
     publish_numbers(&mut publisher, "t/a", 0..3).await;
     drop(publisher);
-    harness.change(revoke(ACME, MANAGED));
+    harness.change(delete(ACME));
 
     let harness = harness.reopen(|_folder| {}).await;
     let (inbox, tenant) = (&harness.inbox, tenant_id(ACME));

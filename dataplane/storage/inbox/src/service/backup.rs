@@ -5,11 +5,11 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_shard::{Freshness, Frozen, ProposeError, ReadError};
 use tessera_store_base::{Pages, ToBackup, frozen_figures, tenant_span};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 use tokio::time::timeout;
 
 use super::Inbox;
-use crate::backup::{to_backup, to_conversion, without_received};
+use crate::backup::{to_backup, to_backup_with_wills, to_conversion, without_received};
 use crate::command::{Command, PartitionCommand};
 use crate::error::SessionError;
 use crate::reply::Reply;
@@ -26,10 +26,19 @@ impl Inbox {
         &self,
         tenant: TenantId,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
-        self.export_with(tenant, to_backup).await
+        let map_row: ToBackup = match self
+            .inner
+            .store
+            .level()
+            .allows(ClusterLevel::WILLS_IN_BACKUPS)
+        {
+            true => to_backup_with_wills,
+            false => to_backup,
+        };
+        self.export_with(tenant, map_row).await
     }
 
-    /// The same with the wills and the event log, for an ordinary tenant that becomes spread.
+    /// The same with the event log, for an ordinary tenant that becomes spread.
     pub async fn export_for_conversion(
         &self,
         tenant: TenantId,

@@ -9,7 +9,7 @@ use crate::node::{HOUR, Node, subscription, tenant};
 const SUBSCRIPTIONS: usize = 600;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_has_one_moment_all_subscriptions_and_no_wills() {
+async fn a_backup_has_one_moment_all_subscriptions_and_the_wills() {
     let node = Node::start().await;
     let (inbox, from, to) = (node.inbox(), tenant(1), tenant(2));
     let connection = node.attach_with_will(from, "c", HOUR, "will").await;
@@ -41,6 +41,6 @@ async fn a_backup_has_one_moment_all_subscriptions_and_no_wills() {
     assert_eq!(routes, SUBSCRIPTIONS + 1);
     node.expire().await;
     node.wait(60_000);
-    assert_eq!(node.due_wills(to).await, [] as [String; 0]);
+    assert_eq!(node.due_wills(to).await, ["will"]);
     assert_eq!(node.payloads(&node.attach(to, "c", HOUR).await), ["before"]);
 }

@@ -4,9 +4,11 @@ use tessera_store_base::{ToBackup, row_in_page};
 
 use super::*;
 use crate::backup::{
-    BadSessions, SessionsCheck, to_backup, to_conversion, with_times_shifted, without_received,
+    BadSessions, SessionsCheck, to_backup, to_backup_with_wills, to_conversion, with_times_shifted,
+    with_wills_shifted, without_received,
 };
 use crate::division::Division;
+use crate::event_log::keys::is_log_key;
 use crate::partition::partition_of_number;
 use crate::rows::Presence;
 
@@ -31,12 +33,16 @@ impl World {
         let (pages, mut division) = (self.export(whose, to_conversion), Division::default());
         let mut checked = SessionsCheck::for_conversion();
         pages.iter().for_each(|page| checked.add(page).unwrap());
-        let is_like_backup = pages.len() == self.backup(whose).len();
-        assert_eq!(
-            check(&pages).is_ok(),
-            is_like_backup,
-            "a restore takes no will and no log"
-        );
+        let mut own = self
+            .rows
+            .0
+            .keys()
+            .filter(|key| key.starts_with(whose.as_bytes()));
+        let has_log = own.any(|key| is_log_key(key));
+        assert_eq!(check(&pages).is_ok(), !has_log, "a restore takes no log");
+        let with_wills = self.export(whose, to_backup_with_wills);
+        let shift = |page: &Vec<u8>| with_wills_shifted(page, 7).unwrap();
+        assert_eq!(check(&Vec::from_iter(with_wills.iter().map(shift))), Ok(()));
         pages.iter().for_each(|page| division.count(page).unwrap());
         let full = Vec::from_iter(pages.iter().flat_map(|page| division.divide(page).unwrap()));
         let (mut world, spread) = (Self::new(), TenantId::new([7; 16], true));
