@@ -36,6 +36,7 @@ mod limits;
 mod listeners;
 #[path = "../servers/mailbox.rs"]
 mod mailbox;
+mod members;
 mod monitoring;
 mod outage;
 mod pages;

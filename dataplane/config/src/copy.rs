@@ -78,6 +78,9 @@ pub enum CopyError {
     /// The nodes share no recent point, or one of them has changed the tenant since.
     #[error("the configurations of the two nodes may differ")]
     MayDiffer,
+    /// This node has caught up in another way.
+    #[error("the other node's configuration is not newer")]
+    NotNewer,
     /// The partial configuration cannot take the page now.
     #[error("the tenant's rows are being replaced or removed")]
     Interrupted,

@@ -14,7 +14,7 @@ use crate::keys::{self, Bank, Kind};
 use crate::rows;
 
 /// A page ends with the row that reaches this size. Pushes wait while a page is read or stored.
-const PAGE_BYTES: usize = 128 * 1_024;
+pub(crate) const PAGE_BYTES: usize = 128 * 1_024;
 
 impl Config {
     /// The last points at which this node has been, the newest first. It does not block.
@@ -66,7 +66,7 @@ impl Config {
             if start == CopyCursor::FIRST {
                 bodies.push(ChangeBody::Tenant(rows::decode_tenant(&record)?));
             }
-            next = self.read_bodies(tenant, bank, start, &mut bodies)?;
+            next = self.read_bodies(tenant, bank, start, &mut bodies, &mut 0)?;
         }
         Ok(CopyPage {
             tenant,
@@ -117,16 +117,17 @@ impl Config {
         })
     }
 
-    /// Adds rows until the page is full, and returns where the next page begins.
-    fn read_bodies(
+    /// Adds rows until the page is full, and returns where the next page begins. `bytes` is the size of the page.
+    pub(crate) fn read_bodies(
         &self,
         tenant: TenantId,
         bank: Bank,
         start: CopyCursor,
         bodies: &mut Vec<ChangeBody>,
+        bytes: &mut usize,
     ) -> Result<Option<CopyCursor>, DiskError> {
-        let (mut next, mut bytes) = (Some(start), 0);
-        while bytes < PAGE_BYTES
+        let mut next = Some(start);
+        while *bytes < PAGE_BYTES
             && let Some(CopyCursor { section, id }) = next
         {
             let prefix = keys::kind(tenant, bank, kind_of(section));
@@ -134,13 +135,13 @@ impl Config {
             let mut read = Vec::new();
             next = section.next().map(CopyCursor::start_of);
             self.disk().scan_from(&prefix, &first, &mut |key, value| {
-                if bytes >= PAGE_BYTES
+                if *bytes >= PAGE_BYTES
                     && let Some(id) = keys::id_at_end(key)
                 {
                     next = Some(CopyCursor { section, id });
                     return ControlFlow::Break(());
                 }
-                bytes += value.len();
+                *bytes += value.len();
                 read.push(decode(section, key, value));
                 ControlFlow::Continue(())
             })?;

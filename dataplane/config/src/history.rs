@@ -55,7 +55,7 @@ impl AppliedPoint {
             .copied()
     }
 
-    const fn of(position: Position) -> Self {
+    pub(crate) const fn of(position: Position) -> Self {
         Self {
             timeline: position.timeline,
             revision: position.at.revision,

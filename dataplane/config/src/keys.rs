@@ -6,6 +6,7 @@
 //! | kind | tenant | rest | value |
 //! |---|---|---|---|
 //! | position | nobody's, no bank | | format, timeline, revision, bank in force |
+//! | restores | nobody's, no bank (0) | | how often another history has replaced the one in force |
 //! | erasure | nobody's, no bank (0) | tenant (16) | nothing |
 //! | provided | nobody's, no bank (0) | tenant (16) | limits and settings of the node's provider |
 //! | issuer keys | nobody's, no bank (0) | tenant (16) · object (16) | address and keys of a token issuer |
@@ -81,6 +82,7 @@ pub(crate) enum Kind {
     Hint = 10,
     Provided = 11,
     IssuerKeys = 12,
+    Restores = 13,
     Spread = 14,
 }
 
@@ -93,6 +95,13 @@ const HEAD_LEN: usize = 18;
 /// Where the position stands: in no bank.
 pub(crate) fn position() -> Vec<u8> {
     NOBODY.as_bytes().to_vec()
+}
+
+/// It is missing until the first restore. Older versions never read it.
+pub(crate) fn restores() -> Vec<u8> {
+    let mut key = position();
+    key.extend([NO_BANK, Kind::Restores as u8]);
+    key
 }
 
 /// Tenants that were deleted, and whose data is still to be removed from the node. In no bank: another
@@ -262,6 +271,7 @@ mod tests {
                 format!("{aa}0106732d37"),
             ),
             (former(ACME, Bank::Left, DEVICE), format!("{aa}0107{cc}")),
+            (restores(), format!("{zeros}000d")),
             (erasure(ACME), format!("{zeros}0008{aa}")),
             (spread(ACME.as_bytes()), format!("{zeros}000e{aa}")),
             (provided(ACME), format!("{zeros}000b{aa}")),

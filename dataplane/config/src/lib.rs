@@ -16,6 +16,7 @@
 //! - [`Config::outdated_id_of`]: finds a tenant whose conversion a restored database lacks.
 //! - [`Config::kept_keys`]: the last good keys of token issuers.
 //! - [`LastChange`]: tells whether another node has changes of a tenant that this one lacks.
+//! - [`Config::compare`]: finds the peer with the newest configuration. [`PeerSnapshot`] copies it.
 //! - [`ProvidedValues`]: limits and settings that the node's own provider gives a tenant instead of the pushed ones.
 //! - [`Config::make_partial`]: an ephemeral node has only the tenants that it has copied from others, in [`CopyPage`]s.
 //! - [`Disk`]: what it is kept on, a trait that the node implements; [`MemoryDisk`] for tests.
@@ -68,6 +69,7 @@
 #![warn(missing_docs)]
 
 mod cache;
+mod catch_up;
 mod config;
 mod copy;
 mod copy_source;
@@ -85,6 +87,7 @@ mod memory;
 mod objects;
 mod options;
 mod partial;
+mod peer_snapshot;
 mod provide;
 mod provided;
 mod purged;
@@ -99,6 +102,7 @@ mod tenant_rows;
 mod tenants;
 mod unknown;
 
+pub use catch_up::{Admission, Comparison, ConfigVersion, Peer, PeerStatus};
 pub use config::{Config, KeyIdOwner, MessageWriter};
 pub use copy::{CopyCursor, CopyError, CopyPage, Resolved};
 pub use disk::{Disk, DiskError, MemoryDisk, RowWrites, Visit};
@@ -109,6 +113,7 @@ pub use issuer_keys::KEPT_KEYS_BYTES_MAX;
 pub use last_change::LastChange;
 pub use listener::{ConfigChange, Listener};
 pub use options::{ConfigOptions, OpenError};
+pub use peer_snapshot::{PeerSnapshot, SnapshotPage, SnapshotRequest};
 pub use provided::{NotValues, ProvidedValues};
 pub use refused::PushRefused;
 pub use stream::{Progress, PushStream};

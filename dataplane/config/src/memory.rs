@@ -21,6 +21,8 @@ pub(crate) struct Memory {
     position: Option<Position>,
     /// The position whose changes all listeners have received.
     pub(crate) notified: Option<Position>,
+    /// How often another history has replaced the one in force.
+    pub(crate) restores: u64,
     pub(crate) tenants: TenantCache,
     pub(crate) coverage: Coverage,
     /// Whether the bank in force had a tenant when it was opened or came into force.
@@ -56,8 +58,10 @@ impl Memory {
             (position.bank, position.at.revision)
         });
         let erasures = tenant_rows::ids_under(disk, &keys::erasures(), None, usize::MAX)?;
+        let restores = disk.get(&keys::restores())?;
         Ok(Self {
             position,
+            restores: restores.map_or(Ok(0), |row| rows::decode_restores(&row))?,
             notified: position,
             tenants: TenantCache::new(idle_tenants_max, revision),
             had_tenants: !tenant_rows::ids(disk, bank, None, 1)?.is_empty(),

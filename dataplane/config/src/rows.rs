@@ -77,6 +77,14 @@ pub(crate) fn decode_position(value: &[u8]) -> Result<Position, PositionError> {
     })
 }
 
+pub(crate) fn encode_restores(restores: u64) -> Vec<u8> {
+    encode(&restores)
+}
+
+pub(crate) fn decode_restores(value: &[u8]) -> Result<u64, DiskError> {
+    decode("restores", value)
+}
+
 pub(crate) fn encode_tenant(record: &TenantRecord) -> Vec<u8> {
     encode(record)
 }

@@ -38,7 +38,7 @@ pub(crate) struct Staging {
     tenants: usize,
 }
 
-/// What the control plane says of a snapshot before it sends it.
+/// What is known of a snapshot before it arrives.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Announced {
     pub(crate) timeline: TimelineId,
@@ -47,6 +47,17 @@ pub(crate) struct Announced {
     pub(crate) other_history: bool,
     /// It may replace tenants by none, whatever its history.
     pub(crate) empty_allowed: bool,
+    pub(crate) origin: Origin,
+}
+
+/// Who sends a snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    ControlPlane,
+    /// Another node, which has followed so many restores.
+    Peer {
+        restores: u64,
+    },
 }
 
 impl Staging {
@@ -117,15 +128,10 @@ impl Staging {
             }
         }
         let former_revision = config.position().1;
-        let position = rows::encode_position(&self.position);
-        config.write(&mut writer, vec![(keys::position(), Some(position))])?;
-        config
-            .memory()
-            .write()
-            .switch_to(self.position, self.tenants > 0);
+        self.switch(&mut writer, replaces)?;
         *config.history().lock() = History::starting_at(Some(self.position));
         writer.staging = None;
-        if replaces {
+        if replaces && self.announced.origin == Origin::ControlPlane {
             self.report(former_revision);
         }
         if writer.has_listeners() {
@@ -135,6 +141,25 @@ impl Staging {
         config.memory().write().note_notified();
         // Dropping `self` looks at the writer.
         drop(writer);
+        Ok(())
+    }
+
+    /// The one write that puts the staged bank in force.
+    fn switch(&self, writer: &mut Writer, replaces: bool) -> Result<(), PushRefused> {
+        let former = self.config.memory().read().restores;
+        let restores = match self.announced.origin {
+            Origin::ControlPlane => former.saturating_add(replaces.into()),
+            Origin::Peer { restores } => restores,
+        };
+        let position = rows::encode_position(&self.position);
+        let mut writes = vec![(keys::position(), Some(position))];
+        if restores != former {
+            writes.push((keys::restores(), Some(rows::encode_restores(restores))));
+        }
+        self.config.write(writer, writes)?;
+        let mut memory = self.config.memory().write();
+        memory.switch_to(self.position, self.tenants > 0);
+        memory.restores = restores;
         Ok(())
     }
 

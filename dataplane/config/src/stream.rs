@@ -6,7 +6,7 @@ use tessera_tenancy::{Change, ChangeId, Frame, FrameKey, PushEnvelope, Revision,
 
 use crate::config::{Config, expect_timeline};
 use crate::refused::{PushRefused, REVISION_MAX};
-use crate::snapshot::{Announced, Staging};
+use crate::snapshot::{Announced, Origin, Staging};
 
 /// How far the stream brought the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -130,6 +130,7 @@ impl PushStream {
                     revision,
                     other_history,
                     empty_allowed,
+                    origin: Origin::ControlPlane,
                 };
                 self.handle_snapshot_begin(state, announced)
             }

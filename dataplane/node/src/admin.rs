@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::acceptance::Acceptance;
 use crate::cluster::{CatchUp, ClusterView, Ports};
+use crate::config_gate::ConfigGate;
 use crate::control_plane::PushProblem;
 use crate::figures::{FiguresError, TenantFigures};
 use crate::metrics::NodeMetrics;
@@ -33,6 +34,7 @@ pub(crate) struct Admin {
     pub(crate) config: Config,
     pub(crate) problem: PushProblem,
     pub(crate) acceptance: Acceptance,
+    pub(crate) gate: ConfigGate,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) tenants: TenantFigures,
     pub(crate) life: Life,
@@ -112,7 +114,8 @@ async fn healthz() -> &'static str {
 /// also says why the node refuses a newer configuration, if it does.
 async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     let verdict = admin.acceptance.verdict();
-    if let Some(why) = verdict.obstacle().or_else(|| admin.life.obstacle()) {
+    let obstacle = verdict.obstacle().or_else(|| admin.gate.obstacle());
+    if let Some(why) = obstacle.or_else(|| admin.life.obstacle()) {
         return (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     }
     match admin.config.position() {

@@ -62,6 +62,7 @@ use self::serving::Serving;
 use self::threads::ClusterThreads;
 pub(crate) use self::view::ClusterView;
 use crate::acceptance::{Acceptance, Verdict};
+use crate::config_gate::ConfigGate;
 use crate::load::DevicesLoad;
 
 /// How long the last message of a node that leaves may travel. If it is lost, an operator has to remove the node.
@@ -331,7 +332,7 @@ impl ClusterMember {
         &self,
         (engine, stores, config): (Engine, Stores, Config),
         frontend: &Frontend,
-        acceptance: Acceptance,
+        (acceptance, gate): (Acceptance, ConfigGate),
         load: DevicesLoad,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
         let (view, info) = (self.view.clone(), self.info.clone());
@@ -353,6 +354,7 @@ impl ClusterMember {
             config,
             frontend: frontend.clone(),
             acceptance,
+            gate: (!self.options.is_ephemeral).then_some(gate),
             load,
         };
         let requests = Arc::new(OperatorRequests {

@@ -2,14 +2,19 @@
 //!
 //! The crate `config` decides whether a copy may be used. This module only carries it.
 //!
-//! - `source` answers, and `copier` asks. `wire` has what they send.
+//! - `source` answers, and `copier` asks. `wire` has what they send, and `call` sends it.
 //! - `start`: what a new node does instead of taking a snapshot.
+//! - `catch_up`: a permanent node that returns copies all tenants, if a peer is ahead. `skipped`: the deletions that it misses so.
 
+mod call;
+mod catch_up;
 mod copier;
+mod skipped;
 mod source;
 mod start;
 mod wire;
 
+pub(crate) use self::catch_up::ConfigCatchUp;
 pub(crate) use self::copier::Copier;
 pub(crate) use self::source::CopySource;
 pub(crate) use self::wire::Fingerprints;

@@ -7,7 +7,8 @@
 //!   [`request_cluster`]: how operators see and change it.
 //! - `control_plane`: receives the configuration from the control plane, sends it reports, and polls it for requests.
 //!   `dispatch`: which part of the node carries out such a request. `event_requests` carries out those about events.
-//! - `copies`: an ephemeral node copies the tenants that it needs from the permanent ones.
+//! - `copies`: an ephemeral node copies the tenants that it needs from the permanent ones, and a permanent node that returns
+//!   copies a newer configuration. `config_gate` keeps devices out until then.
 //! - `acceptance`: whether the node belongs to its installation, and so may serve devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
@@ -33,6 +34,7 @@ mod admin;
 mod backup;
 mod clock;
 mod cluster;
+mod config_gate;
 mod control_plane;
 mod copies;
 mod credential_uses;

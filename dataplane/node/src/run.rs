@@ -32,11 +32,12 @@ use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
 use crate::cluster::{CatchUp, ClusterLevel, ServingMember};
+use crate::config_gate::ConfigGate;
 use crate::control_plane::{
-    CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, PushProblem,
-    ReportSender, Reporter, RequestPoller,
+    CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, ReportSender, Reporter,
+    RequestPoller,
 };
-use crate::copies::{CopySource, Fingerprints};
+use crate::copies::{ConfigCatchUp, CopySource, Fingerprints};
 use crate::credential_uses;
 use crate::dispatch::Dispatcher;
 use crate::ephemeral::EphemeralFolder;
@@ -174,9 +175,9 @@ impl Node {
         let frontend = self.start_frontend(options, &collectors, egress);
         let load = DevicesLoad::default();
         tasks.spawn_until_stop(load.clone().measure(Arc::clone(frontend.metrics())));
-        let member = self.serve_cluster(&frontend, load.clone(), &tasks);
         let control_plane = control_plane(options)?;
         let push_client = self.push_client(options, &control_plane)?;
+        let member = self.serve_cluster(&frontend, push_client.gate(), load.clone(), &tasks);
         let tls_failures = Arc::<TlsFailures>::default();
         let metrics = NodeMetrics {
             frontend: Arc::clone(frontend.metrics()),
@@ -191,10 +192,9 @@ impl Node {
             load,
             data_dir: options.data_dir.clone(),
         };
-        let admin = self.admin(&frontend, metrics, push_client.problem(), &tasks);
+        let admin = self.admin(&frontend, metrics, &push_client, &tasks);
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
-        let config_failed = self.start_pushes(options, push_client, &tasks);
         self.start_copies(options, &frontend, &control_plane, &tasks);
         tasks.spawn(frontend.background().run(tasks.stop.clone()));
         if let Some(settings) = tenant_settings {
@@ -202,6 +202,7 @@ impl Node {
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
         let reporter = self.start_reports(options, &control_plane, &tasks);
+        let config_failed = self.start_pushes(options, push_client, &reporter, &tasks);
         let publisher = Arc::new(Publisher::new(frontend.clone()));
         self.start_requests(
             options,
@@ -262,6 +263,7 @@ impl Node {
     fn serve_cluster(
         &self,
         frontend: &Frontend,
+        gate: ConfigGate,
         load: DevicesLoad,
         tasks: &Tasks,
     ) -> Option<ServingMember> {
@@ -270,10 +272,8 @@ impl Node {
             self.stores.clone(),
             self.config.clone(),
         );
-        let (member, work) =
-            self.member
-                .as_ref()?
-                .serve(parts, frontend, self.acceptance.clone(), load);
+        let gates = (self.acceptance.clone(), gate);
+        let (member, work) = self.member.as_ref()?.serve(parts, frontend, gates, load);
         tasks.spawn_until_stop(work);
         Some(member)
     }
@@ -305,12 +305,13 @@ impl Node {
         &self,
         frontend: &Frontend,
         metrics: NodeMetrics,
-        problem: PushProblem,
+        pushes: &PushClient,
         tasks: &Tasks,
     ) -> Admin {
         Admin {
             config: self.config.clone(),
-            problem,
+            problem: pushes.problem(),
+            gate: pushes.gate(),
             acceptance: self.acceptance.clone(),
             metrics: Arc::new(metrics),
             tenants: TenantFigures {
@@ -351,9 +352,19 @@ impl Node {
         &self,
         options: &NodeOptions,
         client: PushClient,
+        reporter: &Reporter,
         tasks: &Tasks,
     ) -> CancellationToken {
         let failed = CancellationToken::new();
+        if let Some(member) = self.member.as_ref().filter(|_| !options.is_ephemeral()) {
+            let catch_up = ConfigCatchUp {
+                config: self.config.clone(),
+                gate: client.gate(),
+                link: member.link.clone(),
+                view: member.view.clone(),
+            };
+            tasks.spawn_until_stop(catch_up.run(reporter.clone(), failed.clone()));
+        }
         let pushes = client.run(tasks.stop.clone(), failed.clone());
         let (copier, acceptance) = (self.copier.clone(), self.acceptance.clone());
         let keys = Fingerprints::of(options);
@@ -367,7 +378,7 @@ impl Node {
         failed
     }
 
-    /// Starts to answer ephemeral nodes, and to drop this node's unused copies of tenants.
+    /// Starts to answer other nodes about the configuration, and to drop this node's unused copies of tenants.
     fn start_copies(
         &self,
         options: &NodeOptions,
@@ -377,6 +388,7 @@ impl Node {
     ) {
         let Some(member) = &self.member else { return };
         let source = CopySource {
+            config_damage: self.config_damage.clone(),
             config: self.config.clone(),
             frontend: frontend.clone(),
             acceptance: self.acceptance.clone(),

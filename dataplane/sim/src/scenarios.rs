@@ -11,6 +11,7 @@ mod forwarding;
 mod full_queues;
 mod qos2_bursts;
 mod retained;
+mod returning_nodes;
 mod spread;
 mod spread_races;
 mod usage_reports;

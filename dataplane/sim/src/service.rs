@@ -51,6 +51,7 @@
 //!   told to end, so that this happens soon.
 
 mod bills;
+mod catch_up;
 mod clock;
 mod counted;
 mod environment;

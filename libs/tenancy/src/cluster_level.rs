@@ -109,6 +109,8 @@ impl ClusterLevel {
     pub const QUEUED_QOS_0: Self = Self(6);
     /// The control plane can publish events about integrations.
     pub const INTEGRATION_EVENTS: Self = Self(6);
+    /// A node that returns copies the newest configuration of its peers.
+    pub const PEER_SNAPSHOTS: Self = Self(6);
     /// A backup has the wills of its tenant.
     pub const WILLS_IN_BACKUPS: Self = Self(6);
     /// A restore of data gives integrations their subscriptions before it lets devices in.

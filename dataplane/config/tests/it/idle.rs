@@ -93,7 +93,7 @@ fn a_start_and_logins_read_the_same_rows_among_few_and_many_tenants() {
         assert!((0..active).all(|at| finds_device(&config, at * (count / active))));
         (at_start, u32::try_from(disk.take_count()).unwrap())
     });
-    assert_eq!(read, [(3, 4 * active); 2]);
+    assert_eq!(read, [(4, 4 * active); 2]);
 }
 
 #[test]

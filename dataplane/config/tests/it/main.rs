@@ -5,6 +5,7 @@
     reason = "helpers of tests fail as tests do: by a panic"
 )]
 
+mod catch_up;
 mod copies;
 mod crash;
 mod full;

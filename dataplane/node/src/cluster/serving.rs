@@ -16,6 +16,7 @@ use super::member_info::{ClusterLevel, Disk, OwnMemberInfo, REPLACED_MAX};
 use super::slow_disk::{DiskProbe, DiskSpeed, SlowDiskDetector, is_dispensable};
 use super::view::ClusterView;
 use crate::acceptance::Acceptance;
+use crate::config_gate::ConfigGate;
 use crate::load::DevicesLoad;
 
 /// Pause between two rounds.
@@ -33,6 +34,8 @@ pub(super) struct Serving {
     pub(super) config: Config,
     pub(super) frontend: Frontend,
     pub(super) acceptance: Acceptance,
+    /// `None`: the node is ephemeral.
+    pub(super) gate: Option<ConfigGate>,
     pub(super) load: DevicesLoad,
     pub(super) probe: DiskProbe,
     /// Cancelled when the node begins to stop.
@@ -149,12 +152,24 @@ impl Serving {
         !self.withdrawn.is_cancelled() && is_configured && belongs
     }
 
-    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
-        let ready = if self.may_serve() {
-            self.stores.ready_groups(&self.view.layout())
-        } else {
-            PlacementGroups::NONE
+    fn ready_groups(&self) -> PlacementGroups {
+        let ready = match self.may_serve() {
+            true => self.stores.ready_groups(&self.view.layout()),
+            false => PlacementGroups::NONE,
         };
+        let has_ranges = ready != PlacementGroups::NONE;
+        match self
+            .gate
+            .as_ref()
+            .is_none_or(|gate| gate.admits(has_ranges))
+        {
+            true => ready,
+            false => PlacementGroups::NONE,
+        }
+    }
+
+    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
+        let ready = self.ready_groups();
         let is_damaged = self.engine.damage().found().is_some()
             && self.engine.level().allows(ClusterLevel::COMPARED_REPLICAS);
         let disk = match *self.engine.disk_state().borrow() {

@@ -18,6 +18,7 @@ use tracing::{info, warn};
 use super::backoff::Backoff;
 use super::endpoint::tls_problem;
 use super::{Attempts, ControlPlane, nonce};
+use crate::config_gate::ConfigGate;
 
 /// A stream without data for this long has failed: the control plane sends something every second.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -69,6 +70,7 @@ pub(crate) struct PushClient {
     /// Acknowledgements sent so far.
     reports: u64,
     problem: PushProblem,
+    gate: ConfigGate,
     streams: Attempts,
     acknowledgements: Attempts,
 }
@@ -102,6 +104,7 @@ impl PushClient {
             config,
             reports: 0,
             problem: PushProblem::default(),
+            gate: ConfigGate::default(),
             streams: control_plane.attempts("receiving the configuration"),
             acknowledgements: control_plane.attempts("acknowledging the configuration"),
         })
@@ -110,6 +113,11 @@ impl PushClient {
     /// Shows others why a new configuration is refused.
     pub(crate) fn problem(&self) -> PushProblem {
         self.problem.clone()
+    }
+
+    /// The gate that this client opens when it has all that the control plane has.
+    pub(crate) fn gate(&self) -> ConfigGate {
+        self.gate.clone()
     }
 
     /// Runs until `shutdown`, or until the configuration's disk fails. Then it cancels `failed`, and the
@@ -170,6 +178,7 @@ impl PushClient {
     /// One stream, from its request to its end.
     async fn follow(&mut self) -> StreamFailure {
         let nonce = nonce().map_err(PushStreamError::Random)?;
+        let turn = self.gate.writer_turn().await;
         let (response, version) = self.open(&nonce).await?;
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
         let (mut received, mut reader) = spawn_reader(response);
@@ -183,6 +192,9 @@ impl PushClient {
             stream = back;
             let progress = outcome?;
             self.streams.note_success();
+            if progress.same_history && self.config.position().1 >= progress.head {
+                turn.note_pushed();
+            }
             let solved = progress.same_history && self.problem.set(None);
             if solved {
                 warn!(node = %self.node, "new configurations are taken again");

@@ -8,20 +8,19 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
-use serde::de::DeserializeOwned;
-use tessera_cluster::{Link, Service};
-use tessera_config::{Config, CopyCursor, CopyError, TenantName};
+use tessera_cluster::Link;
+use tessera_config::{Config, CopyCursor, TenantName};
 use tessera_frontend::TenantCopier;
 use tessera_outage::Outage;
-use tessera_shard::{Lane, TransportError};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Semaphore;
-use tokio::task::{JoinError, spawn_blocking};
+use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
-use super::wire::{Request, Response};
+use super::call::{StepError, ask};
+use super::wire::Request;
 use crate::cluster::ClusterView;
 
 /// How long a login waits for its tenants, and for how long a step is repeated. It is longer than a call to a dead node takes.
@@ -41,30 +40,13 @@ const REQUEST_POINTS: usize = 8;
 /// A tenant is dropped if it was not used between two sweeps.
 const SWEEP_EVERY: Duration = Duration::from_mins(10);
 
-/// Why a step with one node has failed.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum StepError {
-    #[error("no permanent node can be reached")]
-    NoSource,
-    #[error(transparent)]
-    Call(#[from] TransportError),
-    #[error("the other node answers: {0}")]
-    Refused(String),
-    #[error("the response cannot be read: {0}")]
-    Malformed(#[from] serde_json::Error),
-    #[error(transparent)]
-    Copy(#[from] CopyError),
-    #[error("storing was interrupted: {0}")]
-    Store(#[from] JoinError),
-}
-
 /// Fills the partial configuration of an ephemeral node. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Copier {
     pub(super) node: NodeId,
     pub(super) config: Config,
     pub(super) view: ClusterView,
-    link: Link,
+    pub(super) link: Link,
     shared: Arc<Shared>,
 }
 
@@ -180,16 +162,12 @@ impl Copier {
     ) -> Result<(), StepError> {
         let _turn = self.shared.pages.acquire().await;
         let points = self.config.recent_points(REQUEST_POINTS);
-        let page = self
-            .ask(
-                node,
-                &Request::Page {
-                    tenant,
-                    start,
-                    points,
-                },
-            )
-            .await?;
+        let request = Request::Page {
+            tenant,
+            start,
+            points,
+        };
+        let page = ask(&self.link, node, &request).await?;
         let config = self.config.clone();
         Ok(spawn_blocking(move || config.store_page(page)).await??)
     }
@@ -204,7 +182,7 @@ impl Copier {
             names: names.to_vec(),
             points: self.config.recent_points(REQUEST_POINTS),
         };
-        let resolved = self.ask(node, &request).await?;
+        let resolved = ask(&self.link, node, &request).await?;
         Ok(self.config.tenants_to_copy(names, resolved)?)
     }
 
@@ -244,22 +222,5 @@ impl Copier {
         let layout = self.view.layout();
         let sources = Vec::from_iter(layout.permanent_members().filter(|one| one.is_reachable));
         Some(sources.get(turn.checked_rem(sources.len())?)?.node)
-    }
-
-    pub(super) async fn ask<T: DeserializeOwned>(
-        &self,
-        node: NodeId,
-        request: &Request,
-    ) -> Result<T, StepError> {
-        let lane = match request {
-            Request::Page { .. } => Lane::Bulk,
-            Request::Status | Request::LargeTenants | Request::Resolve { .. } => Lane::Messages,
-        };
-        let request = serde_json::to_vec(request)?;
-        let response = self
-            .link
-            .call(node, lane, Service::Config, request.into())
-            .await?;
-        serde_json::from_slice::<Response<T>>(&response)?.map_err(StepError::Refused)
     }
 }

@@ -1,4 +1,4 @@
-//! Answers the requests of ephemeral nodes.
+//! Answers the requests of other nodes about the configuration.
 
 use std::sync::Arc;
 
@@ -6,8 +6,9 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use serde::Serialize;
 use tessera_cluster::{Handler, Link, Service};
-use tessera_config::{Config, CopyError};
+use tessera_config::{Config, CopyError, PeerStatus};
 use tessera_frontend::Frontend;
+use tessera_shard::DamageMonitor;
 use tessera_tenancy::TenantId;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
@@ -26,10 +27,11 @@ const SMALL_CREDENTIALS_MAX: usize = 10_000;
 /// Large tenants in one response.
 const LARGE_TENANTS_MAX: usize = 64;
 
-/// The parts of a member that ephemeral nodes ask about.
+/// The parts of a member that other nodes ask about.
 #[derive(Debug)]
 pub(crate) struct CopySource {
     pub(crate) config: Config,
+    pub(crate) config_damage: DamageMonitor,
     pub(crate) frontend: Frontend,
     pub(crate) acceptance: Acceptance,
     pub(crate) control_plane: ControlPlane,
@@ -65,6 +67,8 @@ impl CopySource {
                 start,
                 points,
             }) => encode(self.config.read_page(tenant, start, &points)),
+            Ok(Request::Version) => encode(Ok::<_, CopyError>(self.peer_status())),
+            Ok(Request::Snapshot(request)) => encode(self.config.read_snapshot_page(request)),
             Err(unknown) => encode(Err::<(), _>(unknown)),
         }
     }
@@ -80,6 +84,14 @@ impl CopySource {
             is_control_plane_down: self.control_plane.is_down(),
             keys: self.keys.clone(),
         })
+    }
+
+    fn peer_status(&self) -> PeerStatus {
+        let is_intact = self.config_damage.found().is_none();
+        PeerStatus {
+            version: self.config.version().filter(|_| is_intact),
+            is_control_plane_down: self.control_plane.is_down(),
+        }
     }
 
     fn large_tenants(&self) -> Result<Vec<TenantId>, CopyError> {

@@ -12,6 +12,7 @@ use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
+use super::call::ask;
 use super::copier::Copier;
 use super::wire::{Fingerprints, Request, SourceStatus};
 use crate::acceptance::{Acceptance, Verdict};
@@ -88,7 +89,7 @@ impl Copier {
         for one in self.view.layout().placements() {
             let is_other_member = one.node != self.node && one.state != PlacementState::Removed;
             if is_other_member && one.is_reachable && is_asked(one) {
-                calls.push(self.ask::<T>(one.node, request));
+                calls.push(ask::<T>(&self.link, one.node, request));
             }
         }
         join_all(calls).await.into_iter().flatten().collect()

@@ -1,7 +1,7 @@
 //! The requests and responses of [`Service::Config`](tessera_cluster::Service::Config). They are JSON, as pushed changes are.
 
 use serde::{Deserialize, Serialize};
-use tessera_config::{AppliedPoint, CopyCursor, TenantName};
+use tessera_config::{AppliedPoint, CopyCursor, SnapshotRequest, TenantName};
 use tessera_tenancy::{KeyFingerprint, TenantId};
 
 use crate::acceptance::overlap;
@@ -26,6 +26,10 @@ pub(super) enum Request {
         start: CopyCursor,
         points: Vec<AppliedPoint>,
     },
+    /// The response is a [`PeerStatus`](tessera_config::PeerStatus).
+    Version,
+    /// The response is a [`SnapshotPage`](tessera_config::SnapshotPage).
+    Snapshot(SnapshotRequest),
 }
 
 /// What was asked for, or why there is none.
@@ -65,7 +69,7 @@ impl Fingerprints {
 mod tests {
     use serde::de::DeserializeOwned;
     use serde_json::{Value, json};
-    use tessera_config::{CopyPage, Resolved};
+    use tessera_config::{CopyPage, PeerStatus, Resolved, SnapshotPage};
 
     use super::*;
 
@@ -93,5 +97,22 @@ mod tests {
             "tenant": tenant, "as_of": point, "bodies": [],
             "start": at("former_credentials"), "next": at("credentials"),
         }));
+    }
+
+    #[test]
+    fn snapshots_between_peers_have_the_form_of_level_6() {
+        let (id, bytes) = ("11".repeat(16), [7; 16]);
+        let tenant = TenantId::from_bytes(bytes);
+        let point = json!({"timeline": id, "revision": 7, "change": id});
+        let version = json!({"point": point, "restores": 2});
+        let cursor = json!({"tenant": tenant, "at": {"section": "credentials", "id": bytes}});
+        assert_reads_back::<Vec<Request>>(&json!([
+            "version",
+            {"snapshot": {"version": version, "start": cursor}},
+        ]));
+        assert_reads_back::<PeerStatus>(
+            &json!({"version": version, "is_control_plane_down": true}),
+        );
+        assert_reads_back::<SnapshotPage>(&json!({"tenants": [[tenant, []]], "next": cursor}));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
@@ -29,6 +30,10 @@ pub(crate) struct Environment {
     pub(crate) peers: SimNet,
     /// Between relays.
     pub(crate) relays: SimNet,
+    /// Between the configurations of nodes.
+    pub(crate) configs: SimNet,
+    /// While it is set, a node that starts has only its peers to catch up with.
+    pub(crate) is_control_plane_down: AtomicBool,
     pub(crate) streams: Streams,
     pub(crate) members: Members,
     pub(crate) time: TimeNeverJumps,
@@ -49,6 +54,8 @@ impl Environment {
             shards: net(2),
             peers: net(3),
             relays: net(20),
+            configs: net(29),
+            is_control_plane_down: AtomicBool::new(false),
             members: Members::new(&plan.topology, plan.first_level()),
             time: TimeNeverJumps::default(),
             cuts: Mutex::default(),
@@ -62,6 +69,7 @@ impl Environment {
         self.shards.disconnect(node);
         self.peers.disconnect(node);
         self.relays.disconnect(node);
+        self.configs.disconnect(node);
         self.streams.disconnect(node);
         self.members.stop(node);
     }
@@ -72,6 +80,7 @@ impl Environment {
         self.shards.cut(from, to);
         self.peers.cut(from, to);
         self.relays.cut(from, to);
+        self.configs.cut(from, to);
         self.streams.silence(&[from, to]);
     }
 
@@ -83,6 +92,7 @@ impl Environment {
             self.shards.mend(from, to);
             self.peers.mend(from, to);
             self.relays.mend(from, to);
+            self.configs.mend(from, to);
             if !cuts.contains_key(&(to, from)) {
                 self.streams.reset(from, to);
             }

@@ -24,7 +24,7 @@ pub(crate) struct Link {
 struct Lines {
     node: NodeId,
     life: u64,
-    services: [(Service, SimNet, Arc<dyn Transport>); 3],
+    services: [(Service, SimNet, Arc<dyn Transport>); 4],
 }
 
 /// Answers the calls for a service that the relay accepts.
@@ -41,6 +41,7 @@ impl Link {
             (Service::Engine, &env.shards),
             (Service::Frontend, &env.peers),
             (Service::Relay, &env.relays),
+            (Service::Config, &env.configs),
         ];
         let lines = Lines {
             node,

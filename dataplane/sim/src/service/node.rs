@@ -28,6 +28,7 @@ use crate::invariants::{every_operation_ends, fenced_for_a_reason};
 use crate::net::RequestHandler;
 use crate::rng::Rng;
 use crate::service::bills::Bills;
+use crate::service::catch_up::{self, ConfigHandler};
 use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
 use crate::service::forwarding::Forwarding;
@@ -304,6 +305,10 @@ impl Node {
         engine.keep_time(move || shared.members.present(id));
         engine.keep_scrubbing();
         let config = tenants::config(&self.config_disk, &env.plan)?;
+        link.serve(Service::Config, ConfigHandler(config.clone()));
+        if env.is_control_plane_down.load(Ordering::Relaxed) {
+            catch_up::with_peers(env, self.id, &link.relay, &config).await?;
+        }
         let frontend_environment = tessera_frontend::Environment {
             random: Some(self.rng(env, life, 1).into_random()),
             ..tessera_frontend::Environment::of(&clock)

@@ -80,6 +80,7 @@ impl World {
         self.env.shards.set_faults(faults);
         self.env.peers.set_faults(faults);
         self.env.relays.set_faults(faults);
+        self.env.configs.set_faults(faults);
     }
 
     /// Lets no message and no work of a disk take longer than `latency_max`. `None`: they take as long as the plan says.

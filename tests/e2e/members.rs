@@ -1,0 +1,147 @@
+//! Members of a cluster that are started one by one, as operators do.
+
+use std::fs;
+use std::net::{Ipv4Addr, TcpStream};
+use std::process::Stdio;
+
+use tessera_sdk::rest::Wait;
+use tokio::process::{Child, Command};
+
+use crate::clients::Login;
+use crate::dev::{TESSERA, free_port, migrated_database, until};
+use crate::figures::get;
+use crate::installation::Installation;
+
+/// A member. Its process is killed when this value is dropped.
+struct Member<'a> {
+    name: &'a str,
+    options: String,
+    mqtt_port: u16,
+    admin_port: u16,
+    cluster_port: u16,
+    process: Option<Child>,
+}
+
+impl<'a> Member<'a> {
+    /// Its data folder and its log are named after it.
+    fn start(installation: &Installation, name: &'a str, options: &str) -> Self {
+        let mut member = Self {
+            name,
+            options: options.to_owned(),
+            mqtt_port: free_port(),
+            admin_port: free_port(),
+            cluster_port: free_port(),
+            process: None,
+        };
+        member.spawn(installation);
+        member
+    }
+
+    fn spawn(&mut self, installation: &Installation) {
+        let Self { name, options, .. } = &*self;
+        let line = format!(
+            "node --log warning --data-dir {name} --push-key-file push.key --server-key-file server.key --control-url {} \
+             --mqtt-listen 127.0.0.1:{} --admin-listen 127.0.0.1:{} --cluster-listen 127.0.0.1:{} {options}",
+            installation.url(),
+            self.mqtt_port,
+            self.admin_port,
+            self.cluster_port,
+        );
+        let log = fs::File::create(installation.sandbox.path(&format!("{name}.log")));
+        let mut command = Command::new(TESSERA);
+        command.args(line.split(' '));
+        command.current_dir(installation.sandbox.path("."));
+        command.stdin(Stdio::null()).stderr(log.unwrap());
+        self.process = Some(command.kill_on_drop(true).spawn().unwrap());
+    }
+
+    async fn kill(&mut self) {
+        self.process.take().unwrap().kill().await.unwrap();
+    }
+
+    /// Waits until the node is ready, and `/readyz` has this text.
+    async fn says(&self, text: &str) {
+        until(text, async || {
+            is_open(self.admin_port) && {
+                let (status, body) = get(&format!("127.0.0.1:{}", self.admin_port), "/readyz");
+                status == 200 && body.contains(text)
+            }
+        })
+        .await;
+    }
+
+    /// The options with which other nodes join.
+    async fn invite(&self, installation: &Installation) -> String {
+        self.says("ready").await;
+        let folder = installation.sandbox.path(self.name);
+        let line = format!("cluster token --data-dir {}", folder.display());
+        let token = installation.tessera(&line).await;
+        fs::write(installation.sandbox.path("join.token"), token).unwrap();
+        let port = self.cluster_port;
+        format!("--join 127.0.0.1:{port} --join-token-file join.token")
+    }
+
+    async fn accepts(&self, login: &Login) -> bool {
+        let login = Login {
+            port: self.mqtt_port,
+            username: login.username.clone(),
+            password: login.password.clone(),
+        };
+        login.is_accepted().await
+    }
+}
+
+fn is_open(port: u16) -> bool {
+    TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok()
+}
+
+#[tokio::test]
+async fn a_node_that_returns_without_the_control_plane_has_what_its_peers_have() {
+    let database = migrated_database();
+    let (mut installation, stolen) = Installation::start_without_node(&database).await;
+    let first = Member::start(&installation, "first", "--init-cluster");
+    let join = first.invite(&installation).await;
+    let second = Member::start(&installation, "second", &join);
+    let mut away = Member::start(&installation, "away", &join);
+    second.says("ready").await;
+    away.says("ready").await;
+    installation.tessera("cluster wait").await;
+    installation.tessera("tenant create gone --plan free").await;
+    assert!(away.accepts(&stolen).await);
+
+    away.kill().await;
+    let rest = installation.rest();
+    let deletion = rest.api().delete_tenant("gone").wait(Wait::Committed);
+    let deletion = deletion.with_operation().await.unwrap().operation.unwrap();
+    let created = installation.tessera("credential create acme new --no-wait -o json");
+    let created: serde_json::Value = serde_json::from_slice(&created.await).unwrap();
+    let new = Login {
+        port: 0,
+        username: "acme.new".to_owned(),
+        password: created["secret"].as_str().unwrap().to_owned(),
+    };
+    installation
+        .tessera("credential delete acme device --no-wait")
+        .await;
+    until("a peer has the deletion", async || {
+        !first.accepts(&stolen).await
+    })
+    .await;
+    installation.stop_control();
+    away.spawn(&installation);
+    until("the port is open", async || is_open(away.mqtt_port)).await;
+    assert!(!away.accepts(&stolen).await);
+    assert!(away.accepts(&new).await);
+
+    // The control plane goes on where the copy has ended.
+    installation.start_control().await;
+    installation.tessera("credential delete acme new").await;
+    until("it is pushed", async || !away.accepts(&new).await).await;
+    assert!(!installation.logged("away").contains("another history"));
+    let line = format!("operation get {deletion} -o json");
+    until("the deletion that it has skipped ends", async || {
+        let operation = installation.tessera(&line).await;
+        serde_json::from_slice::<serde_json::Value>(&operation).unwrap()["finished_at"].is_string()
+    })
+    .await;
+}
