@@ -87,6 +87,45 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
     dev.stop().await;
 }
 
+#[tokio::test]
+async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objects() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let database = sandbox.database();
+    let mut dev = sandbox.start().await;
+    let operator = super::operator(&sandbox, backups.path());
+    let privileges =
+        "select count(*) from information_schema.column_privileges where grantee = 'tessera_app'
+        union all select count(*) from pg_proc where proacl is not null and proname like 'tessera%'
+        union all select count(*) from pg_policy union all select count(*) from tenants";
+    let before = database.sql(privileges).unwrap();
+    let added = "create extension pg_stat_statements;
+        grant select on pg_stat_statements to pg_monitor;
+        create publication everything for all tables;
+        create publication few for table tenants;
+        alter default privileges in schema public grant select on tables to pg_monitor;
+        create schema monitoring;
+        create view monitoring.slow as select query from pg_stat_statements";
+    database.sql(added).unwrap();
+    let url = database.url();
+    let backup = format!("backup all --to nightly --database-url {url}");
+    operator.run(&backup).await;
+    dev.stop().await;
+
+    database.create_anew().unwrap();
+    let name = database.name();
+    let owner = format!("create role heir login; alter database {name} owner to heir");
+    database.sql(&owner).unwrap();
+    let url = url.replace("//tessera@", "//heir@");
+    let restore = format!("restore database --from nightly --newest --database-url {url}");
+    let restored = operator.output(&restore).await;
+    let said = text(&restored.stderr);
+    assert!(restored.status.success(), "{said}");
+    for object in ["EXTENSION pg_stat_statements", "PUBLICATION few"] {
+        assert!(said.contains(object), "{said}");
+    }
+    assert_eq!(database.sql(privileges).unwrap(), before);
+}
+
 fn shell(folder: &Path, script: &str) -> String {
     let ended = Command::new("sh")
         .args(["-ec", script])

@@ -1,5 +1,7 @@
 //! Dumps PostgreSQL into a backup, and restores it from there. The dump is cut into parts, and is never in a temporary file.
 
+mod entries;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -9,6 +11,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{ChildStdin, ChildStdout};
 use url::Url;
 
+use self::entries::Entries;
 use super::contents::StoredFile;
 use super::folder::Folder;
 use super::program::Program;
@@ -17,6 +20,10 @@ use super::program::Program;
 const PART_BYTES: u64 = 4 << 20;
 /// Parts of one dump: as many as six digits can number.
 const PARTS_MAX: usize = 1_000_000;
+/// Bytes of the list of a dump's entries: some 200,000 of them.
+const LIST_BYTES_MAX: u64 = 16 << 20;
+/// From this version on, a restore sets `transaction_timeout`, which older servers refuse.
+const TRANSACTION_TIMEOUT_SINCE: u32 = 17;
 /// The public certificate authorities on Debian.
 const PUBLIC_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
@@ -90,28 +97,44 @@ impl Database {
         pg_dump.run(store).await.context("dumping PostgreSQL")
     }
 
-    /// Fills an empty database, whole or not at all.
+    /// Fills an empty database, whole or not at all. Returns the objects of administrators, which are left out.
     pub(super) async fn restore(
         &self,
         folder: &Folder<'_>,
         parts: &[StoredFile],
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Vec<String>> {
+        let entries = self.entries(folder, parts).await;
+        let entries = entries.context("listing the dump of PostgreSQL")?;
+        let list = tempfile::NamedTempFile::new()
+            .and_then(|list| std::fs::write(&list, &entries.restored).map(|()| list))
+            .context("writing the list of the dump's entries to a temporary file")?;
         let mut pg_restore = self.client("pg_restore");
-        pg_restore
-            .command
-            .args(["--no-owner", "--single-transaction"]);
-        let send = async |mut input: ChildStdin, _: ChildStdout| {
-            for part in parts {
-                if input.write_all(&part.read(folder).await?).await.is_err() {
-                    // It has ended, and its status says why.
-                    break;
-                }
-            }
-            Ok(())
+        let options = ["--no-owner", "--single-transaction", "--use-list"];
+        pg_restore.command.args(options).arg(list.path());
+        let talk = async |input: ChildStdin, _: ChildStdout| send(input, folder, parts).await;
+        pg_restore.run(talk).await.context(
+            "restoring PostgreSQL, which needs an empty database, the role tessera_app, and every other role that had privileges",
+        )?;
+        Ok(entries.left_out)
+    }
+
+    async fn entries(&self, folder: &Folder<'_>, parts: &[StoredFile]) -> anyhow::Result<Entries> {
+        let mut pg_restore = self.program("pg_restore");
+        pg_restore.command.arg("--list");
+        let talk = async |input: ChildStdin, output: ChildStdout| {
+            let mut list = Vec::new();
+            let read = async {
+                let count = output.take(LIST_BYTES_MAX).read_to_end(&mut list).await?;
+                ensure!(
+                    u64::try_from(count)? < LIST_BYTES_MAX,
+                    "the list has {LIST_BYTES_MAX} bytes or more"
+                );
+                Ok(())
+            };
+            tokio::try_join!(send(input, folder, parts), read)?;
+            Ok(list)
         };
-        let restored = pg_restore.run(send).await;
-        restored
-            .context("restoring PostgreSQL, which needs an empty database and the role tessera_app")
+        Entries::of(&String::from_utf8_lossy(&pg_restore.run(talk).await?))
     }
 
     async fn server_version(&self) -> anyhow::Result<u32> {
@@ -139,6 +162,20 @@ impl Database {
     }
 }
 
+async fn send(
+    mut input: ChildStdin,
+    folder: &Folder<'_>,
+    parts: &[StoredFile],
+) -> anyhow::Result<()> {
+    for part in parts {
+        if input.write_all(&part.read(folder).await?).await.is_err() {
+            // It has read enough, or its status says why it has ended.
+            break;
+        }
+    }
+    Ok(())
+}
+
 fn major_version(printed: &[u8]) -> anyhow::Result<u32> {
     let text = String::from_utf8_lossy(printed);
     let mut numbers = text.split(|letter: char| !letter.is_ascii_digit());
@@ -150,6 +187,10 @@ fn check_client(client: u32, server: u32) -> anyhow::Result<()> {
     ensure!(
         client >= server,
         "pg_dump {client} is too old for PostgreSQL {server}: install postgresql-client-{server}"
+    );
+    ensure!(
+        client < TRANSACTION_TIMEOUT_SINCE || server >= TRANSACTION_TIMEOUT_SINCE,
+        "the dumps of pg_dump {client} cannot be restored into PostgreSQL {server}: install postgresql-client-{server}"
     );
     Ok(())
 }
@@ -251,5 +292,12 @@ mod tests {
         let error = check_client(client, major_version(b" 18beta1\n").unwrap()).unwrap_err();
         assert!(error.to_string().ends_with("install postgresql-client-18"));
         assert!(check_client(client, 15).is_ok() && check_client(client, 14).is_ok());
+    }
+
+    #[test]
+    fn a_pg_dump_whose_dumps_the_server_would_refuse_is_refused() {
+        let error = check_client(17, 16).unwrap_err();
+        assert!(error.to_string().ends_with("install postgresql-client-16"));
+        assert!(check_client(16, 15).is_ok() && check_client(18, 17).is_ok());
     }
 }
