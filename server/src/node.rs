@@ -143,6 +143,7 @@ impl NodeArgs {
         merged.data_dir = flags.data_dir.or(merged.data_dir);
         merged.tls_certificate_file = flags.tls_certificate_file.or(merged.tls_certificate_file);
         merged.tls_key_file = flags.tls_key_file.or(merged.tls_key_file);
+        merged.tls_certificate_dir = flags.tls_certificate_dir.or(merged.tls_certificate_dir);
         merged.dev_ca_key_file = flags.dev_ca_key_file.or(merged.dev_ca_key_file);
         merged.http_messages = flags.http_messages.or(merged.http_messages);
         merged.device_domain = flags.device_domain.or(merged.device_domain);
@@ -209,6 +210,7 @@ mod tests {
             server-key-file = "{key}"
             tls-certificate-file = "node.pem"
             tls-key-file = "node.key"
+            tls-certificate-dir = "domains"
             [[listener]]
             on = "mqtts://0.0.0.0:8883"
             certificates = [{{ certificate-file = "a.pem", key-file = "a.key" }}]
@@ -238,6 +240,7 @@ mod tests {
         assert!(first.session_tickets && !second.session_tickets);
         assert_eq!(first.certificates[0].chain.to_str(), Some("a.pem"));
         assert_eq!(second.certificates[0].chain.to_str(), Some("node.pem"));
+        assert_eq!(first.certificate_directory, Some("domains".into()));
         // A port on the command line is one more.
         let merged = effective_config(&file, &["--mqtt-listen", "127.0.0.1:1"]);
         assert_eq!(node_options(merged, "").unwrap().listeners.len(), 3);

@@ -25,6 +25,7 @@ pub(crate) struct NodeFile {
     pub(crate) listen: Vec<Text<ListenOn>>,
     pub(crate) tls_certificate_file: Option<PathBuf>,
     pub(crate) tls_key_file: Option<PathBuf>,
+    pub(crate) tls_certificate_dir: Option<PathBuf>,
     pub(crate) dev_ca_key_file: Option<PathBuf>,
     pub(crate) ask_client_certificates: Option<bool>,
     pub(crate) http_messages: Option<bool>,

@@ -17,6 +17,8 @@ pub struct ListenerOptions {
     /// An encrypted port needs at least one. A client gets the first one that is valid for the server name that it asks
     /// for. The first of all is for clients that ask for no name, or for an unknown one.
     pub certificates: Vec<CertificateFiles>,
+    /// Further certificates, which may come and go. A client gets one only for a server name that it is valid for.
+    pub certificate_directory: Option<PathBuf>,
     /// Is asked for server names that none of the `certificates` names exactly.
     pub issuer: Option<Arc<dyn CertificateIssuer>>,
     /// Whether an encrypted port gives session tickets to clients that seem able to take them.
@@ -38,6 +40,7 @@ impl ListenerOptions {
         Self {
             on,
             certificates,
+            certificate_directory: None,
             issuer: None,
             session_tickets: true,
             client_certificates: ClientCertificates::Off,

@@ -1,6 +1,6 @@
 //! TLS: what an encrypted port shows and demands, and its handshakes.
 //!
-//! - `by_name`: which certificate of the server a client gets.
+//! - `by_name`: which certificate of the server a client gets. `directory`: finds new ones.
 //! - `clients`: what is demanded of the certificates of clients.
 //! - `handshake`: one handshake, with settings that fit the client. `hello`: the limits of small TLS stacks.
 //! - `device`: a device's stream after the handshake.
@@ -8,6 +8,7 @@
 mod by_name;
 mod clients;
 mod device;
+mod directory;
 mod error;
 mod handshake;
 pub(crate) mod hello;
@@ -34,6 +35,7 @@ use tokio_util::sync::CancellationToken;
 use self::by_name::CertificatesByName;
 use self::clients::Clients;
 pub use self::device::TlsDevice;
+use self::directory::CertificateDirectory;
 pub use self::error::CertificateError;
 use self::handshake::{Configs, HTTP, MQTT};
 use crate::listen_on::Carrier;
@@ -70,8 +72,9 @@ struct FixedSettings {
 #[derive(Debug)]
 struct Files {
     certificates: Vec<WatchedCertificate>,
+    directory: Option<CertificateDirectory>,
     clients: WatchedFiles<Arc<Clients>>,
-    /// The last warnings about dates, and when they were logged.
+    /// The last warnings about dates and unusable files, and when they were logged.
     warned: Option<(Vec<String>, Instant)>,
 }
 
@@ -97,12 +100,15 @@ impl TlsPort {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let certificates = options.certificates.iter();
         let certificates = certificates.map(|files| files.clone().load(&provider));
+        let directory = options.certificate_directory.as_ref();
+        let directory = directory.map(|path| CertificateDirectory::open(path, &provider));
         let mut files = Files {
+            directory: directory.transpose()?,
             certificates: certificates.collect::<Result<_, _>>()?,
             clients: clients::load(&options.client_certificates, &provider)?,
             warned: None,
         };
-        files.warn_of_dates();
+        files.warn_of_faults();
         let prefers_http = options.on.carrier == Carrier::SecureWebSocket;
         let is_optional = options.client_certificates == ClientCertificates::Optional;
         let ticketer = options.session_tickets.then(aws_lc_rs::Ticketer::new);
@@ -145,7 +151,7 @@ impl TlsPort {
     fn read_again(&self) {
         let mut files = self.files.lock();
         let is_new = files.read_again();
-        files.warn_of_dates();
+        files.warn_of_faults();
         if !is_new {
             return;
         }
@@ -171,18 +177,30 @@ impl TlsPort {
 impl Files {
     /// `true`: something is new.
     fn read_again(&mut self) -> bool {
-        let certificates = self.certificates.iter_mut();
+        let directory = self.directory.as_mut();
+        let is_listed_anew = directory.is_some_and(CertificateDirectory::list_again);
+        let found = self.directory.iter_mut();
+        let found = found.flat_map(CertificateDirectory::certificates_mut);
+        let certificates = self.certificates.iter_mut().chain(found);
         let renewed = certificates.filter_map(|one| read_again(one).then_some(()));
         // All are read, whatever the first one says.
         let renewed = renewed.count() > 0;
-        read_again(&mut self.clients) || renewed
+        read_again(&mut self.clients) || renewed || is_listed_anew
+    }
+
+    /// The certificates in the directory.
+    fn found(&self) -> impl Iterator<Item = &WatchedCertificate> {
+        let directory = self.directory.iter();
+        directory.flat_map(CertificateDirectory::certificates)
     }
 
     /// Certificates and revocation lists also expire while their files stay the same.
-    fn warn_of_dates(&mut self) {
+    fn warn_of_faults(&mut self) {
         let now = UnixTime::now().as_secs();
-        let certificates = self.certificates.iter();
+        let certificates = self.certificates.iter().chain(self.found());
+        let unusable = self.directory.iter().flat_map(CertificateDirectory::faults);
         let faults = certificates.flat_map(|files| files.faults(now));
+        let faults = faults.chain(unusable.cloned());
         let faults: Vec<_> = faults.chain(self.clients.value().faults(now)).collect();
         let warned = self.warned.as_ref();
         if warned.is_some_and(|(same, at)| *same == faults && at.elapsed() < WARN_AGAIN_EVERY) {
@@ -197,7 +215,8 @@ impl Files {
     fn current(&self, fixed: &FixedSettings) -> Result<CurrentSettings, rustls::Error> {
         let certificates = self.certificates.iter().map(WatchedFiles::value).cloned();
         let certificates = CertificatesByName::new(certificates.collect(), fixed.issuer.clone());
-        let certificates = Arc::new(certificates);
+        let found = self.found().map(WatchedFiles::value);
+        let certificates = Arc::new(certificates.with_named(found));
         let builder = ServerConfig::builder_with_provider(Arc::clone(&fixed.provider))
             .with_protocol_versions(&[&version::TLS13, &version::TLS12])?;
         let config = |verifier: Arc<dyn ClientCertVerifier>| {

@@ -65,6 +65,10 @@ pub(super) struct Flags {
     /// Private key of the client certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     pub(super) tls_key_file: Option<PathBuf>,
+    /// A directory with further certificates, such as those of custom domains, selected by server name (SNI). New and
+    /// changed ones are found without a restart.
+    #[arg(long, value_name = "DIR")]
+    pub(super) tls_certificate_dir: Option<PathBuf>,
     /// For `tessera dev`: the key of its authority. The node issues a certificate with it for each name under .localhost
     /// that a client asks for.
     #[arg(long, value_name = "FILE")]

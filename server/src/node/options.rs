@@ -53,6 +53,9 @@ pub(super) fn node_options(config: NodeFile, version: &'static str) -> anyhow::R
             ..table
         });
     let mut listeners: Vec<_> = tables.map(|table| table.options(&certificates)).collect();
+    for listener in &mut listeners {
+        (listener.certificate_directory).clone_from(&config.tls_certificate_dir);
+    }
     if let Some(key_file) = &config.dev_ca_key_file {
         let issuer = Arc::new(TenantNames::read(key_file)?);
         for listener in &mut listeners {

@@ -25,18 +25,27 @@ impl CertificatesByName {
         all: Vec<Arc<CertifiedKey>>,
         issuer: Option<Arc<dyn CertificateIssuer>>,
     ) -> Self {
-        let mut by_name = HashMap::<_, Vec<_>>::new();
-        for certificate in &all {
+        let empty = Self {
+            all: Vec::new(),
+            by_name: HashMap::new(),
+            issuer,
+        };
+        let named = empty.with_named(all.iter());
+        Self { all, ..named }
+    }
+
+    /// Adds certificates that only clients who ask for their names get, if no former one has that name.
+    pub(super) fn with_named<'a>(
+        mut self,
+        certificates: impl Iterator<Item = &'a Arc<CertifiedKey>>,
+    ) -> Self {
+        for certificate in certificates {
             for name in names(certificate) {
-                let same_name = by_name.entry(name).or_default();
+                let same_name = self.by_name.entry(name).or_default();
                 same_name.push(Arc::clone(certificate));
             }
         }
-        Self {
-            all,
-            by_name,
-            issuer,
-        }
+        self
     }
 
     fn choose(

@@ -77,3 +77,28 @@ async fn a_certificate_is_renewed_and_no_connection_notices() {
         device.unwrap();
     }
 }
+
+#[tokio::test]
+async fn a_certificate_that_is_put_into_the_directory_is_shown_for_its_name_only() {
+    let (authority, directory) = (Authority::new("servers"), tempfile::tempdir().unwrap());
+    let (files, own) = authority.write("server.pem", &["localhost"]);
+    let mut options = ListenerOptions::new(on(Carrier::Tls), vec![files]);
+    options.certificate_directory = Some(directory.path().to_owned());
+    std::fs::write(directory.path().join("broken.pem"), "").unwrap();
+    let port = Port::open(options);
+    let shown = async |name| {
+        let device = Client::new(&authority, None)
+            .connect(port.address, name)
+            .await;
+        device.ok().map(|device| device.server_certificate())
+    };
+    assert_eq!(shown("mqtt.acme.test").await, None);
+    let (files, acme) = authority.write("acme.pem", &["mqtt.acme.test", "localhost"]);
+    std::fs::copy(files.chain, directory.path().join("acme.pem")).unwrap();
+    let begin = Instant::now();
+    while shown("mqtt.acme.test").await.as_ref() != Some(&acme.certificate) {
+        assert!(begin.elapsed() < TIMEOUT, "the certificate is not found");
+        sleep(PAUSE * 5).await;
+    }
+    assert_eq!(shown("localhost").await, Some(own.certificate));
+}
