@@ -1,7 +1,7 @@
 //! Members of a cluster that are started one by one, as operators do.
 
 use std::fs;
-use std::net::{Ipv4Addr, TcpStream};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::process::Stdio;
 
 use tessera_sdk::rest::Wait;
@@ -144,4 +144,26 @@ async fn a_node_that_returns_without_the_control_plane_has_what_its_peers_have()
         serde_json::from_slice::<serde_json::Value>(&operation).unwrap()["finished_at"].is_string()
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_node_with_a_wrong_advertised_address_says_so() {
+    let database = migrated_database();
+    let (installation, _) = Installation::start_without_node(&database).await;
+    let silent = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+    let wrong = format!("--cluster-advertise {}", silent.local_addr().unwrap());
+    let mut first = Member::start(&installation, "first", &format!("--init-cluster {wrong}"));
+    first.says(&format!("{wrong} seems wrong")).await;
+
+    first.kill().await;
+    "--init-cluster".clone_into(&mut first.options);
+    first.spawn(&installation);
+    let join = first.invite(&installation).await;
+    let _second = Member::start(&installation, "second", &format!("{join} {wrong}"));
+    until("the log of the node that has joined says so", async || {
+        let logged = installation.logged("second");
+        logged.contains(&format!("{wrong} seems wrong")) && logged.contains("none calls it")
+    })
+    .await;
+    assert!(!installation.logged("first").contains("seems wrong"));
 }

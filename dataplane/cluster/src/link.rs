@@ -4,6 +4,7 @@ mod dial;
 mod direct;
 mod listen;
 mod outages;
+mod own_address;
 mod streams;
 
 use std::collections::HashMap;
@@ -26,6 +27,7 @@ use tokio_util::task::TaskTracker;
 
 use self::direct::DirectCalls;
 use self::outages::PeerOutages;
+use self::own_address::OwnAddress;
 pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
@@ -90,6 +92,7 @@ pub(crate) struct Shared {
     pub(crate) incoming: Mutex<HashMap<(NodeId, Lane), Arc<IncomingLane>>>,
     lives: KnownLives,
     outages: PeerOutages,
+    own_address: OwnAddress,
     frames_sent: FrameCounter,
     /// The encoded list of members for nodes that join. `None`: there is none yet.
     members: ArcSwapOption<Vec<u8>>,
@@ -126,6 +129,7 @@ impl Link {
             incoming: Mutex::default(),
             lives: KnownLives::default(),
             outages: PeerOutages::default(),
+            own_address: OwnAddress::default(),
             frames_sent: FrameCounter::default(),
             members: ArcSwapOption::empty(),
             outdated: watch::Sender::new(None),
@@ -166,6 +170,16 @@ impl Link {
             self.connect_from(own.ip());
         }
         self.0.spawn(listen::accept(Arc::clone(&self.0), listener));
+    }
+
+    /// Warns from now on if other nodes cannot reach this one at the `HOST:PORT` that it advertises.
+    pub fn check_address(&self, address: String) {
+        self.spawn(own_address::keep_checking(Arc::clone(&self.0), address));
+    }
+
+    /// That warning, while it holds.
+    pub fn address_problem(&self) -> Option<String> {
+        self.0.own_address.problem.lock().clone()
     }
 
     /// Opens connections from this address from now on, so that firewalls can tell members by it. Only the first specific

@@ -8,6 +8,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
+use tessera_cluster::Link;
 use tessera_config::Config;
 use tessera_http_server::{HttpPort, LogMessages};
 use tessera_shard::FenceCause;
@@ -35,6 +36,8 @@ pub(crate) struct Admin {
     pub(crate) problem: PushProblem,
     pub(crate) acceptance: Acceptance,
     pub(crate) gate: ConfigGate,
+    /// `None`: the node is alone.
+    pub(crate) link: Option<Link>,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) tenants: TenantFigures,
     pub(crate) life: Life,
@@ -115,7 +118,9 @@ async fn healthz() -> &'static str {
 async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     let verdict = admin.acceptance.verdict();
     let obstacle = verdict.obstacle().or_else(|| admin.gate.obstacle());
+    let address_problem = admin.link.as_ref().and_then(Link::address_problem);
     if let Some(why) = obstacle.or_else(|| admin.life.obstacle()) {
+        let why = Vec::from_iter([why].into_iter().chain(address_problem)).join("; ");
         return (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     }
     match admin.config.position() {
@@ -126,6 +131,7 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
             );
             let problems = [
                 admin.problem.get(),
+                address_problem,
                 verdict.problem().map(str::to_owned),
                 admin.metrics.clock.status().problem(),
                 damage.map(|what| format!("its data is damaged: {what}")),

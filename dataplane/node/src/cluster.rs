@@ -320,6 +320,7 @@ impl ClusterMember {
         let listener = TcpListener::bind(address).await;
         let listener = listener.map_err(|source| ClusterError::Listen { address, source })?;
         self.link.listen(listener);
+        self.link.check_address(self.options.advertise.clone());
         if let Some(join) = &self.options.join {
             self.membership.follow_hints(&join.through);
         }

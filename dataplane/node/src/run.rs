@@ -312,6 +312,7 @@ impl Node {
             config: self.config.clone(),
             problem: pushes.problem(),
             gate: pushes.gate(),
+            link: self.member.as_ref().map(|member| member.link.clone()),
             acceptance: self.acceptance.clone(),
             metrics: Arc::new(metrics),
             tenants: TenantFigures {

@@ -3,6 +3,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tessera_shard::Lane;
 use tessera_tenancy::NodeId;
@@ -30,7 +31,10 @@ pub(super) async fn connect(shared: Arc<Shared>, to: NodeId, lane: Lane, calls: 
         Ok(pump) => {
             calls.connected();
             shared.outages.note_connected(to);
-            pump.run(&*calls).await
+            shared.own_address.dialed.fetch_add(1, Ordering::Relaxed);
+            let error = pump.run(&*calls).await;
+            shared.own_address.dialed.fetch_sub(1, Ordering::Relaxed);
+            error
         }
         Err(error) => {
             // A node that was removed has no address.
@@ -80,15 +84,24 @@ async fn open(
     lane: Lane,
 ) -> Result<Pump<TlsStream<BufReader<TcpStream>>>, ConnectionError> {
     let address = shared.address(to).ok_or(ConnectionError::NoAddress)?;
-    let stream = connect_from(shared.source(), &address).await?;
-    stream.set_nodelay(true)?;
-    let name = expected_name(to).map_err(|_invalid| ConnectionError::OtherNode)?;
-    let connector = TlsConnector::from(Arc::clone(&shared.tls.load().client));
-    let stream = connector.connect(name, BufReader::new(stream)).await?;
+    let stream = shake_hands(shared, to, &address).await?;
     let body_bytes_max = LaneLimits::of(lane).body_bytes_max;
     let mut pump = Pump::new(stream, body_bytes_max, shared.frames_sent.clone());
     pump.write_hello(&shared.hello(to, lane)).await?;
     let theirs = pump.read_hello().await?;
     shared.agree(&theirs)?;
     Ok(pump)
+}
+
+/// Succeeds only if the node `to` answers at this address.
+pub(super) async fn shake_hands(
+    shared: &Shared,
+    to: NodeId,
+    address: &str,
+) -> Result<TlsStream<BufReader<TcpStream>>, ConnectionError> {
+    let stream = connect_from(shared.source(), address).await?;
+    stream.set_nodelay(true)?;
+    let name = expected_name(to).map_err(|_invalid| ConnectionError::OtherNode)?;
+    let connector = TlsConnector::from(Arc::clone(&shared.tls.load().client));
+    Ok(connector.connect(name, BufReader::new(stream)).await?)
 }
