@@ -144,6 +144,40 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
     dev.stop().await;
 }
 
+#[tokio::test]
+async fn clients_of_mosquittos_dynamic_security_log_in_and_have_the_rights_of_their_groups() {
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let file = sandbox.path("dynamic-security.json");
+    let made = include_str!(
+        "../../tenant-sdk/cli/src/import/mosquitto/dynamic_security/made-by-2.0.11.json"
+    );
+    fs::write(&file, made).unwrap();
+    let line = format!(
+        "import mosquitto demo --dynamic-security {}",
+        file.display()
+    );
+    let done = sandbox.tessera(&line).await;
+    let said = text(&done.stderr);
+    assert_eq!(done.status.code(), Some(1), "{said}");
+    for expected in ["6 credentials imported", "anonymousGroup", "left out: 2"] {
+        assert!(said.contains(expected), "{said}");
+    }
+    for (name, is_imported) in [("s1", true), ("dashboard", true), ("retired", false)] {
+        let login = Login {
+            port: sandbox.mqtt_port,
+            username: format!("demo.{name}"),
+            password: format!("secret {name}"),
+        };
+        assert_eq!(login.is_accepted().await, is_imported, "{name}");
+    }
+    let shared = json(&sandbox, "credential get demo s2").await["policy_name"].clone();
+    let line = format!("policy get demo {}", shared.as_str().unwrap());
+    let policy = json(&sandbox, &line).await;
+    assert_eq!(policy["statements"][1]["topics"][0], "up/admin/#");
+    dev.stop().await;
+}
+
 async fn json(sandbox: &Sandbox, line: &str) -> Value {
     serde_json::from_slice(&sandbox.tessera(&format!("{line} -o json")).await.stdout).unwrap()
 }

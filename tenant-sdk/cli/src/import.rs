@@ -10,7 +10,7 @@
 //!
 //! # Invariants
 //! - What cannot be taken over is named with its file and line. The rest is imported.
-//! - No device may do more than before.
+//! - No device may use more topics than before.
 
 mod credential_file;
 mod credentials;
@@ -52,20 +52,27 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum Source {
-    /// Import the password file of mosquitto, and its ACL file.
+    /// Import the password file of mosquitto and its ACL file, or its `dynamic-security.json`.
     ///
-    /// Rules of the ACL file become policies; users with equal rules share one. The tenant gets the setting
+    /// Rules and roles become policies; users with equal rules share one. The tenant gets the setting
     /// `wide_subscriptions=filter`: as in mosquitto, a device may subscribe to more than it may read, and gets only what it
     /// may read. Here a `deny` wins over every other line.
     Mosquitto {
         /// Tenant ID or slug.
         tenant: String,
         /// `password_file` in mosquitto's configuration.
-        #[arg(long, value_name = "FILE")]
-        passwords: PathBuf,
+        #[arg(
+            long,
+            value_name = "FILE",
+            required_unless_present = "dynamic_security"
+        )]
+        passwords: Option<PathBuf>,
         /// `acl_file` in mosquitto's configuration. Without it, devices may do everything in the tenant.
         #[arg(long, value_name = "FILE")]
         acl: Option<PathBuf>,
+        /// `plugin_opt_config_file` of the dynamic security plugin, with clients, groups and roles.
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["passwords", "acl"])]
+        dynamic_security: Option<PathBuf>,
     },
     /// Import users of EMQX's built-in database: a CSV or JSON file with `user_id`, `password_hash` and `salt`, or with
     /// `user_id` and `password`; or the file that `emqx_ctl data export` of EMQX 4 writes.
@@ -145,9 +152,21 @@ impl Source {
         match self {
             Self::Mosquitto {
                 tenant,
+                dynamic_security: Some(file),
+                ..
+            } => {
+                let found = mosquitto::dynamic_security::read(&read(file)?);
+                let found = found.with_context(|| format!("reading {}", file.display()))?;
+                let (users, acl) = (file.as_path(), Some(file.as_path()));
+                Ok((tenant, Files { users, acl }, found))
+            }
+            Self::Mosquitto {
+                tenant,
                 passwords,
                 acl,
+                dynamic_security: None,
             } => {
+                let passwords = passwords.as_deref().context("--passwords is missing")?;
                 let files = Files {
                     users: passwords,
                     acl: acl.as_deref(),

@@ -38,6 +38,9 @@ pub(crate) fn check(input: &[u8]) -> bool {
     let Some((&kind, file)) = input.split_first() else {
         return false;
     };
+    if let Ok(found) = mosquitto::dynamic_security::read(file) {
+        check_devices(&found.devices);
+    }
     let found = read(kind, file);
     let (text, guess) = match kind % 4 {
         0 | 1 => (text::decode(file), None),

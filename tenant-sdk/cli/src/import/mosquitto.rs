@@ -1,6 +1,7 @@
-//! Reads the password file and the ACL file of mosquitto.
+//! Reads the password file and the ACL file of mosquitto, or the file of its dynamic security plugin.
 
 mod acl;
+pub(super) mod dynamic_security;
 mod topic;
 
 #[cfg(test)]
@@ -21,7 +22,13 @@ use acl::Acl;
 /// What the bytes of a password file and of an ACL file hold.
 pub(super) fn read(passwords: &[u8], acl: Option<&[u8]>) -> Found {
     let mut found = Found::default();
-    found.devices = read_passwords(&text::decode(passwords), &mut found.remarks);
+    let passwords = text::decode(passwords);
+    if serde_json::from_str::<serde_json::Value>(&passwords).is_ok_and(|json| json.is_object()) {
+        let text = "it is JSON: give a dynamic-security.json with --dynamic-security";
+        found.remarks.push(Remark::loss(Location::WholeFile, text));
+        return found;
+    }
+    found.devices = read_passwords(&passwords, &mut found.remarks);
     if found.devices.is_empty() && found.remarks.is_empty() {
         found
             .remarks
