@@ -189,6 +189,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'tessera_disk_repair_missing_bytes{instance="a"}', values: "1048576x30" }
+      - { series: 'tessera_disk_repair_missing_bytes{instance="b"}', values: "0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="TesseraRepairLacksRoom", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'tessera_disk_folders_set_aside{instance="a"}', values: "1x30" }
       - { series: 'tessera_disk_folders_set_aside{instance="b"}', values: "0x30" }
     promql_expr_test:

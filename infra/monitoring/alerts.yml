@@ -56,6 +56,13 @@ groups:
           summary: "{{ $labels.instance }} has damaged data that it could not repair yet."
           runbook: docs/alerts.md#tesseradatadamaged
 
+      - alert: TesseraRepairLacksRoom
+        expr: tessera_disk_repair_missing_bytes > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} needs {{ $value | humanize1024 }}B more on its disk to repair its data."
+          runbook: docs/alerts.md#tesserarepairlacksroom
+
       - alert: TesseraDataSetAside
         expr: tessera_disk_folders_set_aside > 0
         labels: { severity: warning }

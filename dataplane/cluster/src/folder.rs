@@ -15,7 +15,7 @@ use crate::join::Admission;
 use crate::key::{ClusterKey, KeyError};
 use crate::keys::ClusterKeys;
 use crate::life::Life;
-use crate::members::{Member, MemberChange, MembersError, MembersFile, Standing};
+use crate::members::{Member, MemberChange, MembersError, MembersFile};
 use crate::tls::{TlsConfigs, expected_name};
 
 /// A start is delayed by this much if the former address drops packets.
@@ -107,17 +107,9 @@ impl MemberFolder {
         Some(address)
     }
 
-    /// Where the members are reached that have not been removed. A restored disk still tells that, for its repair.
+    /// Where the members are reached that have not been removed. A restored or damaged list still tells that, for its repair.
     pub fn addresses(&self) -> Result<Vec<String>, MembersError> {
-        let members = match self.stored_members() {
-            Err(MembersError::Restored) => {
-                MembersFile::new(self.members.clone()).read_even_if_outdated()?
-            }
-            members => members?,
-        };
-        let members = members.into_iter().map(|(_, member)| member);
-        let present = members.filter(|member| member.standing != Standing::Removed);
-        Ok(present.map(|member| member.record.address).collect())
+        MembersFile::new(self.members.clone()).addresses()
     }
 
     /// Removes the lost members for ever. Returns them, also those that were removed earlier. The

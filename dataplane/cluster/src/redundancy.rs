@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use serde::Deserialize;
 use tessera_shard::NODES_PER_SLICE;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{ClusterLevel, NodeId};
 
 /// What the status says of the disk of a member that has found damage.
 const DAMAGED: &str = "damaged";
@@ -32,6 +32,21 @@ pub enum Obstacle {
         "the cluster knows another process as this node, at {0}. Let this one join with an empty folder"
     )]
     Elsewhere(String),
+    /// The copy would not fit beside the data that is set aside.
+    #[error(
+        "a new copy of its data needs {} MiB on its disk, and {} MiB are free. Enlarge the disk",
+        needed_bytes >> 20,
+        free_bytes >> 20
+    )]
+    NoRoom {
+        /// For the copy, and so that the disk is not nearly full afterwards.
+        needed_bytes: u64,
+        /// What the disk has.
+        free_bytes: u64,
+    },
+    /// Its files may be intact, and have a form that only a later version knows.
+    #[error("the cluster has level {0}, at which this node does not work. Start a newer version")]
+    LevelTooHigh(u16),
     /// Its data cannot be set aside.
     #[error("{0}")]
     Files(String),
@@ -50,13 +65,18 @@ impl Obstacle {
 
     /// Whether waiting does not help.
     pub const fn is_final(&self) -> bool {
-        matches!(self, Self::Removed | Self::Elsewhere(_) | Self::Files(_))
+        matches!(
+            self,
+            Self::Removed | Self::Elsewhere(_) | Self::LevelTooHigh(_) | Self::Files(_)
+        )
     }
 }
 
 /// The part of a cluster's status that decides whether it can do without one member's data.
 #[derive(Debug, Deserialize)]
 pub struct Redundancy {
+    #[serde(default)]
+    level: u16,
     members: Vec<Member>,
     ranges: Vec<Range>,
 }
@@ -78,6 +98,9 @@ struct Range {
     id: String,
     leader: Option<String>,
     voters: Vec<String>,
+    #[serde(default)]
+    learners: Vec<String>,
+    bytes: Option<u64>,
 }
 
 impl Redundancy {
@@ -99,6 +122,23 @@ impl Redundancy {
             return Err(Obstacle::Elsewhere(former.address.clone()));
         }
         self.check_others(former)
+    }
+
+    /// Whether a node that works at this level at most could join again.
+    pub const fn may_join(&self, level_max: ClusterLevel) -> Result<(), Obstacle> {
+        if self.level > level_max.0 {
+            return Err(Obstacle::LevelTooHigh(self.level));
+        }
+        Ok(())
+    }
+
+    /// The bytes of the rows in each range of a member. `None` while a range is not counted, as after a split.
+    pub fn range_bytes(&self, node: NodeId) -> Option<Vec<u64>> {
+        let node = node.to_string();
+        let is_own =
+            |range: &&Range| range.voters.contains(&node) || range.learners.contains(&node);
+        let own = self.ranges.iter().filter(is_own);
+        own.map(|range| range.bytes).collect()
     }
 
     fn check_others(&self, without: &Member) -> Result<(), Obstacle> {
@@ -152,8 +192,11 @@ mod tests {
             id: "r".to_owned(),
             leader: Some(name(1)),
             voters: (0..3).map(name).collect(),
+            learners: Vec::new(),
+            bytes: None,
         };
         let mut cluster = Redundancy {
+            level: 5,
             members: (0..5).map(member).collect(),
             ranges: vec![range],
         };
@@ -197,6 +240,13 @@ mod tests {
                 .count(),
             1
         );
+    }
+
+    #[test]
+    fn an_older_version_does_not_take_the_files_of_a_newer_one_for_damaged() {
+        let cluster = cluster(|_| ());
+        assert_eq!(cluster.may_join(ClusterLevel(5)), Ok(()));
+        assert!(cluster.may_join(ClusterLevel(4)).unwrap_err().is_final());
     }
 
     #[test]

@@ -135,6 +135,8 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
                 verdict.problem().map(str::to_owned),
                 admin.metrics.clock.status().problem(),
                 damage.map(|what| format!("its data is damaged: {what}")),
+                (admin.metrics.repair_wait.obstacle())
+                    .map(|why| format!("it is not repaired, because {why}")),
                 (at_risk > 0)
                     .then(|| format!("{at_risk} ranges would stop if one more node failed")),
             ];

@@ -37,6 +37,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::load::add_next_routes;
 use crate::cluster::{ClusterLevel, OperatorRequests};
 
 use check::{Check, Contents};

@@ -38,6 +38,7 @@ mod config_gate;
 mod control_plane;
 mod copies;
 mod credential_uses;
+mod data_folder;
 mod disk;
 mod dispatch;
 mod egress;
@@ -74,7 +75,7 @@ pub use error::NodeError;
 pub use options::{NodeOptions, PolicyDelays};
 pub use recover::{NotAlone, recover_alone};
 pub use run::run;
-pub use salvage::{examine_rows, has_other_members, salvage_journal};
+pub use salvage::{examine_rows, has_other_members, salvage_format, salvage_journal};
 pub use tenant_settings::SettingsSource;
 pub use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder};
 pub use tessera_listeners::{

@@ -21,7 +21,7 @@ use crate::cluster::ClusterView;
 use crate::histogram::histogram;
 use crate::load::DevicesLoad;
 use crate::metering::BacklogFigures;
-use crate::repair::count_set_aside;
+use crate::repair::{RepairWait, count_set_aside};
 
 /// The sources of the figures on `/metrics`.
 #[derive(Debug)]
@@ -39,6 +39,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) usage_backlog: Arc<BacklogFigures>,
     pub(crate) load: DevicesLoad,
     pub(crate) data_dir: PathBuf,
+    pub(crate) repair_wait: RepairWait,
 }
 
 impl NodeMetrics {
@@ -224,13 +225,18 @@ impl NodeMetrics {
         voters.filter(is_at_risk).count()
     }
 
-    fn repair_gauges(&self) -> [(&'static str, &'static str, i64); 3] {
+    fn repair_gauges(&self) -> [(&'static str, &'static str, i64); 4] {
         let number = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         [
             (
                 "tessera_disk_damaged",
                 "1: this node has found damaged data, and could not repair it yet",
                 self.engine.damage().found().is_some().into(),
+            ),
+            (
+                "tessera_disk_repair_missing_bytes",
+                "how much more room the disk needs before this node can repair its data",
+                i64::try_from(self.repair_wait.missing_bytes()).unwrap_or(i64::MAX),
             ),
             (
                 "tessera_disk_folders_set_aside",

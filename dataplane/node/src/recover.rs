@@ -6,7 +6,7 @@ use tessera_cluster::{MemberFolder, MembersError};
 use tessera_shard::{Lost, RecoverError, Recovered};
 use tessera_tenancy::NodeId;
 
-use crate::run::shards_folder;
+use crate::data_folder::shards_folder;
 
 /// Why a node cannot go on alone.
 #[derive(Debug, thiserror::Error)]

@@ -89,7 +89,7 @@ fn cpu(ticks: u64, within: Duration, cores: usize) -> Option<Utilization> {
 }
 
 /// Blocks that are reserved for the administrator count neither as free nor as used, as in `df`.
-fn disk(folder: &Path) -> Option<Utilization> {
+pub(crate) fn disk(folder: &Path) -> Option<Utilization> {
     let stat = rustix::fs::statvfs(folder).ok()?;
     let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
     let used = bytes(stat.f_blocks.saturating_sub(stat.f_bfree));

@@ -3,6 +3,7 @@
 mod before_joining;
 mod config_file;
 mod lost_config;
+mod lost_routes;
 mod lost_tenants;
 mod open;
 mod ports;
@@ -23,7 +24,6 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
-pub(crate) use self::open::shards_folder;
 use self::open::{Node, not_opened};
 use self::ports::serve_devices;
 use self::tasks::Tasks;
@@ -39,6 +39,7 @@ use crate::control_plane::{
 };
 use crate::copies::{ConfigCatchUp, CopySource, Fingerprints};
 use crate::credential_uses;
+use crate::data_folder::shards_folder;
 use crate::dispatch::Dispatcher;
 use crate::ephemeral::EphemeralFolder;
 use crate::eraser::Eraser;
@@ -163,9 +164,7 @@ impl Node {
         on_ready: fn(),
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<Ending, NodeError> {
-        lost_tenants::erase_lost(&shards_folder(&options.data_dir), &self.stores)
-            .await
-            .map_err(|error| NodeError::Open(format!("the salvage is not finished: {error}")))?;
+        self.finish_salvage(options).await?;
         let tasks = Tasks::default();
         let egress = options.egress.client()?;
         let collectors =
@@ -179,7 +178,9 @@ impl Node {
         let push_client = self.push_client(options, &control_plane)?;
         let member = self.serve_cluster(&frontend, push_client.gate(), load.clone(), &tasks);
         let tls_failures = Arc::<TlsFailures>::default();
+        let repair_wait = repair::RepairWait::default();
         let metrics = NodeMetrics {
+            repair_wait: repair_wait.clone(),
             frontend: Arc::clone(frontend.metrics()),
             config: self.config.clone(),
             engine: self.engine.clone(),
@@ -232,13 +233,23 @@ impl Node {
             () = until_stopped(shutdown, options, member.as_ref()) => Ok(Ending::Stopped),
             ending = until_over(options, member.as_ref(), &tasks) => ending,
             Err(error) = serving => Err(error.into()),
-            () = repair::until_repairable(options, self.identity.node, self.engine.damage()) => Err(NodeError::MustRestart),
+            () = repair::until_repairable(options, self.identity.node, self.engine.damage(), &repair_wait) => Err(NodeError::MustRestart),
             () = config_file::until_replaceable(&options.data_dir, &self.config_damage, control_plane) => Err(NodeError::ConfigDisk),
             () = config_failed.cancelled() => Err(NodeError::ConfigDisk),
             cause = fenced.wait_for(Option::is_some) => Err(fence_error(cause.ok().as_deref())),
         };
         self.stop(&frontend, member.as_ref(), tasks).await;
         outcome
+    }
+
+    async fn finish_salvage(&self, options: &NodeOptions) -> Result<(), NodeError> {
+        let shards = shards_folder(&options.data_dir);
+        let finishing = async {
+            lost_routes::make_again(&shards, &self.engine, &self.stores).await?;
+            lost_tenants::erase_lost(&shards, &self.stores).await
+        };
+        let finished = finishing.await;
+        finished.map_err(|error| NodeError::Open(format!("the salvage is not finished: {error}")))
     }
 
     async fn stop(&self, frontend: &Frontend, member: Option<&ServingMember>, tasks: Tasks) {

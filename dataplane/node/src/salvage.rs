@@ -5,7 +5,12 @@ use std::path::Path;
 use tessera_cluster::MemberFolder;
 use tessera_shard::{OpenError, SalvagedJournal, StateSalvage};
 
-use crate::run::shards_folder;
+use crate::data_folder::shards_folder;
+
+/// Writes the file of a stopped node again that names the format of its data. `false`: it was intact.
+pub fn salvage_format(data_dir: &Path) -> Result<bool, OpenError> {
+    tessera_shard::salvage_format(&shards_folder(data_dir))
+}
 
 /// Gives up the damaged part of a stopped node's journal. `None`: the journal is whole.
 pub fn salvage_journal(data_dir: &Path) -> Result<Option<SalvagedJournal>, OpenError> {

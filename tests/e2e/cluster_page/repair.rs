@@ -7,6 +7,7 @@ use std::process::Command;
 use rumqttc::QoS;
 use rustix::process::Signal;
 use tessera_test_postgres::Database;
+use tokio::net::TcpStream;
 
 use super::Operator;
 use crate::clients::v311;
@@ -46,6 +47,12 @@ fn flip_bits(shards: &Path, stored: &str, bits: u8) {
     assert!(flipped > 0);
 }
 
+fn zero_first_block(path: &Path) {
+    let mut bytes = fs::read(path).unwrap();
+    bytes.iter_mut().take(4096).for_each(|byte| *byte = 0);
+    fs::write(path, bytes).unwrap();
+}
+
 impl Operator {
     async fn with_a_keeper(database: &Database) -> Self {
         let mut operator = Self::new(database).await;
@@ -67,6 +74,27 @@ impl Operator {
     /// Starts a machine, and waits until it is a new member that votes in place of the former one.
     async fn start_and_await_repair(&mut self, machine: u8, cause: &str) {
         self.spawn(machine, "--join");
+        self.await_repair(machine, cause).await;
+    }
+
+    /// Waits until a device can log in at a machine. This needs no control plane.
+    async fn await_login(&self, machine: u8) {
+        let login = &self.running[&machine].1;
+        until("a device logs in", async || {
+            TcpStream::connect(("127.0.0.1", login.port)).await.is_ok() && login.is_accepted().await
+        })
+        .await;
+    }
+
+    async fn salvage(&self, machine: u8) -> String {
+        let line = format!(
+            "salvage --data-dir {} --yes",
+            self.data_dir(machine).display()
+        );
+        text(&self.installation.tessera(&line).await)
+    }
+
+    async fn await_repair(&mut self, machine: u8, cause: &str) {
         let log = || fs::read_to_string(self.log(machine)).unwrap();
         until("the former member is removed", async || {
             log().contains("replaces the former member")
@@ -136,6 +164,70 @@ async fn each_member_in_turn_loses_data_and_all_messages_arrive_without_an_opera
 }
 
 #[tokio::test]
+async fn members_with_a_zeroed_file_repair_themselves_and_what_they_set_aside_can_be_read() {
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
+    operator.add(&[2, 3]).await;
+    operator.publish_through_each_node().await;
+    let set_aside = operator.published.clone();
+
+    // No other node and no control plane has to give it a configuration.
+    operator.stop(1, Signal::TERM).await;
+    operator.installation.stop_control();
+    zero_first_block(&operator.data_dir(1).join("members"));
+    operator.spawn(1, "--join");
+    operator.await_login(1).await;
+    operator.installation.start_control().await;
+    operator.await_repair(1, "members is damaged").await;
+
+    for (machine, file) in [(2, "shards/format"), (3, "identity")] {
+        operator.stop(machine, Signal::TERM).await;
+        zero_first_block(&operator.data_dir(machine).join(file));
+        let cause = format!("{file} is damaged");
+        operator.start_and_await_repair(machine, &cause).await;
+    }
+    operator.assert_all_arrive_through(1).await;
+
+    for machine in [1, 2, 3] {
+        operator.stop(machine, Signal::KILL).await;
+    }
+    let former = operator.data_dir(2).join("set-aside/1");
+    copy(&former, &operator.data_dir(4));
+    assert!(operator.salvage(4).await.contains("`format` was damaged"));
+    operator.run(4, "cluster recover", &[]).await.unwrap();
+    operator.installation.stop_control();
+    operator.spawn(4, "--init-cluster");
+    operator.await_login(4).await;
+    operator.published = set_aside;
+    operator.assert_all_arrive_through(4).await;
+}
+
+#[tokio::test]
+async fn a_salvage_of_the_routes_loses_no_message_no_subscription_and_no_will() {
+    let database = migrated_database();
+    let mut operator = Operator::with_a_keeper(&database).await;
+    let routes = operator.data_dir(1).join("shards/state-dist-0.redb");
+    let faults: [fn(&Path); 2] = [zero_first_block, |path| fs::remove_file(path).unwrap()];
+    for fault in faults {
+        // So the file has rows that the log has not, and the node's session is not its first.
+        operator.stop(1, Signal::TERM).await;
+        operator.start(1, "--init-cluster").await;
+        operator.publish_through_each_node().await;
+        let login = &operator.running[&1].1;
+        let _device = v311::Client::connect_with_will(login, "device", "kept/will", "will").await;
+        operator.stop(1, Signal::KILL).await;
+        fault(&routes);
+
+        operator.salvage(1).await;
+        operator.start(1, "--init-cluster").await;
+        operator.publish_through_each_node().await;
+        operator.published.push("will".to_owned());
+        operator.assert_all_arrive_through(1).await;
+    }
+    assert!(routes.with_extension("redb.damaged").exists());
+}
+
+#[tokio::test]
 async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
     let database = migrated_database();
     let mut operator = Operator::with_a_keeper(&database).await;
@@ -150,11 +242,7 @@ async fn the_only_node_starts_with_a_cut_journal_only_after_it_was_salvaged() {
 
     let refused = operator.run(1, "--init-cluster", &[]).await.unwrap_err();
     assert!(refused.contains("tessera salvage"), "{refused}");
-    let salvage = format!(
-        "salvage --data-dir {} --yes",
-        operator.data_dir(1).display()
-    );
-    let report = text(&operator.installation.tessera(&salvage).await);
+    let report = operator.salvage(1).await;
     assert!(
         report.contains("the end of the file is missing"),
         "{report}"

@@ -4,6 +4,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::Standing;
 use super::list::{self, Members};
 use crate::files::replace;
 use crate::life::Outdated;
@@ -55,12 +56,19 @@ pub(crate) struct MembersFile {
     path: PathBuf,
     /// Exists if the disk is outdated. Each start would otherwise look newer than the last one.
     mark: PathBuf,
+    /// Has the address of one member in each line, so that a node whose list is damaged still finds those that can repair it.
+    addresses: PathBuf,
 }
 
 impl MembersFile {
     pub(crate) fn new(path: PathBuf) -> Self {
         let mark = path.with_extension("outdated");
-        Self { path, mark }
+        let addresses = path.with_file_name("member-addresses");
+        Self {
+            path,
+            mark,
+            addresses,
+        }
     }
 
     /// Without a file there are no members.
@@ -85,7 +93,29 @@ impl MembersFile {
 
     pub(crate) fn write(&self, members: &Members) -> Result<(), MembersError> {
         let written = replace(&self.path, &list::encode(members));
-        written.map_err(|source| io_error(&self.path, source))
+        written.map_err(|source| io_error(&self.path, source))?;
+        // The list changes all the time, and its addresses rarely.
+        let lines = present_addresses(members).join("\n");
+        if fs::read(&self.addresses).is_ok_and(|stored| stored == lines.as_bytes()) {
+            return Ok(());
+        }
+        let written = replace(&self.addresses, lines.as_bytes());
+        written.map_err(|source| io_error(&self.addresses, source))
+    }
+
+    /// Where the members are reached that have not been removed. A restored or damaged list still tells that, for its repair.
+    pub(crate) fn addresses(&self) -> Result<Vec<String>, MembersError> {
+        let members = match self.read() {
+            Err(MembersError::Restored) => self.read_even_if_outdated(),
+            members => members,
+        };
+        match members {
+            Err(damaged @ MembersError::Damaged { .. }) => {
+                let lines = fs::read_to_string(&self.addresses).map_err(|_| damaged)?;
+                Ok(lines.lines().map(str::to_owned).collect())
+            }
+            members => Ok(present_addresses(&members?)),
+        }
     }
 
     /// No later start gets past this mark.
@@ -99,6 +129,14 @@ impl MembersFile {
             Err(source) => io_error(&self.mark, source),
         }
     }
+}
+
+fn present_addresses(members: &Members) -> Vec<String> {
+    let members = members.iter().map(|(_, member)| member);
+    let present = members.filter(|member| member.standing != Standing::Removed);
+    present
+        .map(|member| member.record.address.clone())
+        .collect()
 }
 
 fn io_error(path: &Path, source: io::Error) -> MembersError {

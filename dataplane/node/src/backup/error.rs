@@ -12,7 +12,7 @@ use crate::cluster::ClusterLevel;
 
 /// Why a step of a backup or a restore failed. Operators read these texts.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum BackupError {
+pub(crate) enum BackupError {
     #[error("the node does not have the tenant any more")]
     NoTenant,
     #[error("the node does not have the file")]

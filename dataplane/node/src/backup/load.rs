@@ -113,7 +113,10 @@ impl Load {
                 )
                 .await?
             }
-            Stage::Routes(from) => add_routes(stores, tenant, from.clone()).await?,
+            Stage::Routes(from) => {
+                let next = add_next_routes(stores, tenant, from.clone()).await?;
+                next.map_or(Stage::Finishing, Stage::Routes)
+            }
             Stage::Finishing => {
                 let finished = stores.inbox.finish_load(tenant).await;
                 finished.map_err(BackupError::of_store)?;
@@ -209,16 +212,17 @@ async fn store(
     Ok(Stage::Reading)
 }
 
-async fn add_routes(
+/// Adds the routes of some of a tenant's sessions. Returns where the next ones are.
+pub(crate) async fn add_next_routes(
     stores: &Stores,
     tenant: TenantId,
     from: RoutesCursor,
-) -> Result<Stage, BackupError> {
+) -> Result<Option<RoutesCursor>, BackupError> {
     let (sessions, next) = stores.inbox.routes_needed(tenant, from).await?;
     let sessions = sessions.into_iter();
     let adding = sessions.map(|session| add_routes_of(&stores.dist, tenant, session));
     try_join_all(adding).await.map_err(BackupError::of_store)?;
-    Ok(next.map_or(Stage::Finishing, Stage::Routes))
+    Ok(next)
 }
 
 async fn add_routes_of(

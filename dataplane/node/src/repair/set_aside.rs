@@ -14,13 +14,18 @@ use tessera_cluster::{Admission, MemberFolder};
 use super::predecessor::note_predecessors;
 use super::redundancy::Obstacle;
 use crate::cluster::create_identity;
+use crate::data_folder::CONFIG_FILE;
 
 const UNDECIDED: &str = "repair.new";
 const DECIDED: &str = "repair";
 const SUCCESSOR: &str = "successor";
 const SET_ASIDE: &str = "set-aside";
-/// What goes without a replacement. Usage that is not reported yet stays.
-const FORMER_DATA: [&str; 3] = ["shards", "config.redb", "members.outdated"];
+/// The configuration of the former member, until the stores of the new one are open. Under its own name, it would say that they were.
+const INHERITED_CONFIG: &str = "config.inherited";
+/// Exists if the disk was restored.
+const OUTDATED_MARK: &str = "members.outdated";
+/// What the successor does not bring along. Usage that is not reported yet stays.
+const FORMER_DATA: [&str; 3] = ["shards", CONFIG_FILE, OUTDATED_MARK];
 /// A disk that needs more repairs is failing, and further copies would only fill it.
 const SET_ASIDE_MAX: usize = 3;
 
@@ -33,7 +38,7 @@ pub(crate) fn may_set_aside(data_dir: &Path) -> bool {
     count_set_aside(data_dir) < SET_ASIDE_MAX
 }
 
-pub(super) fn check_room(data_dir: &Path) -> Result<(), Obstacle> {
+pub(super) fn check_count(data_dir: &Path) -> Result<(), Obstacle> {
     if may_set_aside(data_dir) {
         return Ok(());
     }
@@ -77,15 +82,40 @@ pub(crate) fn finish_setting_aside(data_dir: &Path) -> io::Result<()> {
         }
         fs::remove_dir(successor)?;
     }
+    if let Err(error) = inherit_config(&former, data_dir) {
+        tracing::warn!(%error, "{CONFIG_FILE} was not copied, so the node fetches its configuration again");
+    }
     let folder = next_folder(data_dir)?;
     move_if_there(&former, &folder)?;
-    tracing::warn!(folder = %folder.display(), "the former data of this node is kept here, until you delete it");
+    tracing::warn!(folder = %folder.display(), "the former data of this node is kept here, until you delete it. `tessera cluster recover` makes a copy of it readable");
     Ok(())
+}
+
+/// Lets the new member serve without a control plane. It gets a copy, because the former data cannot be read without one.
+fn inherit_config(former: &Path, data_dir: &Path) -> io::Result<()> {
+    let config = former.join(CONFIG_FILE);
+    // That of a restored disk may lack revocations that this node has confirmed.
+    if former.join(OUTDATED_MARK).try_exists()? || !config.try_exists()? {
+        return Ok(());
+    }
+    let unfinished = data_dir.join(INHERITED_CONFIG).with_extension("copying");
+    fs::copy(config, &unfinished)
+        .and_then(|_| File::open(&unfinished)?.sync_all())
+        .inspect_err(|_| drop(fs::remove_file(&unfinished)))?;
+    move_if_there(&unfinished, &data_dir.join(INHERITED_CONFIG))
+}
+
+/// Call it when the stores are open, before the configuration is.
+pub(crate) fn take_inherited_config(data_dir: &Path) -> io::Result<()> {
+    move_if_there(
+        &data_dir.join(INHERITED_CONFIG),
+        &data_dir.join(CONFIG_FILE),
+    )
 }
 
 /// Moves a damaged file that the node can do without. It counts as a repair, so a failing disk causes no endless restarts.
 pub(crate) fn set_file_aside(data_dir: &Path, name: &str) -> io::Result<PathBuf> {
-    check_room(data_dir).map_err(io::Error::other)?;
+    check_count(data_dir).map_err(io::Error::other)?;
     let folder = next_folder(data_dir)?;
     fs::create_dir(&folder)?;
     move_if_there(&data_dir.join(name), &folder.join(name))?;
@@ -116,6 +146,23 @@ fn move_if_there(from: &Path, to: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_new_member_inherits_the_configuration_unless_the_disk_was_restored() {
+        for is_restored in [false, true] {
+            let data_dir = tempfile::tempdir().unwrap();
+            let path = |name| data_dir.path().join(name);
+            fs::create_dir(path("repair")).unwrap();
+            fs::write(path("config.redb"), "logins").unwrap();
+            if is_restored {
+                fs::write(path("members.outdated"), "").unwrap();
+            }
+            finish_setting_aside(data_dir.path()).unwrap();
+            take_inherited_config(data_dir.path()).unwrap();
+            assert_eq!(path("config.redb").exists(), !is_restored);
+            assert!(path("set-aside/1/config.redb").exists());
+        }
+    }
 
     #[test]
     fn the_exchange_is_finished_after_a_crash_at_any_step() {

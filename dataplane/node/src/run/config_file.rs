@@ -13,17 +13,17 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::control_plane::ControlPlane;
+use crate::data_folder::CONFIG_FILE;
 use crate::disk::ConfigDisk;
 use crate::error::NodeError;
-use crate::repair::{may_set_aside, set_file_aside};
+use crate::repair::{may_set_aside, set_file_aside, take_inherited_config};
 
-/// The configuration. It is created when the stores are open for the first time.
-pub(super) const CONFIG_FILE: &str = "config.redb";
 /// Long enough for a node that has just started to notice that the control plane is down.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// Returns the configuration, and what tells of damage that is found later.
 pub(super) fn open(engine: &Engine, data_dir: &Path) -> Result<(Config, DamageMonitor), NodeError> {
+    take_inherited_config(data_dir).map_err(|error| NodeError::Open(error.to_string()))?;
     let path = data_dir.join(CONFIG_FILE);
     let open = |damage: DamageMonitor| {
         let disk = ConfigDisk::open(|| engine.open_local_store(&path), damage.clone())?;

@@ -1,7 +1,5 @@
 //! Opens what a node has on its disk, and joins its cluster.
 
-use std::path::{Path, PathBuf};
-
 use tessera_cluster::Link;
 use tessera_config::Config;
 use tessera_frontend::Stores;
@@ -11,10 +9,11 @@ use tessera_shard::{
 };
 use tracing::info;
 
-use super::config_file::{self, CONFIG_FILE};
+use super::config_file;
 use crate::acceptance::{Acceptance, Verdict};
 use crate::cluster::{ClusterLevel, ClusterMember};
 use crate::copies::Copier;
+use crate::data_folder::{CONFIG_FILE, shards_folder};
 use crate::error::NodeError;
 use crate::options::NodeOptions;
 use crate::{clock, identity, repair};
@@ -98,11 +97,6 @@ impl Node {
             acceptance: Acceptance::new(Verdict::Pending),
         }))
     }
-}
-
-/// Where the shard engine has its files.
-pub(crate) fn shards_folder(data_dir: &Path) -> PathBuf {
-    data_dir.join("shards")
 }
 
 fn open_engine(

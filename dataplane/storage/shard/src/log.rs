@@ -14,6 +14,7 @@
 //! the memory, however long a group keeps its log. Below [`ClusterLevel::JOURNAL`](tessera_tenancy::ClusterLevel::JOURNAL),
 //! everything goes straight to the archive, which is the whole log of earlier versions.
 
+mod anew;
 mod archive;
 mod folder_info;
 mod group;
@@ -31,6 +32,7 @@ mod unarchived;
 mod writer;
 mod written;
 
+pub(crate) use anew::{begin_store_anew, purged_indexes};
 pub(crate) use folder_info::{
     read_owner, read_ranges, read_ranges_to_clear, read_removal, write_owner,
 };

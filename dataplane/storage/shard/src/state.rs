@@ -33,7 +33,7 @@ pub(crate) use group::Group;
 pub(crate) use machine::{SnapshotData, StateHandle};
 pub(crate) use pinned::PIN_COMMAND;
 pub(crate) use rows::View;
-pub use salvage::{DamagedFile, LostTenants, StateSalvage};
+pub use salvage::{DamagedFile, LostRoutes, LostTenants, StateSalvage};
 pub(crate) use snapshot_file::{CHUNK_BYTES, SnapshotFile, SnapshotWriter};
 pub(crate) use split_command::{SplitCommand, first_position_after};
 pub(crate) use stripe::Stripe;

@@ -6,7 +6,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use tessera_node::{
-    DamagedFile, SalvagedJournal, StoreKind, examine_rows, has_other_members, salvage_journal,
+    DamagedFile, SalvagedJournal, StoreKind, examine_rows, has_other_members, salvage_format,
+    salvage_journal,
 };
 
 #[derive(Debug, clap::Args)]
@@ -25,6 +26,9 @@ pub(crate) struct SalvageArgs {
 impl SalvageArgs {
     pub(crate) fn run(self) -> anyhow::Result<()> {
         let mut out = std::io::stdout().lock();
+        if salvage_format(&self.data_dir)? {
+            writeln!(out, "The file `format` was damaged, and is written again.")?;
+        }
         match salvage_journal(&self.data_dir)? {
             Some(salvaged) => writeln!(out, "{}", journal_report(&salvaged))?,
             None => writeln!(out, "The journal is intact.")?,
@@ -33,6 +37,10 @@ impl SalvageArgs {
             .context("the rows cannot be salvaged, so restore the last backup")?;
         for line in salvage.files.iter().flat_map(file_report) {
             writeln!(out, "{line}")?;
+        }
+        if let Some(routes) = &salvage.lost_routes {
+            writeln!(out, "The routes are damaged: {}.", routes.cause)?;
+            self.check_is_alone()?;
         }
         if salvage.files.iter().any(|file| !file.lost.is_empty()) {
             self.check_tenants_may_be_reset()?;
@@ -45,14 +53,25 @@ impl SalvageArgs {
                 file.copy_path().display()
             )?;
         }
+        if salvage.lost_routes.is_some() {
+            writeln!(
+                out,
+                "The node makes its routes again from the sessions when it starts, so none is lost. Their former files are kept as *.damaged."
+            )?;
+        }
         Ok(writeln!(out, "All rows are intact now. Start the node.")?)
     }
 
-    fn check_tenants_may_be_reset(&self) -> anyhow::Result<()> {
+    fn check_is_alone(&self) -> anyhow::Result<()> {
         ensure!(
             !has_other_members(&self.data_dir),
             "no row was changed, because other members may have intact copies. If they are gone, run `tessera cluster recover` first"
         );
+        Ok(())
+    }
+
+    fn check_tenants_may_be_reset(&self) -> anyhow::Result<()> {
+        self.check_is_alone()?;
         ensure!(
             self.reset_tenants,
             "no row was changed. Add --reset-tenants to give that data up. You can then restore those tenants from a backup"

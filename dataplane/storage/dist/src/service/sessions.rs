@@ -16,6 +16,8 @@ use crate::own_sessions::OwnSession;
 
 /// How many steps of removing an ended session's routes are sent at once. They share log entries.
 const CLEARING_STEPS_IN_FLIGHT: usize = 8;
+/// More sessions than one run of a node ever opens in a shard.
+const SESSIONS_PER_INCARNATION: u64 = 1 << 32;
 
 impl Dist {
     /// Does [`enter_shard`](Self::enter_shard) for all shards that this node uses.
@@ -33,7 +35,7 @@ impl Dist {
     /// was open: nobody waited for this node before that.
     pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
         let range = self.range_with_id(shard)?;
-        let number = self.open_node_session(&range).await?;
+        let number = self.open_node_session(&range, 1).await?;
         self.end_former_sessions(&range, self.node).await?;
         self.store.catch_up_in(&range).await?;
         let keys = self.range_with_id(shard)?.keys;
@@ -53,6 +55,19 @@ impl Dist {
         Ok(self
             .check_replica(shard)
             .inspect_err(|_| self.own.lose(&keys))?)
+    }
+
+    /// Continues behind all numbers that this node's sessions had before the rows of this store were lost. Other stores still name
+    /// those sessions, and would take them for ones that have not begun yet. Call it before the node serves.
+    pub async fn skip_lost_sessions(&self) -> Result<(), EnterError> {
+        let number_min = self.incarnation.0.saturating_mul(SESSIONS_PER_INCARNATION);
+        for range in self.store.ranges() {
+            self.open_node_session(&range, number_min).await?;
+        }
+        match self.leases {
+            Some(_) => Ok(()),
+            None => self.enter().await,
+        }
     }
 
     /// This node's session in the shard of a tenant. Its transient routes name it.
@@ -171,11 +186,15 @@ impl Dist {
     }
 
     /// Returns the number of the session.
-    async fn open_node_session(&self, range: &RangeStatus) -> Result<u64, RouteError> {
+    async fn open_node_session(
+        &self,
+        range: &RangeStatus,
+        number_min: u64,
+    ) -> Result<u64, RouteError> {
         let command = Command::OpenNodeSession {
             node: self.node,
             incarnation: self.incarnation,
-            number_min: 1,
+            number_min,
             is_remote: self.has_no_replicas(),
         };
         match self.submit_to_group(range, &command).await? {

@@ -87,12 +87,12 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
     let write = || {
         write_format(folder, Format::WithoutJournal).map_err(|source| OpenError::io(&path, source))
     };
-    let text = match fs::read_to_string(&path) {
-        Ok(text) => text,
+    let bytes = match fs::read(&path) {
+        Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return write(),
         Err(source) => return Err(OpenError::io(path, source)),
     };
-    let found = text
+    let found = String::from_utf8_lossy(&bytes)
         .trim()
         .strip_prefix(FORMAT_WORDS)
         .and_then(|rest| rest.trim().parse().ok());
@@ -113,11 +113,24 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
             }
         }
         Some(_) => Ok(()),
-        None => {
-            let source = io::Error::new(io::ErrorKind::InvalidData, "not a storage format");
-            Err(OpenError::io(path, source))
-        }
+        None => Err(OpenError::damaged(path, "it names no storage format")),
     }
+}
+
+/// Writes a damaged format file of a closed engine again. `false`: it was intact. Blocks.
+pub fn salvage_format(folder: &Path) -> Result<bool, OpenError> {
+    check_log_exists(folder)?;
+    let _locked = lock(folder)?;
+    let path = match check_format(folder) {
+        Err(OpenError::Damaged { path, .. }) if path.ends_with(FORMAT_FILE) => path,
+        Ok(()) | Err(_) => return Ok(false),
+    };
+    let format = match folder.join(JOURNAL_FILE).exists() {
+        true => Format::WithJournal,
+        false => Format::WithoutJournal,
+    };
+    write_format(folder, format).map_err(|source| OpenError::io(path, source))?;
+    Ok(true)
 }
 
 /// Durable when this returns. Writes nothing if the folder has this format.
@@ -245,7 +258,7 @@ mod tests {
         fs::write(&format, "something else\n").unwrap();
         assert!(matches!(
             Folder::open(temp.path()),
-            Err(OpenError::Io { .. })
+            Err(OpenError::Damaged { .. })
         ));
     }
 

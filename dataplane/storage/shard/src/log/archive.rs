@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as MapEntry;
 
-use redb::{Database, WriteTransaction};
+use redb::{Database, ReadableTable, WriteTransaction};
 
 use crate::bytes_io::Reader;
 use crate::disk::checksum::{SealedTable, Tag, insert_sealed};
@@ -65,7 +65,10 @@ fn replay(
     })
 }
 
-fn purged_index(meta: &SealedTable<'_>, shard: ShardId) -> Result<Option<u64>, RowError> {
+pub(super) fn purged_index(
+    meta: &impl ReadableTable<&'static [u8], &'static [u8]>,
+    shard: ShardId,
+) -> Result<Option<u64>, RowError> {
     let key = meta_key(MetaKind::Purged, shard);
     read_meta(meta, &key, |value| {
         Some(read_log_id(&mut Reader::new(value))?.index)

@@ -78,6 +78,11 @@ pub(crate) const fn range_prefix(list: RangeList, kind: StoreKind) -> [u8; 2] {
     [list, kind.code()]
 }
 
+/// Whether a row of the meta table belongs to a store. The id of a shard begins with the code of its store.
+pub(crate) const fn is_of_store(meta_key: &[u8], kind: StoreKind) -> bool {
+    matches!(meta_key, [b'v' | b'p' | b't' | b'r' | b'c', code, ..] if *code == kind.code())
+}
+
 /// The index under which a group's committed position is stored.
 pub(crate) const COMMITTED_INDEX: u64 = u64::MAX;
 

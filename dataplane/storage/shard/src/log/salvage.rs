@@ -32,7 +32,7 @@ pub fn salvage_journal(folder: &Path) -> Result<Option<SalvagedJournal>, OpenErr
     let (storage, path) = (Storage::files(), folder.join(JOURNAL_FILE));
     let failed = |source| OpenError::io(&path, source);
     // A missing journal counts as an empty one.
-    let is_missing = matches!(Folder::open(folder), Err(OpenError::Damaged { .. }));
+    let is_missing = matches!(Folder::open(folder), Err(OpenError::Damaged { path: damaged, .. }) if damaged == path);
     if is_missing {
         write_durably(&path, &[]).map_err(failed)?;
     }

@@ -1,17 +1,20 @@
 //! Writes the damaged state files of a closed engine again, with all that can be used of them.
 //!
 //! The rows of a tenant refer to each other. So a tenant that has lost a row loses all its rows in that file, and is noted in
-//! [`LostTenants`]. Other tenants lose nothing.
+//! [`LostTenants`]. Other tenants lose nothing. Routes follow from the sessions, so [`LostRoutes`] cost no tenant anything.
 
 mod lost;
+mod routes;
 mod scan;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use redb::{Builder, Database, ReadableDatabase as _, WriteTransaction};
 
 pub use self::lost::LostTenants;
+pub use self::routes::LostRoutes;
 use self::scan::{Findings, TenantSpan, scan, tenant_of};
 use super::extent::LOCAL_PREFIX_LEN;
 use super::meta::KEY_APPLIED;
@@ -23,7 +26,7 @@ use crate::disk::database::open_file;
 use crate::disk::folder::{Folder, folder_of, stripe_path, sync_names};
 use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError};
-use crate::range::StoreKind;
+use crate::range::{ShardId, StoreKind};
 
 const CACHE_BYTES: usize = 32 << 20;
 
@@ -44,47 +47,65 @@ pub struct DamagedFile {
 #[derive(Debug)]
 pub struct StateSalvage {
     _locked: Folder,
-    /// Empty if all rows are intact.
+    /// The files that are written again.
     pub files: Vec<DamagedFile>,
+    /// `None` if every route can be read or corrected.
+    pub lost_routes: Option<LostRoutes>,
 }
 
 impl StateSalvage {
     /// Reads all rows, and changes none. Fails if a file cannot be salvaged.
     pub fn examine(folder: &Path) -> Result<Self, OpenError> {
-        let (locked, mut files) = (Folder::open(folder)?, Vec::new());
-        for kind in StoreKind::ALL {
-            let paths = (0..=u8::MAX).map(|stripe| stripe_path(folder, kind, stripe));
-            for path in paths.filter(|path| path.exists()) {
-                files.extend(DamagedFile::examine(kind, path)?);
+        let locked = Folder::open(folder)?;
+        let (mut files, lost_routes) = match LostRoutes::examine(folder)? {
+            Ok(files) => (files, None),
+            Err(lost) => (Vec::new(), Some(lost)),
+        };
+        for kind in [StoreKind::Inbox, StoreKind::Retain] {
+            for path in state_files(folder, kind) {
+                files.extend(DamagedFile::examine(kind, path, &mut BTreeMap::new())?);
             }
         }
         Ok(Self {
             _locked: locked,
             files,
+            lost_routes,
         })
     }
 
-    /// Replaces the damaged files. An interrupted call can be repeated.
+    /// Replaces the damaged files. An interrupted call can be repeated. Lost routes may be given up only if no other node has
+    /// their ranges.
     pub fn rewrite(&self) -> Result<(), OpenError> {
-        self.files.iter().try_for_each(DamagedFile::rewrite)
+        self.files.iter().try_for_each(DamagedFile::rewrite)?;
+        self.lost_routes.iter().try_for_each(LostRoutes::give_up)
     }
 }
 
 impl DamagedFile {
     /// Where the damaged file is kept when it is replaced.
     pub fn copy_path(&self) -> PathBuf {
-        self.path.with_extension("redb.damaged")
+        copy_path(&self.path)
     }
 
-    fn examine(kind: StoreKind, path: PathBuf) -> Result<Option<Self>, OpenError> {
+    /// Adds to `applied` how far each range of the file has applied its log.
+    fn examine(
+        kind: StoreKind,
+        path: PathBuf,
+        applied: &mut BTreeMap<ShardId, u64>,
+    ) -> Result<Option<Self>, OpenError> {
         // redb would make a new database of it.
         if fs::metadata(&path).is_ok_and(|file| file.len() == 0) {
             return Err(OpenError::damaged(&path, "it is empty"));
         }
         let database = open(&path)?;
-        let read = |table, tag| {
+        let mut read = |table, tag| {
             let txn = database.begin_read().map_err(RowError::storage)?;
-            scan(&txn, table, tag, &mut |_, _| Ok(()))
+            scan(&txn, table, tag, &mut |key, value| {
+                if matches!(tag, Tag::Local) {
+                    applied.extend(applied_index(key, value));
+                }
+                Ok(())
+            })
         };
         let unreadable = |_: RowError| OpenError::damaged(&path, "its tables cannot be read");
         let local = read(LOCAL, Tag::Local).map_err(unreadable)?;
@@ -158,11 +179,28 @@ fn copy_tables(
 
 /// A range whose position has no size counts its rows again.
 fn without_size<'v>(local_key: &[u8], value: &'v [u8]) -> &'v [u8] {
-    let is_position =
-        matches!(local_key.get(LOCAL_PREFIX_LEN - 1..), Some([0, key @ ..]) if key == KEY_APPLIED);
     Position::common(value)
-        .filter(|_| is_position)
+        .filter(|_| is_position(local_key))
         .unwrap_or(value)
+}
+
+fn applied_index(local_key: &[u8], value: &[u8]) -> Option<(ShardId, u64)> {
+    let position = Position::decode(value).filter(|_| is_position(local_key))?;
+    let shard = u64::from_be_bytes(*local_key.first_chunk()?);
+    Some((ShardId::from_u64(shard), position.applied.index))
+}
+
+fn is_position(local_key: &[u8]) -> bool {
+    matches!(local_key.get(LOCAL_PREFIX_LEN - 1..), Some([0, key @ ..]) if key == KEY_APPLIED)
+}
+
+fn state_files(folder: &Path, kind: StoreKind) -> impl Iterator<Item = PathBuf> {
+    let paths = (0..=u8::MAX).map(move |stripe| stripe_path(folder, kind, stripe));
+    paths.filter(|path| path.exists())
+}
+
+fn copy_path(path: &Path) -> PathBuf {
+    path.with_extension("redb.damaged")
 }
 
 fn open(path: &Path) -> Result<Database, OpenError> {

@@ -4,9 +4,9 @@ use std::fs;
 
 use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
-use super::kit::{open, tenant};
+use super::kit::{Counters, add, count, open, tenant};
 use crate::disk::checksum::{Definition, Tag, insert_sealed, unseal};
-use crate::{LostTenants, StateSalvage, StoreKind};
+use crate::{Engine, LostRoutes, LostTenants, StateSalvage, Store, StoreKind};
 
 const ROWS: Definition = Definition::new("rows");
 const PAGE: usize = 4096;
@@ -104,4 +104,34 @@ async fn the_rows_between_and_behind_spoiled_pages_are_kept() {
         salvage(&["row 30 of 2;", "row 30 of 4;"], spoil).await,
         [2, 4]
     );
+}
+
+async fn open_routes(engine: &Engine) -> Store<Counters> {
+    let opening = engine.open_store(StoreKind::Dist, 2, |_| Counters::default());
+    opening.await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_routes_begin_anew_if_a_file_of_them_does_not_open_and_the_sessions_stay() {
+    let temp = tempfile::tempdir().unwrap();
+    let (engine, sessions) = open(temp.path(), 1).await;
+    add(&sessions, tenant(7), b"a").await;
+    add(&open_routes(&engine).await, tenant(7), b"a").await;
+    engine.shutdown().await;
+    drop((engine, sessions));
+    let examine = || StateSalvage::examine(temp.path()).unwrap();
+    assert!(examine().lost_routes.is_none());
+    let path = temp.path().join("state-dist-0.redb");
+    let mut bytes = fs::read(&path).unwrap();
+    bytes[..PAGE].fill(0);
+    fs::write(&path, bytes).unwrap();
+
+    examine().rewrite().unwrap();
+    assert!(examine().lost_routes.is_none());
+    assert!(LostRoutes::is_noted(temp.path()).unwrap());
+    assert!(path.with_extension("redb.damaged").exists());
+    let (engine, sessions) = open(temp.path(), 2).await;
+    assert_eq!(count(&sessions, tenant(7), b"a"), 1);
+    assert_eq!(add(&open_routes(&engine).await, tenant(7), b"a").await, 1);
+    engine.shutdown().await;
 }
