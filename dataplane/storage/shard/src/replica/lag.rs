@@ -60,6 +60,8 @@ pub(crate) struct LagTracker {
     awaited: Option<(u64, Instant)>,
     /// After a long silence, the first requests may have waited in the network. What is heard before this time proves nothing.
     doubted_until: Option<Instant>,
+    /// When the last request of the present leader came.
+    pub(crate) leader_heard_at: Option<Instant>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,6 +80,7 @@ impl LagTracker {
             committed: 0,
             awaited: None,
             doubted_until: None,
+            leader_heard_at: None,
         }
     }
 

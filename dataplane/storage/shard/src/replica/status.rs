@@ -159,13 +159,30 @@ impl Replica {
             (metrics.current_term, applied_index(&metrics))
         };
         let leader_term = append.vote.leader_id.term;
-        if let Some(committed) = committed_in(leader_term, append.leader_commit)
-            && leader_term >= term
-        {
-            self.lag
-                .lock()
-                .note_committed(committed, applied, Instant::now());
+        if leader_term < term {
+            return;
         }
+        let (mut tracker, now) = (self.lag.lock(), Instant::now());
+        tracker.leader_heard_at = Some(now);
+        if let Some(committed) = committed_in(leader_term, append.leader_commit) {
+            tracker.note_committed(committed, applied, now);
+        }
+    }
+
+    /// Whether this replica has just heard its leader, or as the leader a majority.
+    pub(crate) fn hears_leader(&self) -> bool {
+        let silence = {
+            let metrics = self.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            let is_leader = metrics.state.is_leader();
+            if is_leader && metrics.membership_config.voter_ids().eq([metrics.id]) {
+                return true;
+            }
+            is_leader.then(|| metrics.last_quorum_acked.map(|at| at.elapsed()))
+        };
+        let silence =
+            silence.unwrap_or_else(|| self.lag.lock().leader_heard_at.map(|at| at.elapsed()));
+        silence.is_some_and(|silence| silence < self.timing.election_max)
     }
 
     fn present_lag(&self, metrics: &Metrics) -> Lag {

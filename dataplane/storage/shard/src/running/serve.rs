@@ -99,6 +99,7 @@ async fn serve_replica(
         Request::ReplicatedIndex => Ok(answer(&replica.replicated_index())),
         Request::Compare(request) => Ok(answer(&replica.answer_comparison(request).await)),
         Request::Snapshot(part) => {
+            Box::pin(replica.check_rival(part.vote)).await?;
             let received = replica.receiver.receive(raft, part).await;
             received.map(|vote| answer(&WireVote::from(vote)))
         }

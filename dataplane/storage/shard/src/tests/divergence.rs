@@ -28,8 +28,25 @@ fn damaged(cluster: &Cluster) -> Vec<u64> {
 async fn a_replica_that_an_old_disk_has_outvoted_stops_and_keeps_its_rows() {
     // So the term of the intact node is lower than that of the others, the same, or higher.
     for leaders in [&[][..], &[1], &[1, 2], &[1, 2, 1]] {
-        outvote_the_intact_node(leaders).await;
+        outvote_the_intact_node(1, leaders, Absence::Stopped).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replica_that_was_cut_off_gives_way_to_the_majority_whatever_its_term() {
+    // It is cut off as the leader or as a follower.
+    let histories = [&[][..], &[1], &[1, 2], &[1, 2, 1], &[1, 2, 1, 2, 1, 2]];
+    for seed in 1..=4 {
+        for leaders in histories {
+            outvote_the_intact_node(seed, leaders, Absence::CutOff).await;
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Absence {
+    Stopped,
+    CutOff,
 }
 
 async fn let_lead(cluster: &Cluster, node: u64) {
@@ -40,8 +57,8 @@ async fn let_lead(cluster: &Cluster, node: u64) {
 }
 
 /// These nodes lead one after the other, after the snapshot was taken.
-async fn outvote_the_intact_node(leaders: &[u64]) {
-    let mut cluster = three_with_a_count(1).await;
+async fn outvote_the_intact_node(seed: u64, leaders: &[u64], absence: Absence) {
+    let mut cluster = three_with_a_count(seed).await;
     let_lead(&cluster, 2).await;
     cluster.stop(3).await;
     let old = cluster.disk(2).after_power_cut();
@@ -51,9 +68,14 @@ async fn outvote_the_intact_node(leaders: &[u64]) {
     for _ in 0..5 {
         cluster.add(1, 7, b"a").await;
     }
-    for node in [1, 2] {
-        cluster.stop(node).await;
+    for other in [2, 3] {
+        cluster.network.cut(NodeId(1), NodeId(other));
+        cluster.network.cut(NodeId(other), NodeId(1));
     }
+    if absence == Absence::Stopped {
+        cluster.stop(1).await;
+    }
+    cluster.stop(2).await;
     cluster.set_disk(2, old);
     for node in [2, 3] {
         cluster.start(node).await;
@@ -61,7 +83,12 @@ async fn outvote_the_intact_node(leaders: &[u64]) {
     assert_eq!(cluster.count(3, 7, b"a").await, 1);
     cluster.add(3, 7, b"b").await;
 
-    cluster.start(1).await;
+    // The seed also decides when the intact node is back.
+    sleep(Duration::from_millis(370 * seed)).await;
+    cluster.network.heal();
+    if absence == Absence::Stopped {
+        cluster.start(1).await;
+    }
     let found = until(|| cluster.nodes[&1].engine.damage().found()).await;
     assert!(found.contains("diverged"), "{found}");
     assert_eq!(cluster.add(3, 7, b"a").await, 2);
