@@ -9,29 +9,8 @@ use std::ops::ControlFlow;
 
 use tessera_tenancy::{Change, ChangeBody, TenantId, TenantSlug, TenantStatus};
 
-use crate::config::Config;
 use crate::disk::{Disk, DiskError};
-use crate::{keys, tenant_rows};
-
-impl Config {
-    /// The next spread tenants that this node has ever known and that were not deleted, after the id `after`; at most `max`.
-    pub fn spread_tenants(
-        &self,
-        after: Option<TenantId>,
-        max: usize,
-    ) -> Result<Vec<TenantId>, DiskError> {
-        tenant_rows::ids_under(self.disk(), &keys::spread(&[]), after, max)
-    }
-
-    /// The ordinary id under which the configuration has one of these, if it does.
-    pub fn outdated_id_of(&self, spread: TenantId) -> Result<Option<TenantId>, DiskError> {
-        let row = self.disk().get(&keys::spread(spread.as_bytes()))?;
-        let Some(slug) = row.and_then(|row| String::from_utf8(row).ok()?.parse().ok()) else {
-            return Ok(None);
-        };
-        Ok(self.read_slug(&slug)?.filter(|id| spread.may_succeed(*id)))
-    }
-}
+use crate::keys;
 
 /// The same changes, in which each such tenant is suspended.
 pub(crate) fn suspend_outdated<'a>(

@@ -53,6 +53,24 @@ impl Config {
         self.read_stable(|bank| tenant_rows::ids(self.disk(), bank, after, max))
     }
 
+    /// The next spread tenants that this node has ever known and that were not deleted, after the id `after`; at most `max`.
+    pub fn spread_tenants(
+        &self,
+        after: Option<TenantId>,
+        max: usize,
+    ) -> Result<Vec<TenantId>, DiskError> {
+        tenant_rows::ids_under(self.disk(), &keys::spread(&[]), after, max)
+    }
+
+    /// The ordinary id under which the configuration has one of these, if it does.
+    pub fn outdated_id_of(&self, spread: TenantId) -> Result<Option<TenantId>, DiskError> {
+        let row = self.disk().get(&keys::spread(spread.as_bytes()))?;
+        let Some(slug) = row.and_then(|row| String::from_utf8(row).ok()?.parse().ok()) else {
+            return Ok(None);
+        };
+        Ok(self.read_slug(&slug)?.filter(|id| spread.may_succeed(*id)))
+    }
+
     /// How many tenants the disk has. It reads all of their rows.
     pub fn tenant_count(&self) -> Result<usize, DiskError> {
         self.read_stable(|bank| {
@@ -99,7 +117,7 @@ impl Config {
         }
     }
 
-    pub(crate) fn read_slug(&self, slug: &TenantSlug) -> Result<Option<TenantId>, DiskError> {
+    fn read_slug(&self, slug: &TenantSlug) -> Result<Option<TenantId>, DiskError> {
         let row = self.read_stable(|bank| self.disk().get(&keys::slug(bank, slug)))?;
         row.map(|owner| rows::decode_slug_owner(&owner)).transpose()
     }
