@@ -75,7 +75,9 @@ pub use error::NodeError;
 pub use options::{NodeOptions, PolicyDelays};
 pub use recover::{NotAlone, recover_alone};
 pub use run::run;
-pub use salvage::{examine_rows, has_other_members, salvage_format, salvage_journal};
+pub use salvage::{
+    examine_rows, has_other_members, salvage_format, salvage_identity, salvage_journal,
+};
 pub use tenant_settings::SettingsSource;
 pub use tessera_cluster::{FolderError, JoinToken, KeyError, MemberFolder};
 pub use tessera_listeners::{

@@ -112,8 +112,15 @@ pub(crate) async fn after_failure(
     let cluster = match &options.cluster {
         Some(cluster) if cluster.is_ephemeral => return failure,
         Some(cluster) if members.len() > 1 => cluster,
-        // A salvage does not mend these.
-        Some(_) | None if is_of_member_files(&failure) => return failure,
+        // A salvage does not mend the list of members.
+        Some(_) | None
+            if matches!(
+                failure,
+                NodeError::Cluster(ClusterError::Members(MembersError::Damaged { .. }))
+            ) =>
+        {
+            return failure;
+        }
         Some(_) | None => return NodeError::Damaged(what),
     };
     match prepare(&options.data_dir, cluster, &members).await {

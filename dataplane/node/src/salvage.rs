@@ -3,13 +3,22 @@
 use std::path::Path;
 
 use tessera_cluster::MemberFolder;
-use tessera_shard::{OpenError, SalvagedJournal, StateSalvage};
+use tessera_shard::{NodeIdentity, OpenError, SalvagedJournal, StateSalvage};
 
 use crate::data_folder::shards_folder;
 
 /// Writes the file of a stopped node again that names the format of its data. `false`: it was intact.
 pub fn salvage_format(data_dir: &Path) -> Result<bool, OpenError> {
     tessera_shard::salvage_format(&shards_folder(data_dir))
+}
+
+/// Writes the identity of a stopped node again. `false`: it was intact.
+pub fn salvage_identity(data_dir: &Path) -> Result<bool, OpenError> {
+    let is_damaged = NodeIdentity::is_damaged(data_dir);
+    if is_damaged {
+        tessera_shard::salvage_identity(data_dir, &shards_folder(data_dir))?;
+    }
+    Ok(is_damaged)
 }
 
 /// Gives up the damaged part of a stopped node's journal. `None`: the journal is whole.

@@ -225,6 +225,13 @@ async fn a_salvage_of_the_routes_loses_no_message_no_subscription_and_no_will() 
         operator.assert_all_arrive_through(1).await;
     }
     assert!(routes.with_extension("redb.damaged").exists());
+
+    operator.publish_through_each_node().await;
+    operator.stop(1, Signal::KILL).await;
+    fs::write(operator.data_dir(1).join("identity"), [0; 100]).unwrap();
+    assert!(operator.salvage(1).await.contains("`identity` was damaged"));
+    operator.start(1, "--init-cluster").await;
+    operator.assert_all_arrive_through(1).await;
 }
 
 #[tokio::test]

@@ -164,7 +164,7 @@ pub use layout::{
     Reassignments, Replication, Role,
 };
 pub use log::{LogChecksum, LogPosition};
-pub use log::{SalvagedJournal, salvage_journal};
+pub use log::{SalvagedJournal, salvage_identity, salvage_journal};
 pub use machine::extract::{Extract, Freshness, Query};
 pub use machine::interests::{Interest, Subject};
 pub use machine::notices::{NewNotices, Watcher};

@@ -41,5 +41,5 @@ pub(crate) use memory::payload_bytes;
 pub(crate) use node_log::{LogOptions, NodeLog};
 pub use position::{LogChecksum, LogPosition};
 pub(crate) use rows::{encode_vote, read_vote};
-pub use salvage::{SalvagedJournal, salvage_journal};
+pub use salvage::{SalvagedJournal, salvage_identity, salvage_journal};
 pub(crate) use written::WrittenBatches;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, ensure};
 use tessera_node::{
     DamagedFile, SalvagedJournal, StoreKind, examine_rows, has_other_members, salvage_format,
-    salvage_journal,
+    salvage_identity, salvage_journal,
 };
 
 #[derive(Debug, clap::Args)]
@@ -29,9 +29,18 @@ impl SalvageArgs {
         if salvage_format(&self.data_dir)? {
             writeln!(out, "The file `format` was damaged, and is written again.")?;
         }
-        match salvage_journal(&self.data_dir)? {
+        let journal = salvage_journal(&self.data_dir);
+        match journal.context(
+            "the journal cannot be salvaged. If a file is damaged, restore the last backup",
+        )? {
             Some(salvaged) => writeln!(out, "{}", journal_report(&salvaged))?,
             None => writeln!(out, "The journal is intact.")?,
+        }
+        if salvage_identity(&self.data_dir)? {
+            writeln!(
+                out,
+                "The file `identity` was damaged, and is written again."
+            )?;
         }
         let salvage = without_panic_messages(|| examine_rows(&self.data_dir))
             .context("the rows cannot be salvaged, so restore the last backup")?;

@@ -11,6 +11,7 @@ use crate::disk::folder::{create_folder, write_durably};
 const IDENTITY_FILE: &str = "identity";
 /// The first line of the file: its kind and version.
 const FORM: &str = "tessera node identity 1";
+const KIND: &str = "tessera node identity ";
 
 /// Random bytes for a new identity: 8 for the node, 16 for the cluster.
 pub const IDENTITY_RANDOM_LEN: usize = 24;
@@ -99,6 +100,21 @@ impl NodeIdentity {
         identity.incarnation = Incarnation(identity.incarnation.0 + 1);
         identity.write(&path)?;
         Ok(identity)
+    }
+
+    /// Whether the file is there, and is neither an identity nor one of a later form. It changes nothing.
+    pub fn is_damaged(folder: &Path) -> bool {
+        fs::read(folder.join(IDENTITY_FILE)).is_ok_and(|bytes| {
+            let text = String::from_utf8_lossy(&bytes);
+            let form = text.lines().next().and_then(|line| line.strip_prefix(KIND));
+            let is_later = form.is_some_and(|form| form.parse::<u32>().is_ok_and(|form| form > 1));
+            !is_later && Self::parse(&text).is_none()
+        })
+    }
+
+    /// Replaces a damaged file.
+    pub(crate) fn write_into(&self, folder: &Path) -> Result<(), IdentityError> {
+        self.write(&folder.join(IDENTITY_FILE))
     }
 
     fn write(&self, path: &Path) -> Result<(), IdentityError> {

@@ -48,7 +48,7 @@ pub(crate) fn begin_store_anew(folder: &Path, kind: StoreKind) -> Result<(), Ope
     })
 }
 
-fn with_archive(
+pub(super) fn with_archive(
     folder: &Path,
     work: impl FnOnce(&Database) -> Result<(), RowError>,
 ) -> Result<(), OpenError> {

@@ -5,9 +5,12 @@ use std::path::{Path, PathBuf};
 use crate::disk::Storage;
 use crate::disk::database::SharedDatabase;
 use crate::disk::folder::{ARCHIVE_FILE, Folder, JOURNAL_FILE, check_log_exists, write_durably};
+use crate::disk::identity::NodeIdentity;
 use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError};
+use crate::log::anew::with_archive;
 use crate::log::archive::take_over_journal;
+use crate::log::folder_info::read_owner;
 use crate::log::journal::{Contents, read_file};
 
 const CACHE_BYTES: usize = 32 << 20;
@@ -23,6 +26,25 @@ pub struct SalvagedJournal {
     pub is_cut: bool,
     /// A copy of the damaged file.
     pub copy: PathBuf,
+}
+
+/// Writes the identity in `data_dir` again, as the log of its closed engine in `folder` has recorded it. Blocks.
+pub fn salvage_identity(data_dir: &Path, folder: &Path) -> Result<(), OpenError> {
+    let _locked = Folder::open(folder)?;
+    let mut owner = None;
+    with_archive(folder, |archive| {
+        owner = read_owner(archive)?;
+        Ok(())
+    })?;
+    let (node, cluster, incarnation) =
+        owner.ok_or_else(|| OpenError::damaged(folder, "its log names no node"))?;
+    let identity = NodeIdentity {
+        node,
+        cluster,
+        incarnation,
+    };
+    let written = identity.write_into(data_dir);
+    written.map_err(|error| OpenError::io(data_dir, std::io::Error::other(error)))
 }
 
 /// Moves the intact records of a closed engine's journal to its archive, and gives up the others. `None`: the journal was
