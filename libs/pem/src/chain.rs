@@ -68,6 +68,13 @@ pub fn end_entity<'a, 'der>(chain: &'a [CertificateDer<'der>]) -> Option<&'a Cer
     ends.all(|other| other == first).then_some(first)
 }
 
+/// The common name of a certificate of any version.
+pub fn common_name(der: &[u8]) -> Option<String> {
+    let certificate = parse(der)?;
+    let name = certificate.subject().iter_common_name().next()?;
+    name.as_str().ok().map(str::to_owned)
+}
+
 impl Validity {
     /// `None`: the certificate cannot be read.
     pub fn of(der: &[u8]) -> Option<Self> {

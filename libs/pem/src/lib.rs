@@ -31,7 +31,7 @@ mod server_trust;
 #[cfg(test)]
 mod tests;
 
-pub use chain::{CertifiedKeyError, Validity, certified_key, end_entity};
+pub use chain::{CertifiedKeyError, Validity, certified_key, common_name, end_entity};
 pub use error::PemError;
 pub use key::PublicKey;
 pub use sections::{

@@ -3,8 +3,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use tessera_pem::Validity;
 use tokio_rustls::rustls::SignatureScheme;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
+use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
 use tokio_rustls::rustls::sign::CertifiedKey;
 
@@ -16,8 +18,14 @@ use crate::options::CertificateIssuer;
 pub(super) struct CertificatesByName {
     all: Vec<Arc<CertifiedKey>>,
     /// By the names in them, such as `mqtt.example.com` or `*.example.com`.
-    by_name: HashMap<String, Vec<Arc<CertifiedKey>>>,
+    by_name: HashMap<String, Vec<Named>>,
     issuer: Option<Arc<dyn CertificateIssuer>>,
+}
+
+#[derive(Debug)]
+struct Named {
+    certificate: Arc<CertifiedKey>,
+    validity: Option<Validity>,
 }
 
 impl CertificatesByName {
@@ -42,35 +50,47 @@ impl CertificatesByName {
         for certificate in certificates {
             for name in names(certificate) {
                 let same_name = self.by_name.entry(name).or_default();
-                same_name.push(Arc::clone(certificate));
+                same_name.push(Named {
+                    certificate: Arc::clone(certificate),
+                    validity: certificate.cert.first().and_then(|der| Validity::of(der)),
+                });
             }
         }
         self
     }
 
+    /// A certificate that is not valid now is the last choice for its name. Its successor may lie beside it.
     fn choose(
         &self,
         server_name: Option<&str>,
         schemes: &[SignatureScheme],
     ) -> Option<Arc<CertifiedKey>> {
-        let usable = |certificates: &[Arc<CertifiedKey>]| {
-            let mut certificates = certificates.iter();
-            certificates
-                .find(|one| one.key.choose_scheme(schemes).is_some())
-                .cloned()
+        let is_usable = |one: &CertifiedKey| one.key.choose_scheme(schemes).is_some();
+        let now = UnixTime::now().as_secs();
+        let is_valid = |one: &Named| {
+            one.validity
+                .as_ref()
+                .is_none_or(|dates| dates.fault(now).is_none())
         };
-        let named = |name: &str| self.by_name.get(name).and_then(|found| usable(found));
+        let named = |name: &str, must_be_valid: bool| {
+            let mut candidates = self.by_name.get(name)?.iter();
+            let found = candidates
+                .find(|one| is_usable(&one.certificate) && (!must_be_valid || is_valid(one)));
+            found.map(|one| Arc::clone(&one.certificate))
+        };
         let found = server_name.and_then(|name| {
             let name = name.to_ascii_lowercase();
-            let wildcard = || {
+            let wildcard = |must_be_valid| {
                 let (_, parent) = name.split_once('.')?;
-                named(&format!("*.{parent}"))
+                named(&format!("*.{parent}"), must_be_valid)
             };
-            named(&name)
+            named(&name, true)
                 .or_else(|| self.issued(&name))
-                .or_else(wildcard)
+                .or_else(|| wildcard(true))
+                .or_else(|| named(&name, false))
+                .or_else(|| wildcard(false))
         });
-        found.or_else(|| usable(&self.all))
+        found.or_else(|| self.all.iter().find(|one| is_usable(one)).cloned())
     }
 
     fn issued(&self, name: &str) -> Option<Arc<CertifiedKey>> {
@@ -80,12 +100,18 @@ impl CertificatesByName {
     }
 }
 
-/// A certificate that cannot be read here has no names. Clients that ask for none may still get it.
+/// Its alternative names, or else its common name, which older devices accept.
 fn names(certificate: &CertifiedKey) -> Vec<String> {
-    let parsed = certificate.end_entity_cert().ok();
-    let parsed = parsed.and_then(|first| webpki::EndEntityCert::try_from(first).ok());
+    let Ok(first) = certificate.end_entity_cert() else {
+        return Vec::new();
+    };
+    let parsed = webpki::EndEntityCert::try_from(first).ok();
     let names = parsed.iter().flat_map(|parsed| parsed.valid_dns_names());
-    names.map(str::to_ascii_lowercase).collect()
+    let mut names = Vec::from_iter(names.map(str::to_ascii_lowercase));
+    if names.is_empty() {
+        names.extend(tessera_pem::common_name(first).map(|name| name.to_ascii_lowercase()));
+    }
+    names
 }
 
 impl ResolvesServerCert for CertificatesByName {
@@ -108,13 +134,46 @@ mod tests {
         names: &[&str],
         algorithm: &'static rcgen::SignatureAlgorithm,
     ) -> Arc<CertifiedKey> {
-        let key = KeyPair::generate_for(algorithm).unwrap();
         let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
-        let made = CertificateParams::new(names).unwrap().self_signed(&key);
+        signed(&CertificateParams::new(names).unwrap(), algorithm)
+    }
+
+    fn signed(
+        params: &CertificateParams,
+        algorithm: &'static rcgen::SignatureAlgorithm,
+    ) -> Arc<CertifiedKey> {
+        let key = KeyPair::generate_for(algorithm).unwrap();
+        let made = params.self_signed(&key);
         let chain = vec![made.unwrap().der().clone()];
         let key = PrivateKeyDer::try_from(key.serialize_der()).unwrap();
         let provider = aws_lc_rs::default_provider();
         Arc::new(CertifiedKey::from_der(chain, key, &provider).unwrap())
+    }
+
+    #[test]
+    fn an_expired_certificate_is_the_last_choice_and_a_common_name_counts_without_other_names() {
+        let p256 = &rcgen::PKCS_ECDSA_P256_SHA256;
+        let names = ["a.test", "b.mqtt.test", "c.test"].map(str::to_owned);
+        let mut expired = CertificateParams::new(names).unwrap();
+        expired.not_after = rcgen::date_time_ymd(1980, 1, 1);
+        let mut old = CertificateParams::default();
+        old.distinguished_name
+            .push(rcgen::DnType::CommonName, "Old.test");
+        let found = [
+            signed(&expired, p256),
+            certificate(&["a.test", "*.mqtt.test"], p256),
+            signed(&old, p256),
+        ];
+        let by_name = CertificatesByName::new(Vec::new(), None).with_named(found.iter());
+        for (name, expected) in [
+            ("a.test", 1),
+            ("b.mqtt.test", 1),
+            ("c.test", 0),
+            ("old.test", 2),
+        ] {
+            let chosen = by_name.choose(Some(name), &[SignatureScheme::ECDSA_NISTP256_SHA256]);
+            assert!(Arc::ptr_eq(&chosen.unwrap(), &found[expected]), "{name}");
+        }
     }
 
     #[test]
