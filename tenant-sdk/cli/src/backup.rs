@@ -180,7 +180,7 @@ impl RestoreArgs {
             RestoreAction::Database { from, database } => {
                 let (backup, database) = (from.open().await?, database.connect().await?);
                 let folder = backup.check_dump().await?;
-                for object in database.restore(&folder, &backup.index.database).await? {
+                for object in database.restore(&folder, &backup.index).await? {
                     note(&format!("left out, because it is not Tessera's: {object}"));
                 }
                 note("the database is restored");

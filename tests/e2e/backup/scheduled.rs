@@ -104,7 +104,13 @@ async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objec
         create publication few for table tenants;
         alter default privileges in schema public grant select on tables to pg_monitor;
         create schema monitoring;
-        create view monitoring.slow as select query from pg_stat_statements";
+        create view monitoring.slow as select query from pg_stat_statements;
+        create view slow_queries as select query from pg_stat_statements;
+        grant select on slow_queries to pg_monitor;
+        create extension pg_trgm;
+        create index search on tenants using gin (slug gin_trgm_ops);
+        create function monitoring.note() returns trigger language plpgsql as 'begin return null; end';
+        create trigger note after update on tenants for each row execute function monitoring.note()";
     database.sql(added).unwrap();
     let url = database.url();
     let backup = format!("backup all --to nightly --database-url {url}");
@@ -120,7 +126,11 @@ async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objec
     let restored = operator.output(&restore).await;
     let said = text(&restored.stderr);
     assert!(restored.status.success(), "{said}");
-    for object in ["EXTENSION pg_stat_statements", "PUBLICATION few"] {
+    for object in [
+        "EXTENSION pg_stat_statements",
+        "PUBLICATION few",
+        "INDEX search",
+    ] {
         assert!(said.contains(object), "{said}");
     }
     assert_eq!(database.sql(privileges).unwrap(), before);

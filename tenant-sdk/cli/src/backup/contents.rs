@@ -52,6 +52,9 @@ pub(super) struct Index {
     /// The parts of the dump of PostgreSQL, in order. Only `backup all` makes one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) database: Vec<StoredFile>,
+    /// The OIDs of what administrators have added to Tessera's schema, and that needs an extension or another schema.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) database_additions: BTreeSet<u32>,
 }
 
 /// A tenant in the index.
@@ -122,6 +125,7 @@ impl Index {
             left_out: Vec::new(),
             dedicated: BTreeSet::new(),
             database: Vec::new(),
+            database_additions: BTreeSet::new(),
         }
     }
 

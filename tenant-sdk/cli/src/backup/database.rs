@@ -2,7 +2,7 @@
 
 mod entries;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
@@ -12,7 +12,7 @@ use tokio::process::{ChildStdin, ChildStdout};
 use url::Url;
 
 use self::entries::Entries;
-use super::contents::StoredFile;
+use super::contents::{Index, StoredFile};
 use super::folder::Folder;
 use super::program::Program;
 
@@ -24,6 +24,7 @@ const PARTS_MAX: usize = 1_000_000;
 const LIST_BYTES_MAX: u64 = 16 << 20;
 /// From this version on, a restore sets `transaction_timeout`, which older servers refuse.
 const TRANSACTION_TIMEOUT_SINCE: u32 = 17;
+const ADDITIONS: &str = include_str!("database/additions.sql");
 /// The public certificate authorities on Debian.
 const PUBLIC_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
@@ -97,14 +98,28 @@ impl Database {
         pg_dump.run(store).await.context("dumping PostgreSQL")
     }
 
+    /// The views, indexes, triggers and the like that a restore must leave out. The dump's list of entries does not tell them.
+    pub(super) async fn additions(&self) -> anyhow::Result<BTreeSet<u32>> {
+        let mut psql = self.client("psql");
+        let options = ["--no-psqlrc", "--tuples-only", "--command", ADDITIONS];
+        psql.command.args(options);
+        let printed = psql.output_for(&[]).await;
+        let printed =
+            printed.context("looking for what administrators have added to the database")?;
+        let ids = str::from_utf8(&printed)?.split_whitespace().map(str::parse);
+        Ok(ids.collect::<Result<_, _>>()?)
+    }
+
     /// Fills an empty database, whole or not at all. Returns the objects of administrators, which are left out.
     pub(super) async fn restore(
         &self,
         folder: &Folder<'_>,
-        parts: &[StoredFile],
+        index: &Index,
     ) -> anyhow::Result<Vec<String>> {
-        let entries = self.entries(folder, parts).await;
-        let entries = entries.context("listing the dump of PostgreSQL")?;
+        let parts = &index.database;
+        let list = self.list(folder, parts).await;
+        let list = list.context("listing the dump of PostgreSQL")?;
+        let entries = Entries::of(&list, &index.database_additions)?;
         let list = tempfile::NamedTempFile::new()
             .and_then(|list| std::fs::write(&list, &entries.restored).map(|()| list))
             .context("writing the list of the dump's entries to a temporary file")?;
@@ -113,12 +128,12 @@ impl Database {
         pg_restore.command.args(options).arg(list.path());
         let talk = async |input: ChildStdin, _: ChildStdout| send(input, folder, parts).await;
         pg_restore.run(talk).await.context(
-            "restoring PostgreSQL, which needs an empty database, the role tessera_app, and every other role that had privileges",
+            "restoring PostgreSQL, which needs an empty database, the role tessera_app, every other role that had privileges, and every extension that a table uses",
         )?;
         Ok(entries.left_out)
     }
 
-    async fn entries(&self, folder: &Folder<'_>, parts: &[StoredFile]) -> anyhow::Result<Entries> {
+    async fn list(&self, folder: &Folder<'_>, parts: &[StoredFile]) -> anyhow::Result<String> {
         let mut pg_restore = self.program("pg_restore");
         pg_restore.command.arg("--list");
         let talk = async |input: ChildStdin, output: ChildStdout| {
@@ -134,7 +149,7 @@ impl Database {
             tokio::try_join!(send(input, folder, parts), read)?;
             Ok(list)
         };
-        Entries::of(&String::from_utf8_lossy(&pg_restore.run(talk).await?))
+        Ok(String::from_utf8_lossy(&pg_restore.run(talk).await?).into_owned())
     }
 
     async fn server_version(&self) -> anyhow::Result<u32> {

@@ -95,6 +95,7 @@ pub(super) async fn take(
         .retain(|id| tenants.binary_search(id).is_ok());
     if let Some(database) = database {
         index.database = database.dump(&mut Folder::plain(storage)).await?;
+        index.database_additions = database.additions().await?;
     }
     finish(storage, &index).await?;
     Ok(Outcome { index, summaries })

@@ -23,6 +23,8 @@ pub(super) struct Entries {
 #[derive(Debug)]
 struct Entry<'a> {
     line: &'a str,
+    /// The second one, which is that of the object.
+    oid: Option<u32>,
     /// Words in upper case.
     kind: &'a str,
     /// `-` if it has none.
@@ -32,7 +34,8 @@ struct Entry<'a> {
 }
 
 impl Entries {
-    pub(super) fn of(list: &str) -> anyhow::Result<Self> {
+    /// `additions` has the OIDs of objects in Tessera's schema that are left out too.
+    pub(super) fn of(list: &str, additions: &BTreeSet<u32>) -> anyhow::Result<Self> {
         let all = Vec::from_iter(list.lines().filter_map(Entry::parse));
         let is_migrations =
             |one: &&Entry<'_>| one.kind == "TABLE" && first_name(one.name) == MIGRATIONS;
@@ -41,11 +44,14 @@ impl Entries {
             .context("the dump has no tables of Tessera")?
             .schema;
         let created = all.iter().filter(|one| one.subject().is_none());
-        let created = created.filter(|one| one.schema == schema);
+        let is_added = |one: &Entry<'_>| {
+            !one.kind.starts_with("TABLE") && one.oid.is_some_and(|oid| additions.contains(&oid))
+        };
+        let created = created.filter(|one| one.schema == schema && !is_added(one));
         let created = BTreeSet::from_iter(created.map(|one| first_name(one.name)));
         let mut entries = Self::default();
         for entry in &all {
-            if entry.is_restored(schema, &created) {
+            if entry.is_restored(schema, &created) && !is_added(entry) {
                 entries.restored.extend([entry.line, "\n"]);
             } else if entry.subject().is_none() {
                 let name = entry.name.rsplit_once(' ').unzip().0.unwrap_or(entry.name);
@@ -67,6 +73,7 @@ impl<'a> Entry<'a> {
         let (schema, name) = rest.split_once(' ').unwrap_or((rest, ""));
         Some(Self {
             line,
+            oid: line.split(' ').nth(2).and_then(|oid| oid.parse().ok()),
             kind,
             schema,
             name,
@@ -140,12 +147,16 @@ mod tests {
             let lines = wanted.map(|(entry, _)| ["7; 0 9 ", entry, "\n"].concat());
             String::from_iter(lines)
         };
-        let chosen = Entries::of(&format!(";     dbname: a b c\n{}", list(|_| true))).unwrap();
+        let chosen = Entries::of(
+            &format!(";     dbname: a b c\n{}", list(|_| true)),
+            &BTreeSet::new(),
+        )
+        .unwrap();
         assert_eq!(chosen.restored, list(|kept| kept));
         assert_eq!(
             chosen.left_out[..2],
             ["SCHEMA monitoring", "EXTENSION pg_stat_statements"]
         );
-        assert!(Entries::of("7; 0 9 TABLE public other owner").is_err());
+        assert!(Entries::of("7; 0 9 TABLE public other owner", &BTreeSet::new()).is_err());
     }
 }
