@@ -30,7 +30,9 @@ const test = base.extend<{ postgres: Postgres; service: Service }>({
     const server = createServer(async (request, response) => {
       const body = await text(request);
       if (service.status < 300) service.accepted.push({ headers: request.headers, body });
-      response.writeHead(service.status, { connection: "close" }).end();
+      // A service that refused an empty batch too would count as broken, and cause no dead letter.
+      const status = service.status === 422 && JSON.parse(body).messages.length === 0 ? 204 : service.status;
+      response.writeHead(status, { connection: "close" }).end();
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     service.host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
