@@ -9,6 +9,7 @@ use tessera_sdk::mqtt::{
     Client, ConnAck, Connected, Qos, ReasonCode, ReceiveBudget, RequestError, RetainHandling,
     SubscriptionOptions,
 };
+use tessera_tenancy::filter_covers;
 use tessera_tenancy::integration::share_group;
 use tokio::time::timeout;
 
@@ -69,7 +70,8 @@ impl Subscriptions {
         let in_full = |filter: &String| format!("{prefix}{filter}");
         let filters = &assignment.filters;
         let is_covered = |filter: &&String| {
-            let is_wider = |other: &String| covers(other, filter) && !covers(filter, other);
+            let is_wider =
+                |other: &String| filter_covers(other, filter) && !filter_covers(filter, other);
             is_inward && filters.iter().any(is_wider)
         };
         let mut covered: Vec<String> = filters.iter().filter(is_covered).map(in_full).collect();
@@ -105,24 +107,6 @@ impl Subscriptions {
             options,
         }
     }
-}
-
-/// Whether the filter `wide` matches every topic that `narrow` matches.
-fn covers(wide: &str, narrow: &str) -> bool {
-    // A wildcard in the first level does not match a topic that begins with `$`.
-    if narrow.starts_with('$') && !wide.starts_with('$') {
-        return false;
-    }
-    let mut narrow = narrow.split('/');
-    for level in wide.split('/') {
-        match (level, narrow.next()) {
-            ("#", _) => return true,
-            ("+", Some(other)) if other != "#" => {}
-            (_, other) if other == Some(level) => {}
-            _ => return false,
-        }
-    }
-    narrow.next().is_none()
 }
 
 impl Session {

@@ -99,7 +99,9 @@ pub use node_request::{
     RequestPoll, ResponseEnvelope, SubscriptionPage, client_order,
 };
 pub use object::{ObjectType, TenantObject};
-pub use policy::{Action, Effect, Policy, PolicyError, Statement, Statements, TopicFault, Verdict};
+pub use policy::{
+    Action, Effect, Policy, PolicyError, Statement, Statements, TopicFault, Verdict, filter_covers,
+};
 pub use registry::choices::*;
 pub use registry::{
     LIMIT_COUNT, LIMITS, LimitCode, LimitKind, LimitRow, PlanDefaults, SETTINGS, SettingRow,

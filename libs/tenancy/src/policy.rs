@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-pub use topics::TopicFault;
+pub use topics::{TopicFault, filter_covers};
 
 use crate::ids::ObjectId;
 use crate::names::DeviceUsername;

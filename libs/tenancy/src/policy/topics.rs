@@ -80,6 +80,11 @@ pub(super) fn covers(allowed: &[u8], variables: &Variables<'_>, topics: &[u8]) -
     contains(resolved(allowed, variables, Effect::Allow), levels(topics))
 }
 
+/// Whether the topic filter `wide` matches every topic that `narrow` matches. Neither has variables.
+pub fn filter_covers(wide: &str, narrow: &str) -> bool {
+    contains(levels(wide.as_bytes()), levels(narrow.as_bytes()))
+}
+
 /// The topics that an allowed filter and a subscription have in common, as the levels of one filter.
 #[derive(Debug)]
 pub(super) struct Intersection<'a>(Vec<Level<'a>>);
