@@ -129,10 +129,15 @@ async fn a_full_disk_drops_and_counts_it_and_its_publisher_goes_on() {
         accounted(&harness, sent).await;
     }
     let before = accounted(&harness, sent).await.dropped;
+    // On a fast machine, the queue overflows too before the disk is measured again.
+    let not_stored = dropped_for(&harness, DropReason::NotStored);
     publish_at_qos0(&mut publisher, "t/a", "m", 10).await;
     leaving.hang_up().await;
     assert_eq!(accounted(&harness, sent + 11).await.dropped, before + 11);
-    assert_eq!(dropped_for(&harness, DropReason::NotStored), before + 11);
+    assert_eq!(
+        dropped_for(&harness, DropReason::NotStored),
+        not_stored + 11
+    );
     publisher.expect_nothing().await;
 }
 
