@@ -303,7 +303,10 @@ async fn nothing_more_is_stored_when_the_disks_of_the_replicas_are_full() {
     cluster.capacity = Capacity::Bytes(16 << 20);
     let nodes = WithRemote::begin(cluster).await;
     let mut stored = Ok(Bytes::new());
+    // A disk is measured every two seconds. At full speed, all commands could be stored before that.
+    let mut pace = tokio::time::interval(Duration::from_millis(20));
     for number in 0_u64..2_000 {
+        pace.tick().await;
         let command = [FILL, &number.to_be_bytes(), &[0; 200_000]].concat();
         stored = nodes
             .store
