@@ -1,5 +1,8 @@
 import { InvalidField } from "./failure";
 
+/** A request's body that names each member. A PUT replaces the whole object, so a forgotten member would be lost. */
+export type Whole<Body> = { [Member in keyof Required<Body>]: Body[Member] };
+
 /** Reads the JSON that a field holds. Throws `InvalidField` at `pointer` if it is broken. */
 export function parseJson(text: string, pointer: string): unknown {
   try {

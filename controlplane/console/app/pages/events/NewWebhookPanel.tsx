@@ -4,13 +4,13 @@ import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { InvalidField, unlessMissing } from "../../api/failure";
 import { useChangeSearch } from "../../api/search";
+import { WebhookFields } from "../../parts/events/WebhookFields";
+import { draftOf, requestOf } from "../../parts/events/webhookDraft";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
 import { Panel } from "../../ui/Modal";
-import { WebhookFields } from "./WebhookFields";
 import { WebhookSecret } from "./WebhookSecret";
-import { draftOf, requestOf } from "./webhookDraft";
 
 const NAME = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/;
 

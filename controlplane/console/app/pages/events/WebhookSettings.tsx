@@ -4,6 +4,8 @@ import type { EventWebhook, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { formatDateTime } from "../../format/time";
+import { WebhookFields } from "../../parts/events/WebhookFields";
+import { draftOf, requestOf } from "../../parts/events/webhookDraft";
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { useDraft } from "../../ui/draft";
@@ -11,9 +13,7 @@ import { Form } from "../../ui/Form";
 import { SelectField } from "../../ui/fields";
 import { Dialog } from "../../ui/Modal";
 import { Section } from "../../ui/Page";
-import { WebhookFields } from "./WebhookFields";
 import { WebhookSecret } from "./WebhookSecret";
-import { draftOf, requestOf } from "./webhookDraft";
 
 const OVERLAPS = [
   { value: "0", label: "Revoke now" },

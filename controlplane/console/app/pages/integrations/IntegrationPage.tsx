@@ -5,17 +5,17 @@ import type { Integration, Versioned } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { useSearchParam } from "../../api/search";
+import { titleOfTarget } from "../../parts/integrations/kinds";
+import { TableSql } from "../../parts/integrations/TableSql";
 import { Button } from "../../ui/Button";
 import { isUnusable, Loaded } from "../../ui/Loaded";
 import { Page } from "../../ui/Page";
 import { type Tab, Tabs } from "../../ui/Tabs";
 import { WriteButton } from "../../ui/WriteButton";
 import { DeadLetters } from "./DeadLetters";
-import { titleOfTarget } from "./kinds";
 import { LIVE } from "./reads";
 import { SettingsTab } from "./SettingsTab";
 import { StatusTab } from "./StatusTab";
-import { TableSql } from "./TableSql";
 import { type Test, TestResult, useTest } from "./TestResult";
 
 export function IntegrationPage(): ReactNode {

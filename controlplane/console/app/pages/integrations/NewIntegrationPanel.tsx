@@ -3,7 +3,11 @@ import type { Integration, Tessera } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { InvalidField, unlessMissing } from "../../api/failure";
+import { NEW_DRAFT, requestOf } from "../../parts/integrations/draft";
+import { IntegrationFields } from "../../parts/integrations/IntegrationFields";
+import { KINDS } from "../../parts/integrations/kinds";
 import { integrationLink } from "../../parts/integrations/link";
+import { TableSql } from "../../parts/integrations/TableSql";
 import { checkName, NAME_LENGTH_MAX } from "../../parts/objectNames";
 import { Button, ButtonLink } from "../../ui/Button";
 import { useDraft } from "../../ui/draft";
@@ -11,11 +15,7 @@ import { Form } from "../../ui/Form";
 import { RadioField, TextField } from "../../ui/fields";
 import { Panel } from "../../ui/Modal";
 import { Toolbar } from "../../ui/Page";
-import { NEW_DRAFT, requestOf } from "./draft";
-import { IntegrationFields } from "./IntegrationFields";
-import { KINDS } from "./kinds";
 import { NewSecret } from "./SigningSecret";
-import { TableSql } from "./TableSql";
 import { type Test, TestResult, useTest } from "./TestResult";
 
 export function NewIntegrationPanel({ onClose }: { onClose: () => void }): ReactNode {

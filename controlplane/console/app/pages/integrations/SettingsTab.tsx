@@ -4,11 +4,11 @@ import { type ReactNode, useState } from "react";
 import type { Integration, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
+import { draftOf, requestOf } from "../../parts/integrations/draft";
+import { IntegrationFields } from "../../parts/integrations/IntegrationFields";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
-import { draftOf, requestOf } from "./draft";
-import { IntegrationFields } from "./IntegrationFields";
 import { NewSecret, SigningSecret } from "./SigningSecret";
 
 interface Props {

@@ -6,6 +6,7 @@ import { searchLink } from "../../api/search";
 import { formatBytes, formatCount, formatNumber } from "../../format/numbers";
 import { sentence } from "../../format/text";
 import { formatDuration, formatTimeOfDay } from "../../format/time";
+import { isInward, locationOf } from "../../parts/integrations/kinds";
 import { ButtonLink } from "../../ui/Button";
 import { Fact, Facts, None } from "../../ui/Facts";
 import { Failed, Skeleton } from "../../ui/Loaded";
@@ -14,7 +15,6 @@ import { Notice } from "../../ui/Notice";
 import { Prose } from "../../ui/Prose";
 import { Stat, Stats } from "../../ui/Stat";
 import { Time } from "../../ui/Time";
-import { isInward, locationOf } from "./kinds";
 import { LIVE, withDeadline } from "./reads";
 import { State } from "./State";
 

@@ -2,6 +2,7 @@ import { type ReactNode, useId, useState } from "react";
 import { APPLIED } from "../../api/client";
 import { useHasScope } from "../../api/context";
 import type { Setting } from "../../parts/limits/registry";
+import { KEY_SETTINGS, splitDescription, titleOfSetting, titleOfValue } from "../../parts/limits/settingWords";
 import { Badge } from "../../ui/Badge";
 import { Details } from "../../ui/Details";
 import { FieldNotes } from "../../ui/Field";
@@ -9,7 +10,6 @@ import { Form, useFieldError } from "../../ui/Form";
 import { Select } from "../../ui/fields";
 import { Prose } from "../../ui/Prose";
 import { SettingRow, SettingRows } from "./SettingRows";
-import { KEY_SETTINGS, splitDescription, titleOfSetting, titleOfValue } from "./settingWords";
 import { rememberTenant, type TenantProps } from "./versionedTenant";
 
 /** The settings that the user has chosen, and the ETag at the first choice. */

@@ -7,7 +7,7 @@ import { describeFailure } from "../../api/failure";
 import { connectMqtt } from "../../parts/mqtt/connect";
 import { describeReason, withReason } from "../../parts/mqtt/reasons";
 import { commandTopic, helloTopic } from "../../parts/policy/firstDevice";
-import { DEVICE_STATEMENTS } from "../../parts/policy/templates";
+import { DEVICE_STATEMENTS } from "../../parts/policy/presets";
 
 const LINES_KEPT = 8;
 const LINE_LENGTH_MAX = 300;

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import type { SharedPolicy } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { FieldGroup } from "../../ui/Field";
@@ -23,8 +24,11 @@ interface Props<V> {
   onChange: (value: V) => void;
 }
 
-/** Chooses what the devices of a login may do. */
-export function PolicyField({ value, onChange }: Props<PolicyChoice>): ReactNode {
+type Offered = readonly Pick<SharedPolicy, "name" | "statements">[];
+
+/** Chooses what the devices of a login may do. The shared `policies` are by default those of the page's tenant. */
+export function PolicyField({ value, onChange, policies }: Props<PolicyChoice> & { policies?: Offered }): ReactNode {
+  const name = { value: value.name, onChange: (chosen: string) => onChange({ ...value, name: chosen }) };
   const hint =
     value.source === "none" && "Without a policy, a device can publish and subscribe to every topic in this tenant.";
   return (
@@ -37,9 +41,8 @@ export function PolicyField({ value, onChange }: Props<PolicyChoice>): ReactNode
           onChange={(source) => onChange({ ...value, source })}
         />
       </FieldGroup>
-      {value.source === "shared" && (
-        <SharedPolicyField value={value.name} onChange={(name) => onChange({ ...value, name })} />
-      )}
+      {value.source === "shared" &&
+        (policies ? <SharedPolicyField {...name} policies={policies} /> : <TenantPolicyField {...name} />)}
       {value.source === "own" && (
         <StatementsField
           pointer={OWN_STATEMENTS_POINTER}
@@ -51,33 +54,35 @@ export function PolicyField({ value, onChange }: Props<PolicyChoice>): ReactNode
   );
 }
 
-function SharedPolicyField({ value, onChange }: Props<string>): ReactNode {
+function TenantPolicyField(props: Props<string>): ReactNode {
   const { id } = useTenant();
   const read = useRead(["listPolicies", id, "all"], (api, signal) =>
     api.listPolicies(id, { limit: POLICIES_MAX, signal }).page(),
   );
   return (
     <Loaded read={read} skeleton={<Skeleton className="h-14" />}>
-      {({ data: policies }) => {
-        const chosen = policies.find(({ name }) => name === value);
-        return (
-          <>
-            <SelectField
-              label="Policy"
-              pointer="/policy_name"
-              hint={policies.length === 0 && "No shared policies yet. Create one on the Policies page."}
-              required
-              choices={[
-                { value: "", label: "Choose a policy" },
-                ...policies.map(({ name }) => ({ value: name, label: name })),
-              ]}
-              value={chosen?.name ?? ""}
-              onChange={onChange}
-            />
-            {chosen && <StatementList statements={chosen.statements} />}
-          </>
-        );
-      }}
+      {({ data }) => <SharedPolicyField {...props} policies={data} />}
     </Loaded>
+  );
+}
+
+function SharedPolicyField({ value, onChange, policies }: Props<string> & { policies: Offered }): ReactNode {
+  const chosen = policies.find(({ name }) => name === value);
+  return (
+    <>
+      <SelectField
+        label="Policy"
+        pointer="/policy_name"
+        hint={policies.length === 0 && "No shared policies yet. Create one under Policies."}
+        required
+        choices={[
+          { value: "", label: "Choose a policy" },
+          ...policies.map(({ name }) => ({ value: name, label: name })),
+        ]}
+        value={chosen?.name ?? ""}
+        onChange={onChange}
+      />
+      {chosen && <StatementList statements={chosen.statements} />}
+    </>
   );
 }

@@ -7,6 +7,7 @@ import type { Binding } from "../../ui/draft";
 import { CONTROL, FieldNotes } from "../../ui/Field";
 import { useClearError, useFieldErrors } from "../../ui/Form";
 import { Segments } from "../../ui/Segments";
+import { PRESETS } from "./presets";
 import { StatementCard } from "./StatementCard";
 import { StatementsHelp } from "./StatementsHelp";
 import {
@@ -19,7 +20,6 @@ import {
   type StatementDraft,
   type StatementsDraft,
 } from "./statements";
-import { TEMPLATES } from "./templates";
 
 const VIEWS = [
   { value: "form", label: "Form" },
@@ -42,9 +42,9 @@ export function StatementsField({ value, onChange, pointer }: Binding<Statements
     }
   };
   const json = compactJson(value);
-  const startFrom = (template: StatementsDraft): void => {
+  const startFrom = (preset: StatementsDraft): void => {
     clearError();
-    change(value.view === "json" ? inOtherView(template, pointer) : template);
+    change(value.view === "json" ? inOtherView(preset, pointer) : preset);
   };
   return (
     <fieldset aria-label="Statements" className="flex min-w-0 flex-col gap-3">
@@ -62,7 +62,7 @@ export function StatementsField({ value, onChange, pointer }: Binding<Statements
       ) : (
         <JsonText {...{ pointer, obstacle }} value={value.text} onChange={(text) => change({ view: "json", text })} />
       )}
-      <Templates json={json} onChoose={startFrom} />
+      <Presets json={json} onChoose={startFrom} />
       <StatementsHelp />
     </fieldset>
   );
@@ -78,13 +78,13 @@ function Size({ bytes }: { bytes: number }): ReactNode {
   );
 }
 
-/** A template replaces all statements, so it is offered only while none of them is the user's own work. */
-function Templates({ json, onChoose }: { json?: string; onChoose: (draft: StatementsDraft) => void }): ReactNode {
-  if (json !== "[]" && !TEMPLATES.some(({ statements }) => JSON.stringify(statements) === json)) return null;
+/** A preset replaces all statements, so it is offered only while none of them is the user's own work. */
+function Presets({ json, onChoose }: { json?: string; onChoose: (draft: StatementsDraft) => void }): ReactNode {
+  if (json !== "[]" && !PRESETS.some(({ statements }) => JSON.stringify(statements) === json)) return null;
   return (
     <div className="flex flex-wrap items-center gap-1.5">
-      <span className="mr-0.5 text-muted text-xs">Templates</span>
-      {TEMPLATES.map(({ title, statements }) => (
+      <span className="mr-0.5 text-muted text-xs">Presets</span>
+      {PRESETS.map(({ title, statements }) => (
         <Button key={title} isSmall onClick={() => onChoose(draftOf(statements))}>
           {title}
         </Button>

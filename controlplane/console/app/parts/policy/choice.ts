@@ -1,6 +1,6 @@
 import type { Policy } from "tessera-sdk";
+import { DEVICE_STATEMENTS } from "./presets";
 import { draftOf, type StatementsDraft, statementsOf } from "./statements";
-import { DEVICE_STATEMENTS } from "./templates";
 
 export const OWN_STATEMENTS_POINTER = "/policy/statements";
 

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { CertificateAuthority, CertificateAuthorityPut, CertificateField } from "tessera-sdk";
 import { useHasScope, useTenant } from "../../../api/context";
+import type { Whole } from "../../../api/json";
 import { useRead } from "../../../api/read";
 import { withoutPrivateKeys } from "../../../format/pem";
 import { shellWord } from "../../../format/text";
@@ -15,7 +16,7 @@ import { type Choice, SelectField } from "../../../ui/fields";
 import { Loaded, Skeleton } from "../../../ui/Loaded";
 import { Prose } from "../../../ui/Prose";
 import { Time } from "../../../ui/Time";
-import type { EditorProps, Whole } from "../objects/kind";
+import type { EditorProps } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
 
 export const USERNAME_SOURCES: readonly Choice<CertificateField>[] = [

@@ -1,7 +1,7 @@
 import type { BanPut } from "tessera-sdk";
 import { InvalidField } from "../../../api/failure";
+import type { Whole } from "../../../api/json";
 import { linesOf } from "../../../format/text";
-import type { Whole } from "../objects/kind";
 
 const DURATION_HOURS = { hour: 1, day: 24, week: 7 * 24, month: 30 * 24 };
 

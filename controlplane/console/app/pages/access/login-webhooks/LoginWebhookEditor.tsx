@@ -1,11 +1,12 @@
 import type { ReactNode } from "react";
 import type { LoginWebhook, LoginWebhookPut } from "tessera-sdk";
+import type { Whole } from "../../../api/json";
 import { amountIn } from "../../../parts/limits/amounts";
 import { choiceOf, policyMembers } from "../../../parts/policy/choice";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { useDraft } from "../../../ui/draft";
 import { TextField } from "../../../ui/fields";
-import type { EditorProps, Whole } from "../objects/kind";
+import type { EditorProps } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
 
 export const DEFAULT_CACHE_SECONDS = 60;

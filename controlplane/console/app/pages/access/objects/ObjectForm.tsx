@@ -3,9 +3,9 @@ import type { Tessera, Versioned } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { InvalidField, unlessMissing } from "../../../api/failure";
-import { checkName, NAME_LENGTH_MAX } from "../../../parts/objectNames";
+import { NameField } from "../../../parts/NameField";
+import { checkName } from "../../../parts/objectNames";
 import { Form } from "../../../ui/Form";
-import { TextField } from "../../../ui/fields";
 import type { EditorProps, NamedObject } from "./kind";
 
 interface Props<T extends NamedObject> extends EditorProps<T> {
@@ -44,18 +44,5 @@ export function ObjectForm<T extends NamedObject>(props: Props<T>): ReactNode {
       {!former && <NameField value={name} onChange={setName} />}
       {children}
     </Form>
-  );
-}
-
-export function NameField(props: { value: string; onChange: (name: string) => void }): ReactNode {
-  return (
-    <TextField
-      label="Name"
-      hint="Lowercase letters, digits and hyphens."
-      pointer="/name"
-      isMono
-      maxLength={NAME_LENGTH_MAX}
-      {...props}
-    />
   );
 }

@@ -10,9 +10,6 @@ export interface NamedObject extends Pick<SharedPolicy, "id" | "name" | "created
   secret?: string;
 }
 
-/** A request's body that names each member. A PUT replaces the whole object, so a forgotten member would be lost. */
-export type Whole<Body> = { [Member in keyof Required<Body>]: Body[Member] };
-
 export interface EditorProps<T extends NamedObject> {
   kind: ObjectKind<T>;
   /** What is edited, as it was when the form opened. A new object has none. */

@@ -1,8 +1,8 @@
 import type { ReactNode } from "react";
 import type { SharedPolicy } from "tessera-sdk";
+import { DEVICE_STATEMENTS } from "../../../parts/policy/presets";
 import { StatementsField } from "../../../parts/policy/StatementsField";
 import { draftOf, statementsOf } from "../../../parts/policy/statements";
-import { DEVICE_STATEMENTS } from "../../../parts/policy/templates";
 import { useDraft } from "../../../ui/draft";
 import type { EditorProps } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";

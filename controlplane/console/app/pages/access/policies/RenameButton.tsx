@@ -3,11 +3,11 @@ import type { SharedPolicy } from "tessera-sdk";
 import { APPLIED } from "../../../api/client";
 import { useTenant } from "../../../api/context";
 import { useChangeSearch } from "../../../api/search";
+import { NameField } from "../../../parts/NameField";
 import { checkName } from "../../../parts/objectNames";
 import { Button } from "../../../ui/Button";
 import { Form } from "../../../ui/Form";
 import { Dialog } from "../../../ui/Modal";
-import { NameField } from "../objects/ObjectForm";
 
 export function RenameButton({ object: policy }: { object: SharedPolicy }): ReactNode {
   const tenant = useTenant();

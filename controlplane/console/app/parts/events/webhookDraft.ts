@@ -1,7 +1,7 @@
 import type { EventWebhook, EventWebhookPut } from "tessera-sdk";
 import { InvalidField } from "../../api/failure";
-import { type EventType, isEventType } from "../../parts/events/types";
-import { parseHeaders } from "../../parts/headers";
+import { parseHeaders } from "../headers";
+import { type EventType, isEventType } from "./types";
 
 export interface WebhookDraft {
   url: string;

@@ -1,8 +1,7 @@
 import type { JsonWebKeySet, TokenAlgorithm, TokenIssuer, TokenIssuerPut } from "tessera-sdk";
-import { InvalidField } from "../../../api/failure";
-import { isRecord, parseJson } from "../../../api/json";
-import { choiceOf, type PolicyChoice, policyMembers } from "../../../parts/policy/choice";
-import type { Whole } from "../objects/kind";
+import { InvalidField } from "../../api/failure";
+import { isRecord, parseJson, type Whole } from "../../api/json";
+import { choiceOf, type PolicyChoice, policyMembers } from "../policy/choice";
 
 /** What the claim `aud` must be: a name that the user gives, absent or the tenant, or anything. */
 export type AudienceRule = "named" | "tenant" | "any";

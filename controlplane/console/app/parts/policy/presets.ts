@@ -6,7 +6,7 @@ export const DEVICE_STATEMENTS: readonly PolicyStatement[] = [
 ];
 
 /** Statements to start from. The first two fit together: the backend gets what the devices send, and the reverse. */
-export const TEMPLATES: readonly { title: string; statements: readonly PolicyStatement[] }[] = [
+export const PRESETS: readonly { title: string; statements: readonly PolicyStatement[] }[] = [
   { title: "Device", statements: DEVICE_STATEMENTS },
   {
     title: "Backend",

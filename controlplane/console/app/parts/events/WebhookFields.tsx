@@ -1,8 +1,8 @@
 import type { ReactNode } from "react";
-import { ALL_TYPES, EVENT_TYPES } from "../../parts/events/types";
 import type { Bind } from "../../ui/draft";
 import { FieldGroup } from "../../ui/Field";
 import { Checkbox, RadioField, TextArea, TextField } from "../../ui/fields";
+import { ALL_TYPES, EVENT_TYPES } from "./types";
 import type { WebhookDraft } from "./webhookDraft";
 
 const SELECTIONS = [

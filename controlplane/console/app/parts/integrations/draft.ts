@@ -10,7 +10,7 @@ import type {
 import { InvalidField } from "../../api/failure";
 import { withoutPrivateKeys } from "../../format/pem";
 import { linesOf } from "../../format/text";
-import { parseHeaders } from "../../parts/headers";
+import { parseHeaders } from "../headers";
 import { type Kind, kindOf } from "./kinds";
 
 const CONSUMERS_MAX = 16;
