@@ -27,8 +27,8 @@ use crate::metrics::{Counter, DropReason, Drops, Metrics};
 /// Released tenants whose rest of a second of connection time is kept. Beyond that, all rests go unbilled, as at a restart.
 const RESTS_MAX: usize = 100_000;
 
-/// What one tenant's connections did since it came into use here. Everything is counted for all tenants together
-/// too.
+/// What one tenant's connections did since it came into use here. Messages are counted for all tenants together too. Bytes
+/// are not, because the node's also include those that no tenant pays for.
 #[derive(Debug)]
 pub(crate) struct TenantCounts {
     received: Counter,
@@ -122,14 +122,14 @@ impl TenantCounts {
         self.unbilled.add(1);
     }
 
-    pub(crate) fn add_bytes_received(&self, more: u64) {
+    /// Bytes from clients that the tenant pays for.
+    pub(crate) fn meter_bytes_received(&self, more: u64) {
         self.bytes_received.add(more);
-        self.metrics.bytes_received.add(more);
     }
 
-    pub(crate) fn add_bytes_sent(&self, more: u64) {
+    /// The same for bytes to clients.
+    pub(crate) fn meter_bytes_sent(&self, more: u64) {
         self.bytes_sent.add(more);
-        self.metrics.bytes_sent.add(more);
     }
 
     /// Messages did not reach one of their receivers.

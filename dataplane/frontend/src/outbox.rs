@@ -58,7 +58,7 @@ use tokio::sync::Notify;
 
 use self::filter::PolicyFilter;
 use self::held::HeldPublishers;
-use self::integration::UnwrittenQos0;
+use self::integration::Unwritten;
 use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
@@ -140,8 +140,7 @@ struct Extras {
     live_topics: Option<Box<LiveTopics>>,
     /// Set once a persistent session has got a will.
     wills: Option<Box<RecentWills>>,
-    /// Set for an integration.
-    unwritten_qos0: Option<Box<UnwrittenQos0>>,
+    unwritten_to_integration: Option<Box<Unwritten>>,
 }
 
 impl Extras {
@@ -152,7 +151,7 @@ impl Extras {
             && self.filter.is_none()
             && self.live_topics.is_none()
             && self.wills.is_none()
-            && self.unwritten_qos0.is_none()
+            && self.unwritten_to_integration.is_none()
     }
 }
 
@@ -262,12 +261,19 @@ impl Outbox {
         self.state.lock().identity = identity;
     }
 
-    /// Bytes were written to the client. If they had to wait for it, the client is still reading.
-    pub(crate) fn note_sent(&self, bytes: u64, had_to_wait: bool) {
-        self.counts.add_bytes_sent(bytes);
-        if had_to_wait {
-            self.reads.store(true, Ordering::Relaxed);
-        }
+    /// The network has taken `written` of these bytes, which follow those that it took before.
+    #[inline]
+    pub(crate) fn note_written(&self, bytes: &[u8], written: usize) {
+        let metered = match self.is_integration() {
+            true => self.note_written_to_integration(bytes, written),
+            false => written,
+        };
+        self.counts.meter_bytes_sent(metered as u64);
+    }
+
+    /// Bytes that had to wait for the client were written, so it is still reading.
+    pub(crate) fn note_reading(&self) {
+        self.reads.store(true, Ordering::Relaxed);
     }
 
     /// Counts messages that were dropped, and whose topics are not known any more.

@@ -105,12 +105,17 @@ impl FrontendState {
         id: TenantId,
         limits: Arc<TenantLimits>,
     ) -> Result<Arc<Tenant>, LoadError> {
-        if self.peers.is_some() {
-            self.spending_tenants.lock().insert(id);
-        }
+        self.note_spending(id);
         self.tenants
             .ensure(id, limits, (&self.dist, &self.inbox), &self.counts)
             .await
+    }
+
+    /// The other nodes are told in the next round what the tenant has spent of its rates, even if it has no device here.
+    pub(crate) fn note_spending(&self, tenant: TenantId) {
+        if self.peers.is_some() {
+            self.spending_tenants.lock().insert(tenant);
+        }
     }
 
     /// Whether this node lists all that the tenant has stored: it has its replicas, of the stores that it keeps. An ephemeral node

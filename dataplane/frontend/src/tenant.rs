@@ -105,12 +105,18 @@ pub(crate) struct Tenant {
     pub(crate) rng: Rng,
     /// Stored sessions whose client is connected to this node.
     pub(crate) stored_online: Gauge,
+    pub(crate) integration_connections: Gauge,
     /// What the other nodes have counted when they last answered. It is empty until somebody subscribes to `$SYS/broker/`.
     pub(crate) figures_of_others: Mutex<BTreeMap<NodeId, NodeFigures>>,
     pub(crate) response_locks: ResponseLocks,
 }
 
 impl Tenant {
+    /// Whether integrations are connected here, and nobody else. A prepared tenant stays so for months.
+    pub(crate) fn has_only_integrations(&self) -> bool {
+        self.integration_connections.get() > 0 && self.limits.connections() == 0
+    }
+
     /// Which member of a shared subscription is next.
     pub(crate) fn next_share_turn(&self) -> usize {
         self.share_turn.fetch_add(1, Ordering::Relaxed)
@@ -255,6 +261,7 @@ impl Tenants {
             share_turn: AtomicUsize::new(0),
             rng: Rng::new(RandomState::new().hash_one(id)),
             stored_online: Gauge::default(),
+            integration_connections: Gauge::default(),
             figures_of_others: Mutex::default(),
             response_locks: ResponseLocks::default(),
         });
@@ -288,6 +295,14 @@ impl Tenants {
         let known = self.known.lock();
         let held = known.iter().filter(|(_, tenant)| tenant.strong_count() > 0);
         held.map(|(id, _)| *id).collect()
+    }
+
+    /// The same without those that have only integrations here.
+    pub(crate) fn ids_with_devices(&self) -> Vec<TenantId> {
+        let known = self.known.lock();
+        let held = known.values().filter_map(Weak::upgrade);
+        let with_devices = held.filter(|tenant| !tenant.has_only_integrations());
+        with_devices.map(|tenant| tenant.id).collect()
     }
 
     /// The memory of all tenants. The caller must [`release`](Self::release) each.

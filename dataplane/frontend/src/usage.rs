@@ -160,7 +160,9 @@ impl UsageMeter {
             std::mem::replace(&mut seen.fingerprint, fingerprint) != fingerprint || spent != before;
         let activity = counts.map_or(0, |counts| counts.activity());
         let has_counted = std::mem::replace(&mut seen.activity, activity) != activity;
-        if is_active || has_counted || limits.connections() > 0 || !dropped.is_empty() {
+        // An integration's connection has no place among the tenant's, but keeps it loaded too.
+        let is_connected = limits.connections() > 0 || self.state.tenants.has(limits.tenant());
+        if is_active || has_counted || is_connected || !dropped.is_empty() {
             seen.used_at = self.measured_at;
         }
         // Once more after the traffic has ended, so that the rates show 0.

@@ -42,9 +42,9 @@ pub(super) fn hear(state: &FrontendState, node: NodeId, round: u64, tenants: &[T
     }
 }
 
-/// Renews the shares of tenants that have connections, or may have spent something. Returns what to tell each node.
+/// Renews the shares of tenants that have devices here, or may have spent something. Returns what to tell each node.
 async fn renew(state: &FrontendState) -> BTreeMap<NodeId, Vec<TenantDemand>> {
-    let connected = state.tenants.ids();
+    let connected = state.tenants.ids_with_devices();
     // Their connections may spend something and end before the next report.
     let next = connected.iter().copied().collect();
     let mut tenants = std::mem::replace(&mut *state.spending_tenants.lock(), next);

@@ -39,7 +39,7 @@ struct State {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct PendingCharges {
     pub(super) publishes: u32,
-    inbound_bytes: u32,
+    pub(super) inbound_bytes: u32,
     deliveries: u32,
     stored_bytes: u32,
     outbound_bytes: u64,

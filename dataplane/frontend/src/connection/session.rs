@@ -84,9 +84,11 @@ impl Session {
         self.inbox.has_queue() && !self.is_inner() && !self.is_integration()
     }
 
-    /// Adds the connection to its tenant's figures and meters, unless it belongs to an integration.
+    /// Adds the connection to its tenant's figures. Only that of a device is metered.
     pub(super) fn count_connected(&self) {
-        if !self.is_integration() {
+        if self.is_integration() {
+            self.tenant.integration_connections.add(1);
+        } else {
             self.tenant
                 .stored_online
                 .add(i64::from(self.counts_as_stored()));
@@ -96,7 +98,9 @@ impl Session {
 
     /// Takes it out of them.
     pub(super) fn count_disconnected(&self) {
-        if !self.is_integration() {
+        if self.is_integration() {
+            self.tenant.integration_connections.add(-1);
+        } else {
             self.tenant
                 .stored_online
                 .add(-i64::from(self.counts_as_stored()));
@@ -119,9 +123,12 @@ impl Session {
         self.waiting_bytes >= WAITING_BYTES_MAX
     }
 
-    /// Bytes were read from the client.
+    /// Bytes were read from the client. Of an integration, only messages are metered, in [`pay`](Self::pay).
     pub(super) fn note_read(&self, state: &FrontendState, bytes: usize) {
-        self.tenant.counts.add_bytes_received(bytes as u64);
+        state.metrics.bytes_received.add(bytes as u64);
+        if !self.is_integration() {
+            self.tenant.counts.meter_bytes_received(bytes as u64);
+        }
         self.outbox.keep_alive().note_read(state.wheel.tick());
     }
 
@@ -130,7 +137,12 @@ impl Session {
         let charges = std::mem::take(&mut self.charges);
         self.tenant.counts.add_received(charges.publishes.into());
         self.outbox.note_published(charges.publishes, now);
+        let (has_published, bytes) = (charges.publishes > 0, charges.inbound_bytes);
         charges.pay(&self.tenant.limits, (state.clock, now));
+        if has_published && self.is_integration() {
+            self.tenant.counts.meter_bytes_received(bytes.into());
+            state.note_spending(self.tenant.id);
+        }
     }
 
     /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end. After a change of

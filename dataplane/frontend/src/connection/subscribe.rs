@@ -95,6 +95,9 @@ impl Connection {
             let now = clock.instant_at(clock.now());
             let Some(wait) = limits.wait_for(TenantRate::Subscribes, now) else {
                 limits.pay(&[(TenantRate::Subscribes, count as u64)], now);
+                if session.is_integration() {
+                    self.state.note_spending(session.tenant.id);
+                }
                 break;
             };
             let pause = debt_pause(wait);

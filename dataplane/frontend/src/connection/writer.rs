@@ -184,12 +184,11 @@ impl Writer<'_> {
                         permit.outbox.note_written(self.unwritten, written);
                     }
                     self.unwritten.advance(written);
-                    let bytes = written as u64;
+                    self.state.metrics.bytes_sent.add(written as u64);
                     let had_to_wait =
                         *self.position == WritePosition::WithinPacket || !self.unwritten.is_empty();
-                    match self.permit {
-                        Some(permit) => permit.outbox.note_sent(bytes, had_to_wait),
-                        None => self.state.metrics.bytes_sent.add(bytes),
+                    if had_to_wait && let Some(permit) = self.permit {
+                        permit.outbox.note_reading();
                     }
                     *self.position = if self.unwritten.is_empty() {
                         WritePosition::BetweenPackets
@@ -236,6 +235,7 @@ impl Writer<'_> {
             Some(written) => written?,
         };
         outbox.note_written(&part, written);
+        self.state.metrics.bytes_sent.add(written as u64);
         if !has_begun {
             traced::record_large_packet(outbox);
         }
@@ -262,7 +262,7 @@ impl Writer<'_> {
         };
         flushed?;
         if was_blocked && let Some(permit) = self.permit {
-            permit.outbox.note_sent(0, true);
+            permit.outbox.note_reading();
         }
         Ok(())
     }

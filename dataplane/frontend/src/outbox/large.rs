@@ -34,7 +34,7 @@ impl Outbox {
 
     /// So many bytes of [`next_part`](Self::next_part) were written. `true`: the packet is complete.
     pub(crate) fn note_part_sent(&self, bytes: usize) -> bool {
-        self.note_sent(bytes as u64, true);
+        self.note_reading();
         let is_complete = self.with(|outbound, out| outbound.advance_large_packet(bytes, out));
         if is_complete {
             self.wake

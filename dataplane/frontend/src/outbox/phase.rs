@@ -89,8 +89,14 @@ impl Outbox {
         state.phase = phase;
         let mut extras = self.free_memory(&mut state);
         // The last packets are written after the close.
-        if let Some(kept) = extras.as_mut().and_then(|all| all.unwritten_qos0.take()) {
-            state.extras.get_or_insert_default().unwritten_qos0 = Some(kept);
+        if let Some(kept) = extras
+            .as_mut()
+            .and_then(|all| all.unwritten_to_integration.take())
+        {
+            state
+                .extras
+                .get_or_insert_default()
+                .unwritten_to_integration = Some(kept);
         }
         drop(state);
         if let Some(closed) = extras.and_then(|extras| extras.closed) {

@@ -2,10 +2,12 @@
 
 mod drops;
 mod exemptions;
+mod metering;
 mod names;
 mod qos0;
 mod restores;
 mod stamps;
+mod whole_queues;
 
 use std::ops::Range;
 
@@ -29,8 +31,21 @@ pub(crate) const MANAGED: &str = "managed";
 
 /// The change that gives the integration these filters.
 pub(crate) fn set_filters(tenant: u8, filters: &[&str]) -> (TenantId, ChangeBody) {
+    managed_credential(tenant, filters, Direction::Out)
+}
+
+/// The same for an inbound bridge.
+pub(crate) fn set_inward_filters(tenant: u8, filters: &[&str]) -> (TenantId, ChangeBody) {
+    managed_credential(tenant, filters, Direction::In)
+}
+
+fn managed_credential(
+    tenant: u8,
+    filters: &[&str],
+    direction: Direction,
+) -> (TenantId, ChangeBody) {
     let filters = Vec::from_iter(filters.iter().map(|filter| (*filter).to_owned()));
-    let policy = integration::policy(ID, &filters, Direction::Out).unwrap();
+    let policy = integration::policy(ID, &filters, direction).unwrap();
     let mut change = credential(tenant, MANAGED, policy);
     if let ChangeBody::Credential { record, .. } = &mut change.1 {
         record.integration = true;

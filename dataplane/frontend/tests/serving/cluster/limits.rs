@@ -10,6 +10,7 @@ use super::nodes::{Cluster, NODES};
 use crate::client::Hello;
 use crate::clock::until_next_check;
 use crate::harness::{ACME, BETA, free, free_but, set_tenant, tenant_id};
+use crate::integrations::{consumer, set_inward_filters};
 use crate::usage::{measure, race};
 
 #[tokio::test(start_paused = true)]
@@ -98,10 +99,21 @@ async fn the_other_nodes_hear_of_a_connection_that_has_ended_before_the_next_rep
 
 #[tokio::test(start_paused = true)]
 async fn the_other_nodes_hear_of_the_last_publish_of_a_connection_that_was_idle() {
+    hear_of_the_last_publish(&Hello::new(BETA, "idle")).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_other_nodes_hear_of_an_integration_that_publishes_in_a_tenant_without_devices() {
+    hear_of_the_last_publish(&consumer(BETA, 0)).await;
+}
+
+async fn hear_of_the_last_publish(hello: &Hello) {
     let cluster = Cluster::start().await;
     cluster.change(&set_tenant(BETA, free()));
+    cluster.change(&set_inward_filters(BETA, &["a"]));
     cluster.block(1, is_report_with_beta);
-    let mut idle = cluster.connected(1, &Hello::new(BETA, "idle")).await;
+    let mut idle = cluster.connected(1, hello).await;
+    idle.unsubscribe("a").await;
     cluster.until(|| cluster.has_blocked_frontend_call()).await;
 
     // A report about another tenant shows that there is nothing more to tell about this one.
