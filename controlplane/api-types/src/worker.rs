@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::object::WebhookSecret;
-use tessera_tenancy::{ObjectId, ObjectName, ServerKey, TenantId, encode_hex};
+use tessera_tenancy::{ObjectId, ObjectName, OrganizationId, ServerKey, TenantId, encode_hex};
 
 use crate::integration_targets::IntegrationTarget;
 use crate::integrations::IntegrationTest;
@@ -80,6 +80,15 @@ pub struct PollRequest {
     pub version: Option<String>,
     /// The `next` of the page before, while it reads a list.
     pub after: Option<ObjectId>,
+    /// It can apply a list that has only the changed tenants. For further pages, only if the first one was of such a list.
+    #[serde(default)]
+    pub accepts_changes: bool,
+    /// It can run the copies of templates. A worker before 0.5.0 would not say whose their messages are.
+    #[serde(default)]
+    pub accepts_copies: bool,
+    /// How many consumers it runs. The control plane cannot count them in a list of changed tenants.
+    #[serde(default)]
+    pub consumers: Option<usize>,
     /// It stops, so others get its consumers at once.
     #[serde(default)]
     pub leaving: bool,
@@ -106,6 +115,9 @@ pub struct PollResponse {
 pub struct AssignmentPage {
     /// An opaque text. If it changes between two pages, the worker reads on, and its next poll begins a new list.
     pub version: String,
+    /// The list replaces the consumers of only these tenants. The first page decides, and further ones may have more.
+    #[serde(default)]
+    pub only: Option<Vec<TenantId>>,
     /// The consumers.
     pub assignments: Vec<Assignment>,
     /// The `after` of the next request, to be sent at once. After the last page, consumers that no page has named stop.
@@ -146,6 +158,25 @@ pub struct Assignment {
     /// Whether this consumer has had a session. An inbound bridge that finds none has then lost it.
     #[serde(default)]
     pub has_session: bool,
+    /// Control planes before 0.5.0 do not send it, and the consumer then has its own connection to the target.
+    #[serde(default)]
+    pub sharing: Option<Sharing>,
+}
+
+impl Assignment {
+    /// Whether the integration is a copy of a template's.
+    pub fn is_copy(&self) -> bool {
+        self.sharing.is_some_and(|sharing| sharing.is_copy)
+    }
+}
+
+/// Consumers share connections to a target only if this is equal, besides the target and its secrets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sharing {
+    /// The owner of the tenant.
+    pub organization: Option<OrganizationId>,
+    /// Whether the integration is a copy of a template's.
+    pub is_copy: bool,
 }
 
 /// What a consumer sends in its CONNECT. It selects the tenant under any host name.

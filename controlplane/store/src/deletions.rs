@@ -99,7 +99,7 @@ impl Tx {
             .retire_id(tenant, organization, operation, nodes, is_purged)
             .await?;
         if had_integrations {
-            self.renew_assignments().await?;
+            self.renew_assignments(tenant).await?;
         }
         Ok(number)
     }

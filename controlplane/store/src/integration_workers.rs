@@ -1,16 +1,14 @@
-//! The workers of integrations: which are alive, what they may be assigned, and the tests that they run.
+//! The workers of integrations: which are alive, and the tests that they run.
 
-use std::collections::HashMap;
 use std::time::Duration;
 
-use tessera_tenancy::{ObjectId, TenantId, TenantStatus};
+use tessera_tenancy::ObjectId;
 use time::OffsetDateTime;
 
 use crate::convert::id_bytes;
 use crate::error::StoreError;
 use crate::integrations::IntegrationRow;
 use crate::store::{STEP_ROWS_MAX, Tx};
-use crate::tenants::{effective_status, status_of};
 
 /// A worker that has not polled for so many seconds loses its consumers.
 const LIVE_SECONDS: f64 = 5.0;
@@ -37,22 +35,6 @@ pub struct WorkerRow {
 }
 
 impl Tx {
-    /// Has all workers read their assignments again. Its lock comes after that of the revision counter.
-    pub async fn renew_assignments(&mut self) -> Result<(), StoreError> {
-        self.run(sqlx::query!(
-            "update assignment_version set version = gen_random_uuid()"
-        ))
-        .await?;
-        Ok(())
-    }
-
-    /// Read it before what it stands for: then a change in between is sent twice, and not missed.
-    pub async fn assignment_version(&mut self) -> Result<String, StoreError> {
-        let version =
-            sqlx::query_scalar!(r#"select version::text as "version!" from assignment_version"#);
-        Ok(version.fetch_one(&mut *self.sql).await?)
-    }
-
     /// Notes a worker's poll, and forgets the workers that have fallen silent.
     pub async fn note_worker(&mut self, id: u64, name: &str) -> Result<(), StoreError> {
         // After an outage, the first worker to return must not take over the consumers of all others.
@@ -80,7 +62,7 @@ impl Tx {
             name
         );
         if is_new.fetch_one(&mut *self.sql).await? || forgotten > 0 {
-            self.renew_assignments().await?;
+            self.renew_all_assignments().await?;
         }
         Ok(())
     }
@@ -92,7 +74,7 @@ impl Tx {
             id.cast_signed()
         ))
         .await?;
-        self.renew_assignments().await
+        self.renew_all_assignments().await
     }
 
     /// The workers that share the consumers. A silent one counts until another has forgotten it, so that this list changes
@@ -122,68 +104,18 @@ impl Tx {
         Ok(self.workers().await?.iter().map(|row| row.id).collect())
     }
 
-    /// The integrations of all tenants whose id comes after `after`, by id: at most `limit`, and none after the one that
-    /// takes their definitions beyond `bytes`. If more may follow, it also returns the `after` for those.
-    pub async fn all_integrations(
-        &mut self,
-        after: Option<ObjectId>,
-        limit: u32,
-        bytes: usize,
-    ) -> Result<(Vec<IntegrationRow>, Option<ObjectId>), StoreError> {
-        let sizes = sqlx::query!(
-            r#"select integration_id, octet_length(definition) as "bytes!" from integrations
-            where integration_id > $1 order by integration_id limit $2"#,
-            after.as_ref().map_or(&[][..], |id| &id.as_bytes()[..]),
-            i64::from(limit)
-        );
-        let (mut ids, mut sum, mut next) = (Vec::new(), 0, None);
-        for row in sizes.fetch_all(&mut *self.sql).await? {
-            let id = ObjectId::from_bytes(id_bytes(&row.integration_id)?);
-            ids.push(row.integration_id);
-            sum += row.bytes.unsigned_abs() as usize;
-            if sum > bytes || ids.len() == limit as usize {
-                next = Some(id);
-                break;
-            }
-        }
-        Ok((self.integrations_at(&ids).await?, next))
-    }
-
-    /// The slug of each tenant of these integrations that is not suspended.
-    pub async fn active_tenant_slugs(
-        &mut self,
-        integrations: &[IntegrationRow],
-    ) -> Result<HashMap<TenantId, String>, StoreError> {
-        let ids: Vec<Vec<u8>> = integrations
-            .iter()
-            .map(|row| row.tenant.as_bytes().to_vec())
-            .collect();
-        let rows = sqlx::query!(
-            r#"select tenant_id, slug, status, stopped_by_own_limit or stopped_by_organization as "is_stopped!"
-            from tenants where tenant_id = any($1)"#,
-            &ids
-        );
-        let mut active = HashMap::new();
-        for row in rows.fetch_all(&mut *self.sql).await? {
-            if effective_status(status_of(&row.status)?, row.is_stopped) == TenantStatus::Active {
-                active.insert(TenantId::from_bytes(id_bytes(&row.tenant_id)?), row.slug);
-            }
-        }
-        Ok(active)
-    }
-
-    /// Adds to the consumers that a worker has been told of. The first page of a list begins the count.
+    /// Adds to the consumers of a worker, or begins their count again.
     pub async fn count_assigned(
         &mut self,
         worker: u64,
         consumers: usize,
-        is_first_page: bool,
+        begins_again: bool,
     ) -> Result<(), StoreError> {
         self.run(sqlx::query!(
             "update integration_workers set consumers = $2 + case when $3 then 0 else consumers end where worker_id = $1",
             worker.cast_signed(),
             i64::try_from(consumers).unwrap_or_default(),
-            is_first_page
+            begins_again
         ))
         .await?;
         Ok(())
@@ -208,36 +140,36 @@ impl Tx {
         Ok(())
     }
 
-    /// Takes some tests that no worker has taken, each with the id of its integration.
-    pub async fn claim_tests(&mut self) -> Result<Vec<(u64, ObjectId)>, StoreError> {
-        let rows = sqlx::query!(
+    /// Takes some tests that no worker has taken.
+    pub async fn claim_tests(&mut self) -> Result<Vec<u64>, StoreError> {
+        let ids = sqlx::query_scalar!(
             r#"update integration_tests set is_claimed = true
             where test_id = any(array(select test_id from integration_tests where not is_claimed and expires_at > now()
                 limit $1 for update skip locked))
-            returning test_id, integration_id"#,
+            returning test_id"#,
             TESTS_MAX
         );
-        let rows = rows.fetch_all(&mut *self.sql).await?.into_iter();
-        rows.map(|row| {
-            Ok((
-                row.test_id.cast_unsigned(),
-                ObjectId::from_bytes(id_bytes(&row.integration_id)?),
-            ))
-        })
-        .collect()
+        let ids = ids.fetch_all(&mut *self.sql).await?;
+        Ok(ids.into_iter().map(i64::cast_unsigned).collect())
     }
 
-    /// The integration that a test is about.
+    /// The integration that a test is about. It may be a template's.
     pub async fn tested_integration(
         &mut self,
         test: u64,
     ) -> Result<Option<IntegrationRow>, StoreError> {
-        let ids = sqlx::query_scalar!(
-            "select integration_id from integration_tests where test_id = $1",
+        let found = sqlx::query!(
+            "select tenant_id, integration_id from integration_tests where test_id = $1",
             test.cast_signed()
         );
-        let ids = ids.fetch_all(&mut *self.sql).await?;
-        Ok(self.integrations_at(&ids).await?.pop())
+        let Some(found) = found.fetch_optional(&mut *self.sql).await? else {
+            return Ok(None);
+        };
+        let id = ObjectId::from_bytes(id_bytes(&found.integration_id)?);
+        match self.template_with_id(&found.tenant_id).await? {
+            Some(template) => Ok(template.integration(id)),
+            None => self.integration_with_id(id).await,
+        }
     }
 
     /// Stores the result of a test.

@@ -21,6 +21,7 @@ impl Tx {
             self.prune_browser_sign_ins().await?,
             self.prune_budgets().await?,
             self.prune_integration_tests().await?,
+            self.prune_assignment_changes().await?,
             self.merge_totals().await?,
         ];
         let has_more_changes = self.prune_changes().await?;

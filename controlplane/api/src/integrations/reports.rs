@@ -78,7 +78,7 @@ async fn take_status(
     let resend = integration.progress.resend;
     let needs_check = integration.progress.take(worker, status);
     if integration.progress.resend != resend {
-        tx.renew_assignments().await?;
+        tx.renew_assignments(integration.row.tenant).await?;
     }
     Ok(needs_check)
 }

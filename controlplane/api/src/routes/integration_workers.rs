@@ -13,7 +13,7 @@ use tessera_api_types::worker::{
 use tessera_api_types::{IntegrationWorker, Page};
 use tessera_domain::Scope;
 use tessera_domain::integration::worker_of;
-use tessera_store::{StoreError, Tx, View, WorkerRow};
+use tessera_store::{ActiveTenant, StoreError, Tx, View, WorkerRow};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
@@ -104,6 +104,9 @@ async fn respond(app: &App, poll: &PollRequest) -> Result<PollResponse, StoreErr
             .take(NAME_LEN_MAX)
             .collect();
         tx.note_worker(poll.worker, &name).await?;
+        if let Some(consumers) = poll.consumers {
+            tx.count_assigned(poll.worker, consumers, true).await?;
+        }
     }
     tx.commit().await?;
     reports::take(app, poll).await?;
@@ -132,10 +135,15 @@ async fn read_page(
     if workers.is_empty() {
         return Ok(None);
     }
+    let only = match poll.version.as_ref().filter(|_| poll.accepts_changes) {
+        Some(known) => tx.tenants_changed_between(known, &version).await?,
+        None => None,
+    };
+    let bounds = (PAGE_INTEGRATIONS_MAX, PAGE_BYTES);
     let (rows, mut next) = tx
-        .all_integrations(poll.after, PAGE_INTEGRATIONS_MAX, PAGE_BYTES)
+        .assignable_integrations(only.as_deref(), poll.after, bounds)
         .await?;
-    let tenants = tx.active_tenant_slugs(&rows).await?;
+    let tenants = tx.active_tenants(&rows).await?;
     let (mut assignments, mut bytes) = (Vec::new(), 0);
     for row in rows {
         let is_own = |consumer: &u8| worker_of(&workers, row.id, *consumer) == Some(poll.worker);
@@ -147,6 +155,7 @@ async fn read_page(
         for assignment in own
             .into_iter()
             .filter_map(|consumer| integration.assignment(tenant, consumer))
+            .filter(|assignment| poll.accepts_copies || !assignment.is_copy())
         {
             bytes += serde_json::to_vec(&assignment).map_or(0, |json| json.len());
             assignments.push(assignment);
@@ -156,10 +165,13 @@ async fn read_page(
             break;
         }
     }
-    tx.count_assigned(poll.worker, assignments.len(), poll.after.is_none())
-        .await?;
+    if only.is_none() {
+        tx.count_assigned(poll.worker, assignments.len(), poll.after.is_none())
+            .await?;
+    }
     Ok(Some(AssignmentPage {
         version,
+        only,
         assignments,
         next,
     }))
@@ -167,14 +179,20 @@ async fn read_page(
 
 async fn claim_tests(app: &App, tx: &mut Tx) -> Result<Vec<TestOrder>, StoreError> {
     let mut orders = Vec::new();
-    for (id, integration) in tx.claim_tests().await? {
-        let Some(row) = tx.integration_with_id(integration).await? else {
+    for id in tx.claim_tests().await? {
+        let Some(row) = tx.tested_integration(id).await? else {
             continue;
         };
-        let tenant = tx
-            .active_tenant_slugs(std::slice::from_ref(&row))
-            .await?
-            .remove(&row.tenant);
+        let tenant = match tx.template_with_id(row.tenant.as_bytes()).await? {
+            Some(template) => Some(ActiveTenant {
+                slug: template.name.to_string(),
+                organization: Some(template.organization),
+            }),
+            None => {
+                let mut active = tx.active_tenants(std::slice::from_ref(&row)).await?;
+                active.remove(&row.tenant)
+            }
+        };
         let assignment = tenant.and_then(|tenant| Opened::new(app, row).assignment(&tenant, 0));
         orders.extend(assignment.map(|assignment| TestOrder { id, assignment }));
     }

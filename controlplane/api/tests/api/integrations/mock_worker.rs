@@ -29,6 +29,8 @@ pub(crate) struct MockWorker {
     /// The next one.
     pub(super) request: PollRequest,
     pub(crate) assignments: Vec<Assignment>,
+    /// The tenants to which the last list was limited.
+    pub(super) changed: Option<Vec<tessera_tenancy::TenantId>>,
     tests: Vec<TestOrder>,
 }
 
@@ -37,6 +39,7 @@ impl MockWorker {
         rig.execute(KEEP_ALIVE).await;
         let mut worker = Self::default();
         (worker.request.worker, worker.request.name) = (id, format!("worker-{id}"));
+        worker.request.accepts_copies = true;
         worker.poll(rig).await;
         worker
     }
@@ -61,6 +64,7 @@ impl MockWorker {
         }
         if let Some(first) = pages.first() {
             self.request.version = Some(first.version.clone());
+            self.changed.clone_from(&first.only);
             self.assignments = pages
                 .iter()
                 .flat_map(|page| page.assignments.clone())
@@ -76,7 +80,7 @@ impl MockWorker {
     }
 
     /// Reports the consumers that it knows as active, with this change.
-    pub(super) async fn report(&mut self, rig: &Rig, change: impl Fn(&mut ConsumerStatus)) {
+    pub(crate) async fn report(&mut self, rig: &Rig, change: impl Fn(&mut ConsumerStatus)) {
         for assignment in &self.assignments {
             let mut status = ConsumerStatus::starting(assignment, u64::MAX);
             (status.state, status.subscribed) = (ConsumerState::Active, true);
@@ -115,7 +119,7 @@ impl MockWorker {
         !self.request.test_results.is_empty()
     }
 
-    pub(super) async fn be_silent_for(&self, rig: &Rig, seconds: u32) {
+    pub(crate) async fn be_silent_for(&self, rig: &Rig, seconds: u32) {
         let id = self.request.worker;
         rig.execute(&format!("update integration_workers set seen_at = now() - interval '{seconds} s' where worker_id = {id}")).await;
     }

@@ -131,6 +131,49 @@ async fn many_or_large_assignments_come_in_pages() {
 }
 
 #[tokio::test]
+async fn a_worker_reads_only_the_tenants_that_have_changed_unless_a_change_is_unknown() {
+    let (rig, other) = (start().await, "/v1/tenants/other");
+    rig.post("/v1/tenants", &json!({"slug": "other", "plan": "dev"}))
+        .expect(201)
+        .await;
+    let put = body("http", json!({}));
+    rig.put(MAIN, &put).expect(201).await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    worker.request.accepts_changes = true;
+    let slugs = |worker: &MockWorker| -> Vec<String> {
+        let all = worker.assignments.iter();
+        all.map(|one| one.tenant_slug.clone()).collect()
+    };
+
+    for name in ["a", "b"] {
+        let path = format!("{other}/integrations/{name}");
+        rig.put(&path, &put).expect(201).await;
+    }
+    let changed = Some(vec![worker.first(&rig).await.tenant]);
+    assert_eq!(worker.changed, changed);
+    assert_eq!(slugs(&worker), ["other", "other"]);
+
+    rig.delete(other).expect(204).await;
+    worker.request.consumers = Some(3);
+    worker.poll(&rig).await;
+    assert_eq!((&worker.changed, slugs(&worker)), (&changed, vec![]));
+    let listed = rig.get("/v1/platform/integration-workers").expect(200);
+    assert_eq!(listed.await.number("/data/0/consumers"), 3);
+
+    // A control plane of the last release renews the version like this, here between two known changes.
+    act(&rig, "pause").expect(200).await;
+    rig.execute("update assignment_version set version = gen_random_uuid()")
+        .await;
+    act(&rig, "resume").expect(200).await;
+    worker.poll(&rig).await;
+    assert_eq!(worker.changed, None);
+    assert_eq!(slugs(&worker), ["acme"]);
+
+    worker.request.version = Some("no version".to_owned());
+    assert_eq!((worker.poll(&rig).await, worker.changed), (1, None));
+}
+
+#[tokio::test]
 async fn assignments_follow_their_tenant() {
     let rig = start().await;
     rig.put(MAIN, &body("http", json!({}))).expect(201).await;
