@@ -1,9 +1,11 @@
 //! One consumer of an integration: keeps its session connected and subscribed, and follows changes of its assignment.
 
 mod backoff;
+mod budgets;
 mod dead_letters;
 mod delivery;
 mod inbound;
+mod outlet;
 mod reader;
 mod recent;
 mod rule;
@@ -15,40 +17,32 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_api_types::worker::{Assignment, ConsumerState, ConsumerStatus};
-use tessera_sdk::mqtt::{BytePool, Client, Closed, ReceiveBudget};
+use tessera_sdk::mqtt::{Client, Closed, ReceiveBudget};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use self::backoff::{Backoff, with_jitter};
+pub(crate) use self::budgets::{Allowance, Budgets};
 use self::delivery::Delivery;
 use self::inbound::RemoteSession;
 use self::recent::Recent;
 use self::session::{Granted, Plan, Session, Subscriptions};
 use self::window::Window;
-use crate::broker::{
-    Broker, Nodes, PACKET_BYTES_MAX, Purpose, STABLE_AFTER, Stability, is_takeover,
-};
-use crate::egress::Egress;
+use crate::broker::{Broker, Purpose, STABLE_AFTER, Stability, is_takeover};
 use crate::failure::Failure;
 use crate::metrics::{Metrics, Outcome};
+use crate::pool::Pool;
 use crate::status::{End, Status};
-use crate::target::Target;
+use crate::target::Targets;
 
-/// Bytes of received messages that the consumers of one tenant share in a worker.
-pub(crate) const TENANT_BYTES_MAX: u32 = 128 << 20;
-/// Bytes that each consumer has besides: a window of small messages, whatever the tenant's other targets do.
-const RESERVED_BYTES: u32 = 256 << 10;
-/// Bytes that one consumer holds, unless a single message is larger.
-const CONSUMER_BYTES_MAX: u32 = 4 << 20;
 /// How long a consumer that must stop may take to finish its messages. After that, the broker sends them again.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What all consumers of a worker use.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    pub(crate) nodes: Arc<Nodes>,
-    pub(crate) egress: Egress,
+    pub(crate) targets: Targets,
     pub(crate) metrics: Arc<Metrics>,
     /// Asks for an early poll.
     pub(crate) news: Arc<Notify>,
@@ -56,39 +50,31 @@ pub(crate) struct Shared {
     pub(crate) confirmed: watch::Sender<Option<Instant>>,
 }
 
-impl Shared {
-    pub(crate) fn target(&self, assignment: &Assignment) -> Target {
-        Target::new(assignment, &self.egress, &self.nodes)
-    }
+/// An assignment, and the pool through which its messages go.
+#[derive(Debug, Clone)]
+pub(crate) struct Work {
+    pub(crate) assignment: Arc<Assignment>,
+    pub(crate) pool: Option<Arc<Pool>>,
 }
 
 #[derive(Debug)]
 pub(crate) struct Consumer {
     shared: Arc<Shared>,
     status: Status,
-    tenant_bytes: BytePool,
+    allowance: Allowance,
     budget: ReceiveBudget,
 }
 
-fn receive_budget(tenant_bytes: &BytePool) -> ReceiveBudget {
-    ReceiveBudget::new(RESERVED_BYTES, CONSUMER_BYTES_MAX, tenant_bytes)
-        .truncating_above(PACKET_BYTES_MAX)
-}
-
 impl Consumer {
-    pub(crate) fn new(
-        shared: Arc<Shared>,
-        assignment: &Assignment,
-        tenant_bytes: BytePool,
-    ) -> Self {
+    pub(crate) fn new(shared: Arc<Shared>, assignment: &Assignment, allowance: Allowance) -> Self {
         Self {
             status: Status::new(
                 assignment,
                 Arc::clone(&shared.metrics),
                 Arc::clone(&shared.news),
             ),
-            budget: receive_budget(&tenant_bytes),
-            tenant_bytes,
+            budget: allowance.budget(),
+            allowance,
             shared,
         }
     }
@@ -100,24 +86,26 @@ impl Consumer {
     }
 
     /// Follows each assignment in turn, until their sender is dropped.
-    pub(crate) async fn run(self: Arc<Self>, mut assignments: watch::Receiver<Arc<Assignment>>) {
+    pub(crate) async fn run(self: Arc<Self>, mut assignments: watch::Receiver<Work>) {
         let mut recent = Recent::default();
-        let mut remote = RemoteSession::of(&assignments.borrow());
+        let mut remote = RemoteSession::of(&assignments.borrow().assignment);
         while assignments.has_changed().is_ok() {
-            let assignment = Arc::clone(&assignments.borrow_and_update());
-            self.status.follow(&assignment);
+            let work = assignments.borrow_and_update().clone();
+            let assignment = &*work.assignment;
+            self.status.follow(assignment);
             let job = Job {
                 consumer: &self,
-                assignment: &assignment,
+                work: &work,
+                assignment,
                 stop: CancellationToken::new(),
             };
             let remote = assignment.target.is_inward().then_some(&mut remote);
-            let mut work = Box::pin(job.run(&mut recent, remote));
+            let mut running = Box::pin(job.run(&mut recent, remote));
             tokio::select! {
-                () = &mut work => assignments.changed().await.unwrap_or_default(),
+                () = &mut running => assignments.changed().await.unwrap_or_default(),
                 _ = assignments.changed() => {
                     job.stop.cancel();
-                    timeout(STOP_TIMEOUT, work).await.unwrap_or_default();
+                    timeout(STOP_TIMEOUT, running).await.unwrap_or_default();
                 }
             }
         }
@@ -127,6 +115,7 @@ impl Consumer {
 /// The work of a consumer under one assignment.
 struct Job<'a> {
     consumer: &'a Consumer,
+    work: &'a Work,
     assignment: &'a Assignment,
     stop: CancellationToken,
 }
@@ -207,7 +196,7 @@ impl Job<'_> {
             .filter(|_| self.assignment.target.is_inward());
         let own = || {
             Broker::own(
-                &self.consumer.shared.nodes,
+                &self.consumer.shared.targets.nodes,
                 self.assignment,
                 Purpose::Consuming,
             )
@@ -223,7 +212,7 @@ impl Job<'_> {
         Some(Broker::other(
             settings,
             self.assignment,
-            &self.consumer.shared.egress,
+            &self.consumer.shared.targets.egress,
         ))
     }
 

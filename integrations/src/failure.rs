@@ -20,6 +20,11 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
+    /// Whether the target asks to be given less.
+    pub(crate) const fn is_throttling(self) -> bool {
+        matches!(self, Self::Busy | Self::OverRate)
+    }
+
     /// Whether it usually ends by itself.
     pub(crate) const fn is_temporary(self) -> bool {
         !matches!(self, Self::Content | Self::Unknown)

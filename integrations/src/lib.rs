@@ -4,6 +4,7 @@
 //! - [`run`], [`WorkerOptions`]: the process. `worker` polls the control plane, and keeps the assigned consumers running.
 //! - `consumer`: takes messages from one MQTT session, writes them to the target, and acknowledges them. Its `rule` decides what
 //!   follows a `failure`.
+//! - `pool`: lets the consumers of an organization share a few connections to a target, and its writes.
 //! - `target`: HTTP, PostgreSQL, Kafka and MQTT. `record`: what they are given. `egress`: the only way to them.
 //! - `broker`: MQTT connections, to the installation's nodes and to a tenant's other broker. `via`: prevents loops between them.
 //! - `status` and `metrics`: what tenants and operators are told.
@@ -13,7 +14,8 @@
 //!   came from, or when it is counted as dropped.
 //! - A message becomes a dead letter only if it fails alone while the target accepts something else.
 //! - A consumer has one batch in flight, and at most 512 unacknowledged messages. A kill repeats no more than these.
-//! - The bytes of received messages are bounded for each consumer and for each tenant.
+//! - The bytes of received messages are bounded for each consumer, and for each tenant or integration of a template.
+//! - Only a pool holds messages of two tenants, and both are of one organization. No consumer is told of another's failure.
 //!
 //! # Decisions
 //! - The broker's queue is the only buffer. A batch is tried again from memory, because each redelivery is billed.
@@ -24,12 +26,14 @@
 
 #![warn(missing_docs)]
 
+mod batch_size;
 mod broker;
 mod consumer;
 mod egress;
 mod failure;
 mod metrics;
 mod options;
+mod pool;
 mod quote;
 mod record;
 mod status;

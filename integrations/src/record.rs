@@ -1,5 +1,8 @@
 //! A message on its way to a target.
 
+use std::sync::Arc;
+
+use tessera_api_types::worker::Assignment;
 use tessera_sdk::mqtt::{ForwardedProperties, ForwardedProperty, Message, Qos};
 use tessera_tenancy::integration::Stamp;
 
@@ -8,9 +11,32 @@ use crate::system::{now_ms, random};
 /// User properties that a node accepts in one message.
 pub(crate) const USER_PROPERTIES_MAX: usize = 128;
 
+/// What all records of one consumer have in common.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Origin {
+    pub(crate) tenant_slug: String,
+    pub(crate) tenant_id: String,
+    /// Whether the integration is a copy of a template's, so that other tenants write to the same place.
+    pub(crate) is_copy: bool,
+    /// Makes the ids of two integrations differ.
+    id_prefix: String,
+}
+
+impl Origin {
+    pub(crate) fn of(assignment: &Assignment) -> Arc<Self> {
+        Arc::new(Self {
+            tenant_slug: assignment.tenant_slug.clone(),
+            tenant_id: assignment.tenant.to_string(),
+            is_copy: assignment.is_copy(),
+            id_prefix: format!("{}-", assignment.integration),
+        })
+    }
+}
+
 /// A message, with what the broker knows about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Record {
+    pub(crate) origin: Arc<Origin>,
     /// The same each time that the message is delivered.
     pub(crate) id: String,
     /// When the broker received it, in milliseconds since 1970.
@@ -23,16 +49,17 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Takes the broker's stamp off a message. `id_prefix` names the integration.
-    pub(crate) fn stamped(id_prefix: &str, mut message: Message) -> Self {
+    /// Takes the broker's stamp off a message.
+    pub(crate) fn stamped(origin: &Arc<Origin>, mut message: Message) -> Self {
         let Some(stamp) = take_stamp(&mut message) else {
-            return Self::unstamped(id_prefix, message);
+            return Self::unstamped(origin, message);
         };
         if stamp.was_qos_0() {
             message.qos = Qos::AtMostOnce;
         }
         Self {
-            id: [id_prefix, &stamp.id].concat(),
+            origin: Arc::clone(origin),
+            id: [origin.id_prefix.as_str(), &stamp.id].concat(),
             time_ms: stamp.time_ms,
             client_id: stamp.client_id,
             username: stamp.username,
@@ -41,10 +68,11 @@ impl Record {
     }
 
     /// For a message of another broker, which gets a new id at each delivery.
-    pub(crate) fn unstamped(id_prefix: &str, message: Message) -> Self {
+    pub(crate) fn unstamped(origin: &Arc<Origin>, message: Message) -> Self {
         let time_ms = now_ms();
         Self {
-            id: format!("{id_prefix}{time_ms:x}-{:x}", random()),
+            origin: Arc::clone(origin),
+            id: format!("{}{time_ms:x}-{:x}", origin.id_prefix, random()),
             time_ms,
             client_id: None,
             username: None,
@@ -90,6 +118,15 @@ pub(crate) fn user_properties(message: &Message) -> impl Iterator<Item = (&str, 
 pub(crate) mod tests {
     use super::*;
 
+    pub(crate) fn origin() -> Arc<Origin> {
+        Arc::new(Origin {
+            tenant_slug: "acme".to_owned(),
+            tenant_id: "ten_1".to_owned(),
+            is_copy: false,
+            id_prefix: "x-".to_owned(),
+        })
+    }
+
     pub(crate) fn message_with(properties: &[(&str, &str)]) -> Message {
         let mut message = Message::new("a/b".try_into().unwrap(), "21.5");
         let properties = properties
@@ -104,12 +141,13 @@ pub(crate) mod tests {
         let forged = (Stamp::PROPERTY, "9 9 3 evephone");
         let message = message_with(&[forged, (Stamp::PROPERTY, "1f-2 7 3 annpump")]);
         let expected = Record {
+            origin: origin(),
             id: "x-1f-2".to_owned(),
             time_ms: 7,
             client_id: Some("pump".to_owned()),
             username: Some("ann".to_owned()),
             message: message_with(&[forged]),
         };
-        assert_eq!(Record::stamped("x-", message), expected);
+        assert_eq!(Record::stamped(&origin(), message), expected);
     }
 }

@@ -36,6 +36,45 @@ const BATCH_BYTES_MAX: usize = 1 << 20;
 const UNKNOWN_KIND: &str =
     "the worker does not know this kind of target; the operator must upgrade it";
 
+/// After so long without a message, connections to a target are closed, and a consumer frees its buffers.
+pub(crate) const IDLE_AFTER: Duration = Duration::from_mins(1);
+/// The connections of one pool. A producer of Kafka has one for each partition, so a second one serves only failing tenants.
+const SHARED_CONNECTIONS_MAX: usize = 4;
+const SHARED_PRODUCERS_MAX: usize = 2;
+
+/// The ways to all targets. An inbound bridge's is the installation's own broker.
+#[derive(Debug, Clone)]
+pub(crate) struct Targets {
+    pub(crate) egress: Egress,
+    pub(crate) nodes: Arc<Nodes>,
+}
+
+/// What one write may have, and how many may run at once in a pool.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Bounds {
+    pub(crate) messages: usize,
+    pub(crate) bytes: usize,
+    pub(crate) connections: usize,
+}
+
+/// How a write has ended.
+#[derive(Debug)]
+pub(crate) struct Sent {
+    /// For each record that has fitted into it, whether the target has it for good.
+    pub(crate) taken: Vec<bool>,
+    pub(crate) failure: Option<Failure>,
+}
+
+impl Sent {
+    /// Not even the first record has left.
+    pub(crate) fn nothing(failure: Failure) -> Self {
+        Self {
+            taken: vec![false],
+            failure: Some(failure),
+        }
+    }
+}
+
 /// A target of any kind. It connects at its first use, and closes its connections when it is dropped.
 pub(crate) enum Target {
     Http(Box<HttpTarget>),
@@ -47,7 +86,8 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    pub(crate) fn new(assignment: &Assignment, egress: &Egress, nodes: &Arc<Nodes>) -> Self {
+    pub(crate) fn new(assignment: &Assignment, targets: &Targets) -> Self {
+        let Targets { egress, nodes } = targets;
         match assignment.target.settings() {
             Some(TargetSettings::Http(http)) => {
                 Self::Http(HttpTarget::new(http, assignment, egress).into())
@@ -65,29 +105,63 @@ impl Target {
         }
     }
 
-    pub(crate) fn batch_messages_max(&self) -> usize {
+    pub(crate) fn bounds(&self) -> Bounds {
+        let with_messages = |messages| Bounds {
+            messages,
+            bytes: BATCH_BYTES_MAX,
+            connections: SHARED_CONNECTIONS_MAX,
+        };
         match self {
-            Self::Http(target) => target.batch_messages_max(),
-            Self::Kafka(_) => kafka::BATCH_MESSAGES_MAX,
-            Self::Mqtt(_) => mqtt::BATCH_MESSAGES_MAX,
-            Self::Postgresql(_) => postgresql::BATCH_MESSAGES_MAX,
-            Self::Unknown => 1,
+            Self::Http(target) => with_messages(target.batch_messages_max()),
+            Self::Kafka(_) => Bounds {
+                messages: kafka::BATCH_MESSAGES_MAX,
+                bytes: kafka::BATCH_BYTES_MAX,
+                connections: SHARED_PRODUCERS_MAX,
+            },
+            Self::Mqtt(_) => with_messages(mqtt::BATCH_MESSAGES_MAX),
+            Self::Postgresql(_) => with_messages(postgresql::BATCH_MESSAGES_MAX),
+            Self::Unknown => with_messages(1),
         }
     }
 
-    /// The first of these records that fit into one write.
-    pub(crate) fn batch<'a>(&self, records: impl Iterator<Item = &'a Record>) -> Batch<'a> {
-        match self {
-            Self::Kafka(_) => Batch::new(records, kafka::BATCH_BYTES_MAX),
-            Self::Mqtt(target) => Batch::new(target.in_flight_together(records), BATCH_BYTES_MAX),
-            Self::Http(_) | Self::Postgresql(_) | Self::Unknown => {
-                Batch::new(records, BATCH_BYTES_MAX)
+    /// Opens its connection, if it keeps one and has none. A write would do that too.
+    pub(crate) async fn connect(&mut self) -> Result<(), Failure> {
+        let connecting = match self {
+            Self::Kafka(target) => target.ensure_connected().boxed(),
+            Self::Postgresql(target) => target.ensure_connected().boxed(),
+            Self::Http(_) | Self::Mqtt(_) | Self::Unknown => return Ok(()),
+        };
+        let connected = within(WRITE_SECONDS, connecting).await;
+        connected.map_err(|failure| failure.with_cause(Cause::Unreached))
+    }
+
+    /// Goes on for another member of its pool.
+    pub(crate) fn write_for(&mut self, assignment: &Assignment) {
+        if let Self::Postgresql(target) = self {
+            target.write_for(assignment);
+        }
+    }
+
+    /// Writes the first of these records, as many as fit into one write.
+    pub(crate) async fn send(&mut self, records: Vec<&Record>) -> Sent {
+        let bytes_max = self.bounds().bytes;
+        let batch = match self {
+            Self::Mqtt(target) => {
+                Batch::new(target.in_flight_together(records.into_iter()), bytes_max)
             }
+            Self::Http(_) | Self::Kafka(_) | Self::Postgresql(_) | Self::Unknown => {
+                Batch::new(records, bytes_max)
+            }
+        };
+        let failure = self.write(&batch).await.err();
+        Sent {
+            taken: batch.into_taken(),
+            failure,
         }
     }
 
     /// Marks the records that the target has for good. Returns `Ok` only when those are all.
-    pub(crate) async fn write(&mut self, batch: &Batch<'_>) -> Result<(), Failure> {
+    async fn write(&mut self, batch: &Batch<'_>) -> Result<(), Failure> {
         let records = batch.records();
         let writing = match self {
             Self::Http(target) => target.write(records).boxed(),
@@ -103,12 +177,13 @@ impl Target {
     }
 
     /// Finds out whether the target works, as far as that is possible without giving it a message.
-    pub(crate) async fn probe(&mut self) -> Result<(), Failure> {
+    /// `accepted` is one that it has taken before.
+    pub(crate) async fn probe(&mut self, accepted: Option<&Record>) -> Result<(), Failure> {
         let probing = match self {
             Self::Http(target) => target.probe().boxed(),
-            Self::Kafka(target) => target.probe().boxed(),
+            Self::Kafka(target) => target.ensure_connected().boxed(),
             Self::Mqtt(target) => target.probe().boxed(),
-            Self::Postgresql(target) => target.probe().boxed(),
+            Self::Postgresql(target) => target.probe(accepted).boxed(),
             Self::Unknown => return Err(Failure::unreached(UNKNOWN_KIND)),
         };
         within(WRITE_SECONDS, probing).await

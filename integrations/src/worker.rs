@@ -27,6 +27,7 @@ use crate::consumer::Shared;
 use crate::metrics::Metrics;
 use crate::options::WorkerOptions;
 use crate::system::random;
+use crate::target::Targets;
 
 const POLL_EVERY: Duration = Duration::from_secs(1);
 /// The shortest pause between polls, however much there is to report.
@@ -79,8 +80,10 @@ struct Worker {
 impl Worker {
     fn new(options: &WorkerOptions) -> anyhow::Result<Self> {
         let shared = Arc::new(Shared {
-            nodes: Arc::new(options.nodes()?),
-            egress: options.egress()?,
+            targets: Targets {
+                nodes: Arc::new(options.nodes()?),
+                egress: options.egress()?,
+            },
             metrics: Arc::new(Metrics::new()?),
             news: Arc::default(),
             confirmed: watch::Sender::new(None),
@@ -125,33 +128,45 @@ impl Worker {
     /// Polls once, and reads all pages if the assignments have changed.
     async fn synchronize(&mut self) -> anyhow::Result<()> {
         let began = Instant::now();
-        if let Some(mut list) = self.poll(None).await? {
-            while let Some(after) = list.next {
-                let page = self
-                    .poll(Some(after))
-                    .await?
-                    .context("a page of assignments is missing")?;
-                ensure!(
-                    page.next != Some(after),
-                    "a page of assignments leads to itself"
-                );
-                list.assignments.extend(page.assignments);
-                list.next = page.next;
+        let request = PollRequest {
+            accepts_changes: true,
+            consumers: Some(self.roster.assigned()),
+            ..self.request()
+        };
+        if let Some(first) = self.send(request).await? {
+            let (mut work, mut next) = (self.roster.prepare(first.assignments), first.next);
+            while let Some(after) = next {
+                let page = self.read_page(after, first.only.is_some()).await?;
+                work.extend(self.roster.prepare(page.assignments));
+                next = page.next;
             }
-            tracing::info!(consumers = list.assignments.len(), "assignments applied");
-            self.roster.assign(list.assignments);
-            self.version = Some(list.version);
+            if first.only.is_none() {
+                tracing::info!(consumers = work.len(), "assignments applied");
+            }
+            self.roster.assign(work, first.only);
+            self.version = Some(first.version);
         }
         self.shared.confirmed.send_replace(Some(began));
         Ok(())
     }
 
-    async fn poll(&mut self, after: Option<ObjectId>) -> anyhow::Result<Option<AssignmentPage>> {
+    async fn read_page(
+        &mut self,
+        after: ObjectId,
+        accepts_changes: bool,
+    ) -> anyhow::Result<AssignmentPage> {
         let request = PollRequest {
-            after,
+            after: Some(after),
+            accepts_changes,
             ..self.request()
         };
-        self.send(request).await
+        let page = self.send(request).await?;
+        let page = page.context("a page of assignments is missing")?;
+        ensure!(
+            page.next != Some(after),
+            "a page of assignments leads to itself"
+        );
+        Ok(page)
     }
 
     fn request(&mut self) -> PollRequest {
@@ -159,6 +174,7 @@ impl Worker {
             worker: self.id,
             name: self.name.clone(),
             version: self.version.clone(),
+            accepts_copies: true,
             statuses: self.roster.due_statuses(Instant::now()),
             test_results: self.tests.results(),
             ..PollRequest::default()

@@ -183,6 +183,8 @@ impl PostgresqlTarget {
             "payload bytea not null",
             "payload_json jsonb",
             "properties jsonb",
+            "tenant text",
+            "tenant_id text",
         ];
         format!(
             "create table {} (\n  {}\n);",

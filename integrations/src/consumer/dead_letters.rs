@@ -15,7 +15,7 @@ use super::session::{Plan, Session, Subscriptions};
 use crate::broker::{Broker, Nodes, Purpose};
 use crate::failure::{Cause, Failure};
 use crate::metrics::Outcome;
-use crate::record::{Record, USER_PROPERTIES_MAX, take_last_property, take_stamp};
+use crate::record::{Origin, Record, USER_PROPERTIES_MAX, take_last_property, take_stamp};
 use crate::status::for_tenant;
 
 /// A large message may wait a minute for its turn at a node.
@@ -143,7 +143,7 @@ fn wrap(topic: &str, record: &Record, error: &str) -> Option<Message> {
 }
 
 /// The record that a dead letter was made of. `None`: the message is no dead letter.
-pub(super) fn restore(mut message: Message) -> Option<Record> {
+pub(super) fn restore(origin: &Arc<Origin>, mut message: Message) -> Option<Record> {
     take_stamp(&mut message);
     let note: DeadLetterNote =
         take_last_property(&mut message, DeadLetterNote::PROPERTY, |text| {
@@ -153,6 +153,7 @@ pub(super) fn restore(mut message: Message) -> Option<Record> {
     message.qos = note.qos.try_into().ok()?;
     message.retain = note.retain;
     Some(Record {
+        origin: Arc::clone(origin),
         id: note.id,
         time_ms: note.time_ms,
         client_id: note.client_id,
@@ -179,17 +180,18 @@ fn escape_for_mqtt(json: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::tests::message_with;
+    use crate::record::tests::{message_with, origin};
 
     #[test]
     fn a_dead_letter_gives_back_its_record_whatever_the_texts_are() {
-        let mut record = Record::unstamped("x-", message_with(&[(DeadLetterNote::PROPERTY, "{}")]));
+        let mut record =
+            Record::unstamped(&origin(), message_with(&[(DeadLetterNote::PROPERTY, "{}")]));
         record.message.retain = true;
         record.client_id = Some("\u{7f}\u{1ffff}ä\"".to_owned());
         let letter = wrap("dead", &record, &"\u{ffff}\0".repeat(50_000)).unwrap();
         assert!(!letter.has_disallowed_characters() && !letter.retain);
         assert!(letter.body_bytes() < 8 << 10);
-        assert_eq!(restore(letter), Some(record));
-        assert_eq!(restore(message_with(&[])), None);
+        assert_eq!(restore(&origin(), letter), Some(record));
+        assert_eq!(restore(&origin(), message_with(&[])), None);
     }
 }

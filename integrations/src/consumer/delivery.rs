@@ -9,20 +9,19 @@ use tessera_sdk::mqtt::Message;
 use super::backoff::{Backoff, with_jitter};
 use super::dead_letters::{self, DeadLetters};
 use super::inbound::RetainedCopy;
+use super::outlet::Outlet;
 use super::reader::Reader;
 use super::recent::Recent;
 use super::rule::{Rule, Step, Written};
 use super::session::is_removed;
 use super::window::Window;
-use super::{Interruption, Job, receive_budget};
+use super::{Interruption, Job};
 use crate::failure::Failure;
 use crate::metrics::Outcome;
 use crate::record::Record;
 use crate::status::End;
-use crate::target::Target;
+use crate::target::{IDLE_AFTER, Sent};
 
-/// After so long without a message, a consumer closes its connections to the target and frees its buffers.
-const IDLE_AFTER: Duration = Duration::from_mins(1);
 /// MQTT does not say that a queue is empty. One that is silent for so long counts as empty. A mistake loses nothing.
 const EMPTY_AFTER: Duration = Duration::from_secs(5);
 
@@ -32,7 +31,7 @@ const NOT_RETAINED: &str = "Retained messages of the remote broker were delivere
 /// What a consumer keeps from one connection to the next.
 pub(super) struct Delivery<'a> {
     job: &'a Job<'a>,
-    target: Target,
+    target: Outlet<'a>,
     rule: Rule,
     dead_letters: DeadLetters,
     intake: Intake<'a>,
@@ -52,12 +51,13 @@ struct Intake<'a> {
 impl<'a> Delivery<'a> {
     pub(super) fn new(job: &'a Job<'a>, recent: &'a mut Recent) -> Self {
         let resent = job.status().read().resent;
-        let target = job.consumer.shared.target(job.assignment);
+        let targets = &job.consumer.shared.targets;
+        let target = Outlet::new(job.work, targets, job.status());
         Self {
             job,
             rule: Rule::new(target.batch_messages_max()),
             target,
-            dead_letters: DeadLetters::new(&job.consumer.shared.nodes, job.assignment),
+            dead_letters: DeadLetters::new(&targets.nodes, job.assignment),
             intake: Intake {
                 job,
                 reader: Reader::new(job),
@@ -107,7 +107,7 @@ impl<'a> Delivery<'a> {
             return Ok(());
         };
         // The consumer's own budget may be full of messages that wait for this to end.
-        let budget = receive_budget(&job.consumer.tenant_bytes);
+        let budget = job.consumer.allowance.budget();
         let connected = job
             .unless_stopped(self.dead_letters.open(&budget))
             .await??;
@@ -172,9 +172,7 @@ impl<'a> Delivery<'a> {
     async fn write(&mut self, window: &mut Window<'_>, range: Range<usize>) {
         let (first, began) = (range.start, Instant::now());
         let records = window.waiting[range].iter().map(|one| &one.record);
-        let batch = self.target.batch(records);
-        let failure = self.target.write(&batch).await.err();
-        let taken = batch.into_taken();
+        let Sent { taken, failure } = self.target.write(records.collect()).await;
         let mut retained = 0;
         window.settle((first, &taken), Outcome::Delivered, |record, may_repeat| {
             retained += u64::from(record.message.retain);
@@ -254,7 +252,7 @@ impl<'a> Delivery<'a> {
 impl Intake<'_> {
     fn record(&mut self, message: Message) -> Result<Record, Outcome> {
         if self.is_resending {
-            return dead_letters::restore(message).ok_or(Outcome::Dropped);
+            return dead_letters::restore(&self.reader.origin, message).ok_or(Outcome::Dropped);
         }
         let status = self.job.status();
         self.retained_copy

@@ -1,15 +1,17 @@
 //! Makes records of the messages that the target must get.
 
+use std::sync::Arc;
+
 use tessera_sdk::mqtt::{ForwardedProperties, ForwardedProperty, Message};
 
 use super::Job;
 use super::recent::Recent;
 use crate::metrics::Outcome;
-use crate::record::{Record, USER_PROPERTIES_MAX};
+use crate::record::{Origin, Record, USER_PROPERTIES_MAX};
 use crate::via::{self, Via};
 
 pub(super) struct Reader {
-    id_prefix: String,
+    pub(super) origin: Arc<Origin>,
     is_inward: bool,
     via: Option<Via>,
     /// An outward integration that leads back to its own tenant is known by this, also in MQTT 3.1.1.
@@ -22,7 +24,7 @@ impl Reader {
         let mqtt = assignment.target.mqtt.as_ref();
         let other = job.other_broker().filter(|broker| broker.is_version_3());
         Self {
-            id_prefix: format!("{}-", assignment.integration),
+            origin: Origin::of(assignment),
             is_inward: assignment.target.is_inward(),
             via: mqtt.map(|settings| Via::new(assignment.tenant, settings)),
             // A device may have the same client identifier as one that the tenant has entered.
@@ -34,8 +36,8 @@ impl Reader {
 
     pub(super) fn record(&self, message: Message, recent: &Recent) -> Result<Record, Outcome> {
         let mut record = match self.is_inward {
-            true => Record::unstamped(&self.id_prefix, message),
-            false => Record::stamped(&self.id_prefix, message),
+            true => Record::unstamped(&self.origin, message),
+            false => Record::stamped(&self.origin, message),
         };
         if recent.is_repeated(&record.id) {
             return Err(Outcome::Repeated);

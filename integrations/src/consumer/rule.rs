@@ -12,7 +12,6 @@
 //! a later message that the target takes, or in some cases a **probe**, a request without a message. Evidence counts only if the
 //! suspect fails both before and after it, so the end of an outage convicts nobody.
 
-mod batch_size;
 mod rate;
 mod suspect;
 #[cfg(test)]
@@ -23,12 +22,12 @@ mod witness;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use self::batch_size::BatchSize;
 use self::rate::Rate;
 use self::suspect::{Action, Proof, Suspect};
 use self::verdicts::{Verdict, Verdicts};
 use self::witness::publisher_of;
 use super::backoff::Backoff;
+use crate::batch_size::BatchSize;
 use crate::failure::{Cause, Failure};
 use crate::record::Record;
 
@@ -225,7 +224,7 @@ impl Rule {
     }
 
     fn note_failed_batch(&mut self, now: Instant, messages: usize, failure: Failure) {
-        if !is_throttling(&failure) || self.is_stalled_for(BUSY_HALVES_AFTER, now) {
+        if !failure.cause.is_throttling() || self.is_stalled_for(BUSY_HALVES_AFTER, now) {
             self.size.note_failed(messages);
         }
         if messages == 1 {
@@ -238,7 +237,7 @@ impl Rule {
     fn back_off(&mut self, now: Instant, failure: Failure) -> Step {
         let pause = self.backoff.next_pause(failure.retry_after);
         let is_brief = |taken: Instant| now + pause < taken + THROTTLING_GAP_MAX;
-        match is_throttling(&failure) && self.last_taken.is_some_and(is_brief) {
+        match failure.cause.is_throttling() && self.last_taken.is_some_and(is_brief) {
             true => Step::Throttle(pause),
             false => Step::BackOff(pause, failure),
         }
@@ -284,10 +283,6 @@ impl Rule {
     fn is_stalled_for(&self, time: Duration, now: Instant) -> bool {
         self.stalled_since.is_some_and(|since| now >= since + time)
     }
-}
-
-const fn is_throttling(failure: &Failure) -> bool {
-    matches!(failure.cause, Cause::Busy | Cause::OverRate)
 }
 
 impl Publishers {

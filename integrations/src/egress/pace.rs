@@ -4,13 +4,30 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_tenancy::TenantId;
+use tessera_api_types::worker::Assignment;
+use tessera_tenancy::{OrganizationId, TenantId};
 use tokio::time::{Instant, sleep_until};
 
 /// The longest wait for a turn. Together with the work, it must fit into the time of one write.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// What all integrations of a tenant take turns at.
+/// Whose integrations take turns with each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Sender {
+    Tenant(TenantId),
+    /// The copies of its templates. Otherwise, one template would multiply the allowance by its tenants.
+    Organization(OrganizationId),
+}
+
+impl Sender {
+    pub(crate) fn of(assignment: &Assignment) -> Self {
+        let copied = assignment.sharing.filter(|sharing| sharing.is_copy);
+        let organization = copied.and_then(|sharing| sharing.organization);
+        organization.map_or(Self::Tenant(assignment.tenant), Self::Organization)
+    }
+}
+
+/// What they take turns at.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) enum Paced {
     RequestsTo(String),
@@ -19,19 +36,19 @@ pub(crate) enum Paced {
 
 /// When the next turns begin. Times that have passed are removed.
 #[derive(Debug, Default)]
-pub(crate) struct Pace(Mutex<HashMap<(TenantId, Paced), Instant>>);
+pub(crate) struct Pace(Mutex<HashMap<(Sender, Paced), Instant>>);
 
 impl Pace {
     /// Waits for a turn that lasts `length`. Returns false at once if too many others wait.
-    pub(crate) async fn take_turn(&self, tenant: TenantId, what: Paced, length: Duration) -> bool {
-        let Some(turn) = self.reserve((tenant, what), length, Instant::now()) else {
+    pub(crate) async fn take_turn(&self, sender: Sender, what: Paced, length: Duration) -> bool {
+        let Some(turn) = self.reserve((sender, what), length, Instant::now()) else {
             return false;
         };
         sleep_until(turn).await;
         true
     }
 
-    fn reserve(&self, key: (TenantId, Paced), length: Duration, now: Instant) -> Option<Instant> {
+    fn reserve(&self, key: (Sender, Paced), length: Duration, now: Instant) -> Option<Instant> {
         let mut turns = self.0.lock();
         turns.retain(|_, next| *next > now);
         let next = turns.entry(key).or_insert(now);
@@ -53,7 +70,7 @@ mod tests {
         let (pace, now) = (Pace::default(), Instant::now());
         let key = |tenant: u8, host: &str| {
             (
-                TenantId::from_bytes([tenant; 16]),
+                Sender::Tenant(TenantId::from_bytes([tenant; 16])),
                 Paced::RequestsTo(host.into()),
             )
         };

@@ -17,6 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::egress::Egress;
 use crate::failure::{Cause, Failure};
 use crate::record::Record;
+use crate::record::tests::origin;
 
 pub(super) const PASSWORD: &str = "marked-secret";
 pub(super) const SIGNING_SECRET: &str = "whsec_c2lnbmluZw==";
@@ -44,7 +45,7 @@ pub(super) fn egress(authorities: &[Vec<u8>]) -> Egress {
     .unwrap()
 }
 
-pub(super) fn assignment(target: &Value) -> Assignment {
+pub(crate) fn assignment(target: &Value) -> Assignment {
     let assignment = json!({
         "tenant": TenantId::from_bytes([1; 16]), "tenant_slug": "acme",
         "integration": ObjectId::from_bytes([2; 16]), "name": "archive", "revision": 1,
@@ -60,6 +61,7 @@ pub(crate) fn record(id: &str, topic: &str, payload: &[u8]) -> Record {
     message.properties =
         ForwardedProperties::from_properties([ForwardedProperty::User("id", "forged")]).unwrap();
     Record {
+        origin: origin(),
         id: id.into(),
         time_ms: 1_500,
         client_id: Some("door".into()),

@@ -12,13 +12,12 @@ use sha2::{Digest as _, Sha256};
 use tessera_api_types::worker::Assignment;
 use tessera_api_types::{self as api, HttpFormat, IntegrationBatch, IntegrationMessage};
 use tessera_egress::{ConnectError, Destination, RequestError, Response, SigningKey};
-use tessera_tenancy::TenantId;
 use tessera_tenancy::object::WebhookSecret;
 use time::OffsetDateTime;
 
 use super::properties::Properties;
 use crate::egress::Egress;
-use crate::egress::pace::Paced;
+use crate::egress::pace::{Paced, Sender};
 use crate::failure::{Cause, Failure};
 use crate::quote::quote;
 use crate::record::Record;
@@ -38,7 +37,8 @@ const URL_SECRET_BYTES_MIN: usize = 12;
 
 pub(crate) struct HttpTarget {
     settings: api::HttpTarget,
-    tenant: TenantId,
+    sender: Sender,
+    /// Empty for the copies of a template, whose batches have several tenants.
     tenant_slug: String,
     integration: String,
     signing_secret: Option<WebhookSecret>,
@@ -55,8 +55,11 @@ impl HttpTarget {
     ) -> Self {
         Self {
             settings: settings.clone(),
-            tenant: assignment.tenant,
-            tenant_slug: assignment.tenant_slug.clone(),
+            sender: Sender::of(assignment),
+            tenant_slug: match assignment.is_copy() {
+                true => String::new(),
+                false => assignment.tenant_slug.clone(),
+            },
             integration: assignment.name.to_string(),
             signing_secret: assignment.signing_secret.clone(),
             egress: egress.clone(),
@@ -181,7 +184,7 @@ impl HttpTarget {
             second * u32::try_from(bytes).unwrap_or(u32::MAX) / UNCONFIRMED_BYTES_PER_SECOND;
         let length = for_bytes.max(second / UNCONFIRMED_REQUESTS_PER_SECOND);
         let host = Paced::RequestsTo(to.host().trim_end_matches('.').into());
-        if self.egress.pace.take_turn(self.tenant, host, length).await {
+        if self.egress.pace.take_turn(self.sender, host, length).await {
             return Ok(());
         }
         Err(Failure::unreached(unconfirmed_notice()))
@@ -217,6 +220,8 @@ fn json_message(record: &Record) -> IntegrationMessage {
     let time = OffsetDateTime::from_unix_timestamp_nanos(i128::from(record.time_ms) * 1_000_000);
     let time = time.unwrap_or(OffsetDateTime::UNIX_EPOCH);
     let mut json = IntegrationMessage::new(record.id.clone(), time, message.topic.as_str().into());
+    json.tenant = Some(record.origin.tenant_slug.clone());
+    json.tenant_id = Some(record.origin.tenant_id.clone());
     json.qos = message.qos.as_u8();
     json.retain = message.retain;
     json.client_id.clone_from(&record.client_id);

@@ -1,4 +1,4 @@
-//! Produces messages to a Kafka topic, keyed by their MQTT topic, and waits for all replicas that are in sync.
+//! Produces messages to a Kafka topic, and waits for all replicas that are in sync.
 
 mod errors;
 mod guard;
@@ -48,7 +48,7 @@ impl KafkaTarget {
         Self {
             settings: settings.clone(),
             egress: egress.clone(),
-            scram: ScramLimit::new(assignment.tenant, egress),
+            scram: ScramLimit::new(assignment, egress),
             quota: Arc::default(),
             producer: None,
         }
@@ -58,7 +58,8 @@ impl KafkaTarget {
         contain_panic(self.produce(batch).boxed()).await
     }
 
-    pub(super) async fn probe(&mut self) -> Result<(), Failure> {
+    pub(super) async fn ensure_connected(&mut self) -> Result<(), Failure> {
+        self.producer.take_if(|producer| !producer.is_current());
         if self.producer.is_none() {
             self.producer = Some(contain_panic(self.connect().boxed()).await?);
         }

@@ -5,9 +5,11 @@ mod connection;
 mod errors;
 mod insert;
 mod jsonb;
+mod tenant_columns;
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use tessera_api_types as api;
@@ -17,18 +19,17 @@ use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
 
 use self::connection::Connection;
-use self::errors::is_connection_lost;
+use self::errors::{is_connection_lost, is_of_class};
 use self::insert::{Ending, Insert, OnConflict};
 use self::jsonb::Storable;
+use self::tenant_columns::{KnownTables, TenantColumns};
 use super::scram::ScramLimit;
 use crate::egress::Egress;
 use crate::failure::{Cause, Failure};
 use crate::quote::quote;
-use crate::record::Record;
+use crate::record::{Origin, Record};
 
 pub(super) const BATCH_MESSAGES_MAX: usize = 512;
-/// A larger message is not kept for probes.
-const KEPT_BYTES_MAX: usize = 4 << 10;
 
 pub(crate) struct PostgresqlTarget {
     settings: api::PostgresqlTarget,
@@ -37,8 +38,9 @@ pub(crate) struct PostgresqlTarget {
     quoted_table: String,
     /// Taken out during a write, so that a cancelled one closes it.
     connection: Option<Connection>,
-    /// A message that the table has taken. If it refuses that one too, the cause is not in any message.
-    accepted: Option<Box<Record>>,
+    /// Whose messages are written next.
+    origin: Arc<Origin>,
+    tables: KnownTables,
 }
 
 impl PostgresqlTarget {
@@ -50,23 +52,35 @@ impl PostgresqlTarget {
         Self {
             settings: settings.clone(),
             egress: egress.clone(),
-            scram: ScramLimit::new(assignment.tenant, egress),
+            scram: ScramLimit::new(assignment, egress),
             quoted_table: settings.quoted_table(),
             connection: None,
-            accepted: None,
+            origin: Origin::of(assignment),
+            tables: KnownTables::default(),
+        }
+    }
+
+    /// Keeps the connection, but goes on with the table of another integration that has the same login.
+    pub(super) fn write_for(&mut self, assignment: &Assignment) {
+        if let Some(settings) = &assignment.target.postgresql {
+            self.settings.table.clone_from(&settings.table);
+            (self.quoted_table, self.origin) = (settings.quoted_table(), Origin::of(assignment));
+        }
+    }
+
+    pub(super) async fn ensure_connected(&mut self) -> Result<(), Failure> {
+        self.connection = Some(self.take_connection().await?);
+        Ok(())
+    }
+
+    async fn take_connection(&mut self) -> Result<Connection, Failure> {
+        match self.connection.take().filter(Connection::is_usable) {
+            Some(connection) => Ok(connection),
+            None => self.connect().await,
         }
     }
 
     pub(crate) async fn write(&mut self, batch: &[&Record]) -> Result<(), Failure> {
-        self.write_on_any_connection(batch).await?;
-        let is_small = |record: &&&Record| record.message.body_bytes() <= KEPT_BYTES_MAX;
-        if let Some(last) = batch.last().filter(is_small) {
-            self.accepted = Some(Box::new((*last).clone()));
-        }
-        Ok(())
-    }
-
-    async fn write_on_any_connection(&mut self, batch: &[&Record]) -> Result<(), Failure> {
         if let Some(connection) = self.connection.take().filter(Connection::is_usable) {
             let stored = self.store(&connection, batch).await;
             // Servers and poolers close old connections. That is no failure if a new one works.
@@ -79,13 +93,11 @@ impl PostgresqlTarget {
         self.finish(connection, stored)
     }
 
-    pub(super) async fn probe(&mut self) -> Result<(), Failure> {
-        let connection = match self.connection.take().filter(Connection::is_usable) {
-            Some(connection) => connection,
-            None => self.connect().await?,
-        };
-        let mut sample = sample()?;
-        if let Some(accepted) = &self.accepted {
+    /// `accepted` is a message that the table has taken before.
+    pub(super) async fn probe(&mut self, accepted: Option<&Record>) -> Result<(), Failure> {
+        let connection = self.take_connection().await?;
+        let mut sample = sample(&self.origin)?;
+        if let Some(accepted) = accepted {
             sample = Record {
                 id: sample.id,
                 time_ms: sample.time_ms,
@@ -95,10 +107,8 @@ impl PostgresqlTarget {
         if let Err(error) = self.try_twice(&connection, &sample).await {
             let failure = connection.explain(&error, &self.settings);
             // A made-up row may break a rule of the table. Invalid data in it more likely comes from a column's default.
-            let is_invalid_data = error
-                .code()
-                .is_some_and(|code| code.code().starts_with("22"));
-            if self.accepted.is_some() || is_invalid_data || !may_admit_others(&failure, &error) {
+            let is_invalid_data = is_of_class(&error, "22");
+            if accepted.is_some() || is_invalid_data || !may_admit_others(&failure, &error) {
                 return Err(failure);
             }
         }
@@ -136,9 +146,10 @@ impl PostgresqlTarget {
     }
 
     /// Stores all rows, but for those that the table has already.
-    async fn store(&self, connection: &Connection, batch: &[&Record]) -> Result<(), Error> {
+    async fn store(&mut self, connection: &Connection, batch: &[&Record]) -> Result<(), Error> {
+        let columns = self.tenant_columns(connection).await?;
         let (client, table) = (&connection.client, self.quoted_table.as_str());
-        let mut insert = Insert::new(table, batch, connection.storable);
+        let mut insert = Insert::new((table, columns), batch, connection.storable);
         let mut inserted = insert.run(client).await;
         let is_untranslatable =
             |error: &Error| error.code() == Some(&SqlState::UNTRANSLATABLE_CHARACTER);
@@ -163,20 +174,31 @@ impl PostgresqlTarget {
         }
     }
 
+    /// The rows of a template's tenants could not be told apart without them, so a table that lacks them is an error.
+    async fn tenant_columns(&mut self, connection: &Connection) -> Result<TenantColumns, Error> {
+        if self.origin.is_copy {
+            return Ok(TenantColumns::BOTH);
+        }
+        self.tables
+            .columns(&connection.client, &self.quoted_table)
+            .await
+    }
+
     /// Inserts the same row twice, and rolls that back. Returns how many rows it would have added.
-    async fn try_twice(&self, connection: &Connection, sample: &Record) -> Result<u64, Error> {
-        let twice = [sample, sample];
+    async fn try_twice(&mut self, connection: &Connection, sample: &Record) -> Result<u64, Error> {
+        let (twice, columns) = ([sample, sample], self.tenant_columns(connection).await?);
         let insert = Insert {
             on_conflict: OnConflict::Skip,
             ending: Ending::Rollback,
-            ..Insert::new(&self.quoted_table, &twice, connection.storable)
+            ..Insert::new((&self.quoted_table, columns), &twice, connection.storable)
         };
         insert.run(&connection.client).await
     }
 
     /// Returns a remark on what happens to a made-up row.
-    async fn try_sample(&self, connection: &Connection) -> Result<Option<String>, Failure> {
-        let error = match self.try_twice(connection, &sample()?).await {
+    async fn try_sample(&mut self, connection: &Connection) -> Result<Option<String>, Failure> {
+        let sample = sample(&self.origin)?;
+        let error = match self.try_twice(connection, &sample).await {
             Ok(0 | 1) => return Ok(None),
             Ok(_) => {
                 let remark = "The column id is not unique, so a message may be stored twice: make it the primary key.";
@@ -199,10 +221,15 @@ impl PostgresqlTarget {
     }
 
     fn finish(&mut self, connection: Connection, stored: Result<(), Error>) -> Result<(), Failure> {
+        // One tenant's missing partition must not cost the others their connection.
+        let violates_a_rule = stored.as_ref().is_err_and(|error| is_of_class(error, "23"));
         let outcome = stored.map_err(|error| connection.explain(&error, &self.settings));
-        // After a failover, only a new connection reaches the new primary.
         let failure = outcome.as_ref().err();
-        if failure.is_none_or(|failure| failure.cause == Cause::Content) {
+        if failure.is_some() {
+            self.tables.forget(&self.quoted_table);
+        }
+        // After a failover, only a new connection reaches the new primary.
+        if violates_a_rule || failure.is_none_or(|failure| failure.cause == Cause::Content) {
             self.connection = Some(connection);
         }
         outcome
@@ -214,10 +241,11 @@ fn may_admit_others(failure: &Failure, error: &Error) -> bool {
     failure.cause == Cause::Content && error.code() != Some(&SqlState::NOT_NULL_VIOLATION)
 }
 
-fn sample() -> Result<Record, Failure> {
+fn sample(origin: &Arc<Origin>) -> Result<Record, Failure> {
     let topic = TopicName::try_from("tessera/test").map_err(Failure::unreached)?;
     let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     Ok(Record {
+        origin: Arc::clone(origin),
         id: format!("test_{}", now.as_nanos()),
         time_ms: now.as_secs() * 1_000,
         client_id: Some("test".into()),

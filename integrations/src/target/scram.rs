@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_tenancy::TenantId;
+use tessera_api_types::worker::Assignment;
 
 use crate::egress::Egress;
-use crate::egress::pace::{Pace, Paced};
+use crate::egress::pace::{Pace, Paced, Sender};
 
 /// PostgreSQL and Kafka use 4,096 by default.
 const ITERATIONS_MAX: u32 = 100_000;
@@ -17,14 +17,14 @@ const TURN_PER_ITERATION: Duration = Duration::from_micros(5);
 /// Sees each message of a server's login dialogue before the client library does.
 #[derive(Debug, Clone)]
 pub(super) struct ScramLimit {
-    tenant: TenantId,
+    sender: Sender,
     pace: Arc<Pace>,
 }
 
 impl ScramLimit {
-    pub(super) fn new(tenant: TenantId, egress: &Egress) -> Self {
+    pub(super) fn new(assignment: &Assignment, egress: &Egress) -> Self {
         Self {
-            tenant,
+            sender: Sender::of(assignment),
             pace: Arc::clone(&egress.pace),
         }
     }
@@ -41,7 +41,7 @@ impl ScramLimit {
         if iterations == 0
             || self
                 .pace
-                .take_turn(self.tenant, Paced::Logins, length)
+                .take_turn(self.sender, Paced::Logins, length)
                 .await
         {
             return Ok(());

@@ -4,26 +4,27 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use tessera_api_types::worker::{Assignment, ConsumerStatus, STATUSES_MAX};
-use tessera_sdk::mqtt::BytePool;
 use tessera_tenancy::{ObjectId, TenantId};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::reporting::Reported;
-use crate::consumer::{Consumer, Shared, TENANT_BYTES_MAX};
+use crate::consumer::{Budgets, Consumer, Shared, Work};
+use crate::pool::Pools;
 
 pub(super) struct Roster {
     shared: Arc<Shared>,
     /// By the `run` of their statuses. One that has stopped stays until its last status is reported.
     entries: HashMap<u64, Entry>,
-    tenant_bytes: HashMap<TenantId, BytePool>,
+    budgets: Budgets,
+    pools: Pools,
 }
 
 struct Entry {
     consumer: Arc<Consumer>,
     /// `None` tells the consumer to stop.
-    assignment: Option<watch::Sender<Arc<Assignment>>>,
+    assignment: Option<watch::Sender<Work>>,
     task: JoinHandle<()>,
     reported: Reported,
 }
@@ -33,50 +34,67 @@ impl Roster {
         Self {
             shared,
             entries: HashMap::new(),
-            tenant_bytes: HashMap::new(),
+            budgets: Budgets::default(),
+            pools: Pools::default(),
         }
     }
 
-    /// Starts, changes and stops consumers, so that exactly these run.
-    pub(super) fn assign(&mut self, assignments: Vec<Assignment>) {
-        let tenants: HashSet<TenantId> = assignments.iter().map(|new| new.tenant).collect();
-        self.tenant_bytes
-            .retain(|tenant, _| tenants.contains(tenant));
-        let mut wanted: HashMap<(ObjectId, u8), Arc<Assignment>> = assignments
+    /// How many consumers are assigned.
+    pub(super) fn assigned(&self) -> usize {
+        let entries = self.entries.values();
+        entries.filter(|entry| entry.assignment.is_some()).count()
+    }
+
+    /// Finds the pools of one page of assignments, which makes them small enough to be kept.
+    pub(super) fn prepare(&mut self, assignments: Vec<Assignment>) -> Vec<Work> {
+        let work_of = |mut assignment| Work {
+            pool: self.pools.join(&mut assignment, &self.shared.targets),
+            assignment: Arc::new(assignment),
+        };
+        assignments.into_iter().map(work_of).collect()
+    }
+
+    /// Starts, changes and stops consumers, so that exactly these run: of `only` these tenants, or of all.
+    pub(super) fn assign(&mut self, work: Vec<Work>, only: Option<Vec<TenantId>>) {
+        let only: Option<HashSet<TenantId>> = only.map(HashSet::from_iter);
+        let is_listed = |work: &Work| {
+            let tenant = &work.assignment.tenant;
+            only.as_ref().is_none_or(|only| only.contains(tenant))
+        };
+        let mut wanted: HashMap<(ObjectId, u8), Work> = work
             .into_iter()
-            .map(|new| ((new.integration, new.consumer), Arc::new(new)))
+            .filter(is_listed)
+            .map(|new| (consumer_of(&new), new))
             .collect();
         for entry in self.entries.values_mut() {
             let Some(sender) = &entry.assignment else {
                 continue;
             };
-            let old = Arc::clone(&sender.borrow());
-            match wanted.remove(&(old.integration, old.consumer)) {
+            let old = sender.borrow().clone();
+            match wanted.remove(&consumer_of(&old)) {
                 Some(new) if needs_restart(&old, &new) => drop(sender.send_replace(new)),
-                Some(_) => {}
-                None => entry.assignment = None,
+                None if is_listed(&old) => entry.assignment = None,
+                Some(_) | None => {}
             }
         }
-        for assignment in wanted.into_values() {
-            self.start(assignment);
+        for work in wanted.into_values() {
+            self.start(work);
         }
+        self.budgets.forget_unused();
+        self.pools.forget_unused();
     }
 
-    fn start(&mut self, assignment: Arc<Assignment>) {
-        let bytes = self
-            .tenant_bytes
-            .entry(assignment.tenant)
-            .or_insert_with(|| BytePool::new(TENANT_BYTES_MAX));
-        let consumer = Arc::new(Consumer::new(
+    fn start(&mut self, work: Work) {
+        let (shared, allowance) = (
             Arc::clone(&self.shared),
-            &assignment,
-            bytes.clone(),
-        ));
+            self.budgets.allowance(&work.assignment),
+        );
+        let consumer = Arc::new(Consumer::new(shared, &work.assignment, allowance));
         let reported = Reported {
             status: consumer.status(),
             at: Instant::now(),
         };
-        let (sender, assignments) = watch::channel(assignment);
+        let (sender, assignments) = watch::channel(work);
         let entry = Entry {
             task: tokio::spawn(Arc::clone(&consumer).run(assignments)),
             assignment: Some(sender),
@@ -129,7 +147,7 @@ impl Roster {
 
     /// Lets all consumers finish their messages, and waits for them.
     pub(super) async fn stop(&mut self) {
-        self.assign(Vec::new());
+        self.assign(Vec::new(), None);
         for entry in self.entries.values_mut() {
             // A panic was logged when it happened.
             (&mut entry.task).await.unwrap_or_default();
@@ -137,13 +155,18 @@ impl Roster {
     }
 }
 
+fn consumer_of(work: &Work) -> (ObjectId, u8) {
+    (work.assignment.integration, work.assignment.consumer)
+}
+
 /// A restart loses messages of QoS 0. It is not needed if the control plane has only struck off a completed resend,
 /// or learnt of the consumer's session.
-fn needs_restart(old: &Assignment, new: &Assignment) -> bool {
-    let mut new = new.clone();
+fn needs_restart(old: &Work, new: &Work) -> bool {
+    let [old_pool, new_pool] = [old, new].map(|work| work.pool.as_ref().map(Arc::as_ptr));
+    let (old, mut new) = (&*old.assignment, Assignment::clone(&new.assignment));
     new.has_session = old.has_session;
     new.resend = new.resend.or(old.resend);
-    new != *old
+    new != *old || new_pool != old_pool
 }
 
 #[cfg(test)]
@@ -155,21 +178,23 @@ mod tests {
 
     #[test]
     fn only_new_work_restarts_a_consumer() {
-        let plain = assignment();
-        let resending = Assignment {
+        let work = |assignment| Work {
+            assignment: Arc::new(assignment),
+            pool: None,
+        };
+        let plain = work(assignment());
+        let resending = work(Assignment {
             resend: Some(ResendOrder {
                 number: 1,
                 messages: 1,
             }),
             ..assignment()
-        };
+        });
         assert!(needs_restart(&plain, &resending) && !needs_restart(&resending, &plain));
-        assert!(needs_restart(
-            &plain,
-            &Assignment {
-                revision: 2,
-                ..assignment()
-            }
-        ));
+        let revised = work(Assignment {
+            revision: 2,
+            ..assignment()
+        });
+        assert!(needs_restart(&plain, &revised));
     }
 }

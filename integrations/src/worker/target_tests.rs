@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::consumer::Shared;
 use crate::status::for_tenant;
+use crate::target::Target;
 
 #[derive(Default)]
 pub(super) struct TargetTests {
@@ -23,7 +24,7 @@ impl TargetTests {
         while self.running.try_join_next().is_some() {}
         let room = STATUSES_MAX.saturating_sub(self.running.len() + self.results.lock().len());
         for TestOrder { id, assignment } in orders.into_iter().take(room) {
-            let mut target = shared.target(&assignment);
+            let mut target = Target::new(&assignment, &shared.targets);
             let (results, news) = (Arc::clone(&self.results), Arc::clone(&shared.news));
             self.running.spawn(async move {
                 let started = Instant::now();

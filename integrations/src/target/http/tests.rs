@@ -44,7 +44,7 @@ async fn a_batch_is_signed_and_has_text_or_base64() {
     let body: Value = serde_json::from_slice(&request.body).unwrap();
     let first = json!({
         "id": "1", "time": "1970-01-01T00:00:01.5Z", "topic": "a/\"", "qos": 0, "retain": false,
-        "client_id": "door", "payload": "on", "user_properties": [{"name": "id", "value": "forged"}],
+        "tenant": "acme", "tenant_id": "ten_1", "client_id": "door", "payload": "on", "user_properties": [{"name": "id", "value": "forged"}],
     });
     assert_eq!(body["messages"][0], first);
     assert_eq!(body["messages"][1]["payload_base64"], "/w==");

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use super::errors::{explain, explain_unreached};
 use super::guard::Guard;
-use super::records::{kafka_record, partition_of};
+use super::records::{kafka_record, key_of, partition_of};
 use super::relay::Relay;
 use crate::failure::Failure;
 use crate::target::batch::Batch;
@@ -88,7 +88,7 @@ impl Producer {
         let mut by_partition: BTreeMap<i32, Vec<usize>> = BTreeMap::new();
         for (index, record) in batch.records().iter().enumerate() {
             if !batch.is_taken(index) {
-                let partition = partition_of(record.message.topic.as_bytes(), self.partitions);
+                let partition = partition_of(key_of(record).as_bytes(), self.partitions);
                 by_partition.entry(partition).or_default().push(index);
             }
         }

@@ -1,5 +1,7 @@
 //! What a message looks like in Kafka, and which partition gets it.
 
+use std::borrow::Cow;
+
 use rskafka::chrono::DateTime;
 use rskafka::record::Record as KafkaRecord;
 
@@ -12,6 +14,8 @@ pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
     let user_properties = Some(properties.user_properties).filter(|all| !all.is_empty());
     let headers = [
         ("id", Some(record.id.clone())),
+        ("tenant", Some(record.origin.tenant_slug.clone())),
+        ("tenant_id", Some(record.origin.tenant_id.clone())),
         ("qos", Some(message.qos.as_u8().to_string())),
         ("retain", Some(message.retain.to_string())),
         ("client_id", record.client_id.clone()),
@@ -28,7 +32,7 @@ pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
         ),
     ];
     KafkaRecord {
-        key: Some(message.topic.as_bytes().to_vec()),
+        key: Some(key_of(record).into_owned().into_bytes()),
         value: Some(message.payload.to_vec()),
         headers: headers
             .into_iter()
@@ -36,6 +40,16 @@ pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
             .collect(),
         timestamp: DateTime::from_timestamp_millis(record.time_ms.cast_signed())
             .unwrap_or_default(),
+    }
+}
+
+/// The MQTT topic. Copies of a template put the tenant first, or the same topic of all tenants would fill one partition, and
+/// compaction would keep only one tenant's message.
+pub(super) fn key_of(record: &Record) -> Cow<'_, str> {
+    let topic = record.message.topic.as_str();
+    match record.origin.is_copy {
+        true => format!("{}/{topic}", record.origin.tenant_slug).into(),
+        false => topic.into(),
     }
 }
 
@@ -83,6 +97,19 @@ mod tests {
             keys.map(|key| partition_of(key.as_bytes(), 1_000)),
             [524, 477, 10, 522, 829, 427]
         );
+    }
+
+    #[test]
+    fn each_record_names_its_tenant_and_so_does_the_key_of_a_copy() {
+        let mut message = record("1", "a/b", b"");
+        let handmade = kafka_record(&message);
+        assert_eq!(handmade.key.unwrap(), b"a/b");
+        assert_eq!(handmade.headers["tenant"], b"acme");
+        assert_eq!(handmade.headers["tenant_id"], b"ten_1");
+        std::sync::Arc::get_mut(&mut message.origin)
+            .unwrap()
+            .is_copy = true;
+        assert_eq!(kafka_record(&message).key.unwrap(), b"acme/a/b");
     }
 
     #[test]

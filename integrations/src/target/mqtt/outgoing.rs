@@ -103,7 +103,7 @@ mod tests {
         let settings: MqttTarget = serde_json::from_value(settings).unwrap();
         let tenant = TenantId::from_bytes([1; 16]);
         let is_loop = Via::new(tenant, &settings).would_return(&message);
-        let record = Record::unstamped("x-", message);
+        let record = Record::unstamped(&crate::record::tests::origin(), message);
         (!is_loop).then(|| {
             Outgoing::new(tenant, &settings)
                 .message(&record, true)

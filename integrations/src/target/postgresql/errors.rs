@@ -15,6 +15,21 @@ pub(super) fn is_connection_lost(error: &Error) -> bool {
         .is_none_or(|error| error.parsed_severity() != Some(Severity::Error))
 }
 
+/// Whether the first two characters of its SQLSTATE are these.
+pub(super) fn is_of_class(error: &Error, class: &str) -> bool {
+    error
+        .code()
+        .is_some_and(|code| code.code().starts_with(class))
+}
+
+/// Whether the same statement may succeed later: after a lost connection, a deadlock, a lack of resources or a timeout.
+pub(super) fn is_passing(error: &Error) -> bool {
+    is_connection_lost(error)
+        || ["40", "53", "55", "57"]
+            .iter()
+            .any(|class| is_of_class(error, class))
+}
+
 /// The details of an error are left out, because they hold the whole row.
 pub(super) fn explain(error: &Error, settings: &PostgresqlTarget) -> Failure {
     let password = settings.password.as_ref().map(Secret::expose);
@@ -46,7 +61,9 @@ fn interpret(error: &DbError, settings: &PostgresqlTarget) -> (Cause, String) {
             "the table {table} does not exist in the database {database}; create it with the integration's CREATE TABLE statement"
         ),
         "42703" | "42804" if is_of_statement => {
-            format!("the table {table} does not have the expected columns")
+            format!(
+                "the table {table} does not have the expected columns; compare it with the integration's CREATE TABLE statement"
+            )
         }
         "42501" if error.routine() == Some("ExecWithCheckOptions") => {
             return (

@@ -9,6 +9,7 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error};
 
 use super::jsonb::{Storable, is_storable};
+use super::tenant_columns::TenantColumns;
 use crate::record::Record;
 use crate::target::properties::Properties;
 
@@ -37,6 +38,7 @@ pub(super) enum OnConflict {
 #[derive(Debug)]
 pub(super) struct Insert<'a> {
     pub(super) quoted_table: &'a str,
+    pub(super) tenant_columns: TenantColumns,
     pub(super) batch: &'a [&'a Record],
     pub(super) storable: Storable,
     pub(super) on_conflict: OnConflict,
@@ -45,12 +47,13 @@ pub(super) struct Insert<'a> {
 
 impl<'a> Insert<'a> {
     pub(super) const fn new(
-        quoted_table: &'a str,
+        (quoted_table, tenant_columns): (&'a str, TenantColumns),
         batch: &'a [&'a Record],
         storable: Storable,
     ) -> Self {
         Self {
             quoted_table,
+            tenant_columns,
             batch,
             storable,
             on_conflict: OnConflict::Fail,
@@ -63,13 +66,14 @@ impl<'a> Insert<'a> {
             OnConflict::Fail => "",
             OnConflict::Skip => " on conflict do nothing",
         };
+        let tenant = self.tenant_columns.names();
         format!(
             "insert into {} \
-             (id, time, topic, qos, retain, client_id, username, payload, payload_json, properties) \
+             (id, time, topic, qos, retain, client_id, username, payload, payload_json, properties{tenant}) \
              select id, time, topic, qos, retain, client_id, username, payload, \
-             case when is_json then convert_from(payload, 'UTF8')::jsonb end, properties::jsonb \
-             from unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) \
-             as batch (id, time, topic, qos, retain, client_id, username, payload, is_json, properties){on_conflict}",
+             case when is_json then convert_from(payload, 'UTF8')::jsonb end, properties::jsonb{tenant} \
+             from unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) \
+             as batch (id, time, topic, qos, retain, client_id, username, payload, is_json, properties, tenant, tenant_id){on_conflict}",
             self.quoted_table
         )
     }
@@ -89,7 +93,9 @@ impl<'a> Insert<'a> {
             is_storable(&row.message.payload, self.storable)
         });
         let properties = column(batch, |row| Properties::of(&row.message).to_json());
-        let parameters: [(&(dyn ToSql + Sync), Type); 10] = [
+        let tenants = column(batch, |row| row.origin.tenant_slug.as_str());
+        let tenant_ids = column(batch, |row| row.origin.tenant_id.as_str());
+        let parameters: [(&(dyn ToSql + Sync), Type); 12] = [
             (&ids, Type::TEXT_ARRAY),
             (&times, Type::TIMESTAMPTZ_ARRAY),
             (&topics, Type::TEXT_ARRAY),
@@ -100,6 +106,8 @@ impl<'a> Insert<'a> {
             (&payloads, Type::BYTEA_ARRAY),
             (&is_json, Type::BOOL_ARRAY),
             (&properties, Type::TEXT_ARRAY),
+            (&tenants, Type::TEXT_ARRAY),
+            (&tenant_ids, Type::TEXT_ARRAY),
         ];
         let end = match self.ending {
             Ending::Commit => "commit",

@@ -38,12 +38,26 @@ fn welcome() -> Vec<u8> {
     [message(b'R', &[0; 4]), message(b'Z', b"I")].concat()
 }
 
-async fn skip_body(stream: &mut TcpStream) -> io::Result<()> {
+async fn read_body(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let mut body = vec![0; stream.read_u32().await? as usize - 4];
-    stream.read_exact(&mut body).await.map(drop)
+    stream.read_exact(&mut body).await?;
+    Ok(body)
+}
+
+/// Reads one request to its end.
+async fn asks_the_catalog(stream: &mut TcpStream) -> io::Result<bool> {
+    let mut request = Vec::new();
+    loop {
+        let tag = stream.read_u8().await?;
+        request.extend(read_body(stream).await?);
+        if b"QS".contains(&tag) {
+            return Ok(String::from_utf8_lossy(&request).contains("pg_attribute"));
+        }
+    }
 }
 
 /// Answers the first message with `greeting`, and one transaction as given. It closes the connection at the next one.
+/// It has no catalog.
 async fn server(greeting: Vec<u8>, insert: Vec<u8>, commit: Vec<u8>) -> MockServer {
     MockServer::start(move |mut stream| {
         let (greeting, answers) = (
@@ -51,13 +65,13 @@ async fn server(greeting: Vec<u8>, insert: Vec<u8>, commit: Vec<u8>) -> MockServ
             [Vec::new(), insert.clone(), commit.clone()],
         );
         async move {
-            skip_body(&mut stream).await?;
+            read_body(&mut stream).await?;
             stream.write_all(&greeting).await?;
             for answer in answers {
-                while !b"QS".contains(&stream.read_u8().await?) {
-                    skip_body(&mut stream).await?;
+                while asks_the_catalog(&mut stream).await? {
+                    let missing = [error("42P01"), message(b'Z', b"I")].concat();
+                    stream.write_all(&missing).await?;
                 }
-                skip_body(&mut stream).await?;
                 stream
                     .write_all(&[answer, message(b'Z', b"I")].concat())
                     .await?;

@@ -2,7 +2,7 @@
 
 /// The most messages of the next write.
 #[derive(Debug)]
-pub(super) struct BatchSize {
+pub(crate) struct BatchSize {
     messages: usize,
     /// From here on it grows by one, because a batch of twice this size has failed.
     doubles_below: usize,
@@ -10,7 +10,7 @@ pub(super) struct BatchSize {
 }
 
 impl BatchSize {
-    pub(super) const fn new(max: usize) -> Self {
+    pub(crate) const fn new(max: usize) -> Self {
         Self {
             messages: max,
             doubles_below: max,
@@ -18,16 +18,16 @@ impl BatchSize {
         }
     }
 
-    pub(super) const fn get(&self) -> usize {
+    pub(crate) const fn get(&self) -> usize {
         self.messages
     }
 
-    pub(super) fn note_taken(&mut self, messages: usize) {
+    pub(crate) fn note_taken(&mut self, messages: usize) {
         let grown = (messages * 2).min(self.doubles_below).max(messages + 1);
         self.messages = grown.max(self.messages).min(self.max);
     }
 
-    pub(super) const fn note_failed(&mut self, messages: usize) {
+    pub(crate) const fn note_failed(&mut self, messages: usize) {
         self.messages = messages.div_ceil(2);
         // If a single message fails too, the size was not the cause.
         self.doubles_below = match messages {
