@@ -17,7 +17,7 @@
 
 pub(crate) mod broker;
 pub(crate) mod clients;
-mod coordination;
+pub(crate) mod coordination;
 mod deployment;
 mod figure;
 mod footprint;

@@ -17,8 +17,8 @@ use tessera_sdk::rest::Client;
 use tessera_sdk::types::{Cluster, MemberState};
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::control_plane::sql;
-use self::control_plane::{API, ControlPlane};
+use self::control_plane::ControlPlane;
+pub(crate) use self::control_plane::{API, sql};
 pub(crate) use self::namespaces::{enter_namespaces, run};
 pub(crate) use self::topology::Topology;
 use crate::child::{Child, wait_for_port};

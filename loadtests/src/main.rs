@@ -8,6 +8,7 @@
 //! - `http_messages`: measures publishing over HTTP beside MQTT, and the delay of events. `http_client`: its client.
 //! - `idle_tenants`: measures what dormant tenants cost a node. `live_change`: how soon a changed limit holds.
 //! - `many_tenants`: measures the control plane and PostgreSQL with many tenants. `backups`: their backup and restore.
+//! - `one_backend`: many tenants of one template deliver into one database, while each process is killed.
 //! - `contract_rounds`: kills the node while clients do everything that the standard allows, and checks what they
 //!   received. `kill-rounds` is a preset of it.
 //! - `cluster_rounds`: the same with a cluster and all kinds of faults. `scaling`: what a load costs each node of clusters
@@ -47,6 +48,7 @@ mod machines;
 mod many_tenants;
 mod memory;
 mod noisy_neighbour;
+mod one_backend;
 mod read_your_subscribe;
 mod rebalancing;
 mod report;
@@ -94,6 +96,9 @@ enum Scenario {
     /// Starts installations with 2,000 and 20,000 tenants. Measures pages of usage, audit log and tenants, and the work of
     /// PostgreSQL. Needs root and PostgreSQL
     ManyTenants(many_tenants::ManyTenantsOptions),
+    /// Creates 10,000 tenants of one template that deliver into one small database. Measures their cost and latency, kills each
+    /// process, and checks the rows. Needs root and PostgreSQL
+    OneBackend(one_backend::BackendOptions),
     /// Creates many small tenants in a running `tessera dev`. Measures their backup and restore, and a quiet tenant beside them
     Backups(backups::BackupOptions),
     /// Changes a limit in a running `tessera dev`, and measures how soon it is in force on all nodes
@@ -146,6 +151,7 @@ async fn main() -> anyhow::Result<()> {
         Scenario::HttpMessages(options) => options.run(arguments.target.ready_file()).await,
         Scenario::IdleTenants(options) => options.run(arguments.target.ready_file()).await,
         Scenario::ManyTenants(options) => options.run().await,
+        Scenario::OneBackend(options) => options.run().await,
         Scenario::Backups(options) => options.run(arguments.target.ready_file()).await,
         Scenario::LiveChange(options) => options.run(arguments.target.ready_file()).await,
         Scenario::Pairs(options) => {
@@ -177,10 +183,8 @@ async fn main() -> anyhow::Result<()> {
         Scenario::SpreadTenant(options) => options.run().await,
         Scenario::Rebalancing(options) => options.run().await,
         Scenario::ContractRounds(options) => {
-            let ready = arguments
-                .target
-                .ready_file()
-                .context("contract-rounds needs --ready-file")?;
+            let ready = arguments.target.ready_file();
+            let ready = ready.context("contract-rounds needs --ready-file")?;
             let report = contract_rounds::run(&ready, &options).await?;
             report::print_json(&report);
             ensure!(

@@ -19,7 +19,7 @@ pub(crate) struct Report {
     pub(crate) latency_us: Latency,
 }
 
-/// Microseconds from the publisher's write to the subscriber's read.
+/// Microseconds from the publisher's write until the message has arrived.
 #[derive(Debug, Serialize)]
 pub(crate) struct Latency {
     pub(crate) p50: u64,
@@ -27,6 +27,18 @@ pub(crate) struct Latency {
     pub(crate) p99: u64,
     pub(crate) p999: u64,
     pub(crate) max: u64,
+}
+
+impl Latency {
+    pub(crate) fn of(microseconds: &Histogram<u64>) -> Self {
+        Self {
+            p50: microseconds.value_at_quantile(0.5),
+            p90: microseconds.value_at_quantile(0.9),
+            p99: microseconds.value_at_quantile(0.99),
+            p999: microseconds.value_at_quantile(0.999),
+            max: microseconds.max(),
+        }
+    }
 }
 
 /// Prints figures as one line of JSON on standard output.
@@ -55,13 +67,7 @@ impl Report {
                 .filter(|cpu| !cpu.is_zero())
                 .map(|cpu| count / cpu.as_secs_f64()),
             cpu_seconds: cpu.map(|cpu| cpu.as_secs_f64()),
-            latency_us: Latency {
-                p50: latency.value_at_quantile(0.5),
-                p90: latency.value_at_quantile(0.9),
-                p99: latency.value_at_quantile(0.99),
-                p999: latency.value_at_quantile(0.999),
-                max: latency.max(),
-            },
+            latency_us: Latency::of(latency),
         }
     }
 

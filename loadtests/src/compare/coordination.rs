@@ -34,7 +34,8 @@ pub(super) fn count(cluster: &Cluster) -> anyhow::Result<BTreeMap<&'static str, 
     Ok(counts)
 }
 
-fn scrape(address: SocketAddrV4) -> anyhow::Result<String> {
+/// The page of metrics at an operator's port.
+pub(crate) fn scrape(address: SocketAddrV4) -> anyhow::Result<String> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(RESPONSE_MAX))?;
     write!(stream, "GET /metrics HTTP/1.0\r\nHost: {address}\r\n\r\n")?;

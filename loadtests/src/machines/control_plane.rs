@@ -20,9 +20,10 @@ use tokio::time::{sleep, timeout};
 use super::namespaces::run;
 use crate::child::Child;
 use crate::contract_rounds::tenants;
+use crate::target::kill;
 
 /// Where the REST API listens, and where nodes connect.
-pub(super) const API: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 7880);
+pub(crate) const API: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 7880);
 const DATABASE_PORT: u16 = 5432;
 const DATABASE_URL: &str = "postgres://control@127.0.0.1/tessera";
 const SUPERUSER_URL: &str = "postgres://tessera@127.0.0.1/tessera";
@@ -42,6 +43,8 @@ pub(crate) struct ControlPlane {
     database: Server,
     /// `None` while it is stopped.
     process: Option<Child>,
+    /// Further options for its next starts.
+    pub(crate) options: Vec<String>,
     starts: u32,
 }
 
@@ -52,13 +55,11 @@ impl ControlPlane {
             folder: folder.to_owned(),
             database: start_database(folder)?,
             process: None,
+            options: Vec::new(),
             starts: 0,
         };
-        for name in ["push", "server"] {
-            let mut key = [0; 32];
-            File::open("/dev/urandom")?.read_exact(&mut key)?;
-            fs::write(this.key_file(name), encode_hex(&key))?;
-        }
+        this.create_key("push")?;
+        this.create_key("server")?;
         this.restart_as(program).await?;
         let key = fs::read_to_string(this.key_file("platform"))?;
         let ready = json!({"api_url": format!("http://{API}"), "platform_api_key": key.trim()});
@@ -83,6 +84,8 @@ impl ControlPlane {
             &format!("--listen={API}"),
             &format!("--bootstrap-platform-key-file={}", platform_key.display()),
         ];
+        let options = self.options.iter().map(String::as_str);
+        let arguments = Vec::from_iter(arguments.into_iter().chain(options));
         self.starts += 1;
         let log = format!("control-start-{}.log", self.starts);
         let process = Child::start(program, &arguments, self.folder.join(log))?;
@@ -104,6 +107,26 @@ impl ControlPlane {
 
     pub(crate) fn key_file(&self, name: &str) -> PathBuf {
         self.folder.join(name).with_extension("key")
+    }
+
+    /// The next start of the control plane finds the key in its folder.
+    pub(crate) fn create_key(&self, name: &str) -> anyhow::Result<()> {
+        let mut key = [0; 32];
+        File::open("/dev/urandom")?.read_exact(&mut key)?;
+        Ok(fs::write(self.key_file(name), encode_hex(&key))?)
+    }
+
+    pub(crate) fn pid(&self) -> anyhow::Result<u32> {
+        let process = self.process.as_ref();
+        Ok(process.context("the control plane does not run")?.pid)
+    }
+
+    /// PostgreSQL goes on.
+    pub(crate) async fn kill(&mut self) -> anyhow::Result<()> {
+        let process = self.process.take();
+        let process = process.context("the control plane does not run")?;
+        kill(process.pid)?;
+        process.ended().await
     }
 
     /// PostgreSQL goes on.

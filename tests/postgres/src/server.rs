@@ -68,6 +68,11 @@ impl Server {
         Self::serve(folder, &options.tcp)
     }
 
+    /// Starts a server on the data that a former one has left in this folder.
+    pub fn start_again(folder: Folder, tcp: &Tcp) -> anyhow::Result<Self> {
+        Self::serve(folder, tcp)
+    }
+
     /// Starts a standby that replicates this server.
     pub fn standby(&self) -> anyhow::Result<Self> {
         let folder = Folder::temporary()?;
