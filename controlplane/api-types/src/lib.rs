@@ -16,6 +16,7 @@
 //! - [`objects`]: shared policies, token issuers, certificate authorities and webhooks.
 //! - [`events`]: what happened, when clients were last seen, and how far an event webhook has got.
 //! - [`integrations`], [`integration_targets`]: messages to and from other systems. `worker`: what their workers are told.
+//! - [`templates`]: what an organization defines once for many tenants.
 //! - [`branding`]: the product's name and links.
 //! - [`tokens`]: short-lived tokens for browsers and apps.
 //! - [`users`], [`members`], [`invitations`]: people, and what they are in organizations.
@@ -25,7 +26,7 @@
 //! - [`usage`]: what tenants have used.
 //! - [`prices`], [`invoices`], [`invoice_parties`], [`credits`], [`spend_limits`]: what that costs.
 //! - [`explanations`], [`policy_previews`], [`traces`]: why a message does not arrive, and what a policy would do.
-//! - [`stored`]: retained messages, queues, and the receivers of a topic.
+//! - [`stored`]: retained messages, queues, and the receivers of a topic. [`queues`]: all queues of a tenant.
 //! - [`second_factors`], [`email_changes`]: how users protect their account, and move it to another address.
 //! - [`audit`]: who changed what.
 //! - [`operations`]: work that goes on after its request was answered.
@@ -64,6 +65,7 @@ pub mod api_key_details;
 pub mod audit;
 pub mod branding;
 pub mod browser_sign_ins;
+pub mod caps;
 pub mod client_activity;
 pub mod clients;
 pub mod cluster;
@@ -102,6 +104,7 @@ pub mod policy_previews;
 pub mod policy_tests;
 pub mod prices;
 pub mod problem;
+pub mod queues;
 pub mod quota_details;
 pub mod reserved_slugs;
 pub mod second_factors;
@@ -110,7 +113,9 @@ pub mod sign_in_requirements;
 pub mod sign_up;
 pub mod spend_limits;
 pub mod stored;
+pub mod templates;
 pub mod tenant_details;
+pub mod tenant_health;
 pub mod tokens;
 pub mod traces;
 pub mod usage;
@@ -119,12 +124,13 @@ pub mod users;
 pub mod worker;
 
 pub use api_key_details::{
-    ApiKeyDetails, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
+    ApiKeyDetails, BACKEND_SCOPES, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
 };
 pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use audit::{AuditActor, AuditEntry};
 pub use branding::{Branding, BrandingPut};
 pub use browser_sign_ins::{BrowserSignIn, BrowserSignInCodes, BrowserSignInFinish};
+pub use caps::{CapsPatch, CapsPut, TenantCaps};
 pub use client_activity::{
     ClientActivity, ClientConnection, ClientDisconnect, ClientWill, DropCount, DropReport,
 };
@@ -163,8 +169,10 @@ pub use integrations::{
     IntegrationWorker,
 };
 pub use invitations::{Invitation, InvitationCreate, PlatformInvitationCreate};
-pub use invoice_parties::{CustomerIdPut, InvoiceParty, Seller, SellerPut};
-pub use invoices::{Invoice, InvoiceLine, InvoiceStatus};
+pub use invoice_parties::{CustomerIdPut, InvoiceParty, Seller, SellerPut, TaxNotePut};
+pub use invoices::{
+    Invoice, InvoiceLine, InvoiceStatus, InvoiceSummary, InvoiceTenant, InvoiceTotals,
+};
 pub use links::{Link, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse};
 pub use logins::{
     AcceptedCertificate, CreatedCredential, CredentialChange, CredentialDetails, CredentialImport,
@@ -182,12 +190,12 @@ pub use objects::{
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{
-    OrganizationDetails, OrganizationLimits, OrganizationLimitsPut, OrganizationPatch,
-    OrganizationSuspend, TenantOrganizationPut,
+    OrganizationDetails, OrganizationLimits, OrganizationLimitsPatch, OrganizationLimitsPut,
+    OrganizationPatch, OrganizationSuspend, TenantOrganizationPut,
 };
 pub use organizations::{Organization, OrganizationCreate};
 pub use page::{Applied, Page, WriteAccepted};
-pub use plan_previews::{LoweredQuota, PlanPreview};
+pub use plan_previews::{LoweredQuota, PlanChangeCharges, PlanPreview};
 pub use plans::{Plan, PlanLimit};
 pub use platform::{
     ConfigHead, ConfigStatus, Node, NodeData, NodeResources, NodeStatus, OlderSecrets,
@@ -198,9 +206,10 @@ pub use policies::{
     PolicyStatement,
 };
 pub use policy_previews::{AffectedConnection, PolicyPreview};
-pub use policy_tests::{PolicyDecision, PolicyTest};
+pub use policy_tests::{PolicyDecision, PolicyTest, PolicyVariable};
 pub use prices::{NewPlanVersion, PlanPrices, Price, Prices};
 pub use problem::{ErrorCode, FieldError, Problem};
+pub use queues::{MessageOrigin, Queue, QueueKind};
 pub use quota_details::{
     NearLimit, NewOverride, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion,
     QuotaDetails, TenantQuotas,
@@ -219,8 +228,12 @@ pub use stored::{
     DroppedMessages, PurgeResult, QueuedMessage, Receiver, Receivers, RetainedLevel,
     RetainedMessagePut, RetainedPurge, StoredMessage,
 };
+pub use templates::{Template, TemplateFailure, TemplatePut, TemplateStatus};
 pub use tenant_details::{
     NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails,
+};
+pub use tenant_health::{
+    HealthProblem, HealthProblemKind, HealthState, TenantHealth, UndeliveredMessages,
 };
 pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};
 pub use tessera_tenancy::TenantSettings;

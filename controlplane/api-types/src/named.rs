@@ -60,6 +60,8 @@ named! {
     Reason;
     /// What a token must hold, or the name of a claim in it.
     TokenText;
+    /// The name of a claim that a policy can use.
+    VariableClaim;
     /// A type of events.
     EventType;
     /// A topic filter of a policy.
@@ -80,10 +82,16 @@ named! {
     TenantSettings;
     /// Settings to change, by name.
     TenantSettingsPatch;
+    /// Values for some settings, by name.
+    SettingChoices;
     /// Overrides, by name of the quota.
     QuotaOverrides;
     /// Overrides to set or to remove, by name of the quota.
     QuotaOverridesPatch;
     /// What a plan grants, by name of the quota.
     PlanQuotas;
+    /// Upper bounds, by name of the quota.
+    Caps;
+    /// Upper bounds to set or to remove, by name of the quota.
+    CapsChanges;
 }

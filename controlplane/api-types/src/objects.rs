@@ -27,6 +27,11 @@ pub struct ObjectInfo {
     /// Its name, unique among the tenant's objects of its type.
     #[schema(value_type = String)]
     pub name: ObjectName,
+    /// The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant sees
+    /// neither its address, its keys, nor what its receiver responds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub managed_by: Option<String>,
     /// The number in its `ETag`.
     pub revision: u64,
     /// The number of the configuration change that nodes get for it.
@@ -53,6 +58,7 @@ impl ObjectInfo {
         Self {
             id,
             name,
+            managed_by: None,
             revision: revisions.0,
             config_revision: revisions.1,
             created_at,
@@ -163,6 +169,11 @@ object! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<named::TokenText>)]
         policy_claim: Option<String>,
+        /// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
+        /// policy uses a claim that is added here or removed, connected devices have to connect again.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        #[schema(value_type = Vec<named::VariableClaim>)]
+        variable_claims: Vec<String>,
         /// What its devices may do; everything in their tenant if it is null or absent.
         #[serde(default)]
         policy: Option<PolicyRules>,

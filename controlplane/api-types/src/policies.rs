@@ -44,7 +44,9 @@ pub struct PolicyRule {
     #[serde(deserialize_with = "known_actions")]
     pub actions: Vec<DeviceAction>,
     /// 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which stand
-    /// for the device's own.
+    /// for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its token.
+    /// Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one, an allowed
+    /// filter matches nothing, and a denied one everything from that level on.
     #[serde(default)]
     #[schema(value_type = Vec<TopicFilter>)]
     pub topics: Vec<String>,

@@ -1,5 +1,7 @@
 //! Asking what a policy says, without a device.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -27,6 +29,13 @@ pub struct PolicyTest {
     /// The client identifier of the device; its user name if it is absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_id: Option<String>,
+    /// What `{label.NAME}` stands for. These take precedence over the labels of the credential.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = crate::named::Labels)]
+    pub labels: BTreeMap<String, String>,
+    /// What `{claim.NAME}` stands for.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub claims: BTreeMap<String, String>,
     /// What it wants to do.
     pub action: DeviceAction,
     /// The topic or, to subscribe, the topic filter. Absent for `connect`.
@@ -43,6 +52,8 @@ impl PolicyTest {
             policy: None,
             username: None,
             client_id: None,
+            labels: BTreeMap::new(),
+            claims: BTreeMap::new(),
             action,
             topic,
         }
@@ -65,6 +76,9 @@ pub struct PolicyDecision {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub nearest: Option<PolicyRule>,
+    /// The labels and claims that the policy uses; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variables: Vec<PolicyVariable>,
     /// After a request with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
@@ -78,7 +92,26 @@ impl PolicyDecision {
             reason,
             statement: None,
             nearest: None,
+            variables: Vec::new(),
             applied: None,
         }
+    }
+}
+
+/// A label or claim in a policy, and what it stands for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PolicyVariable {
+    /// As it stands in the policy, such as `{label.site}`.
+    pub name: String,
+    /// Null if the device has none, or one that cannot be a topic level.
+    #[schema(required)]
+    pub value: Option<String>,
+}
+
+impl PolicyVariable {
+    /// A variable with its value.
+    pub const fn new(name: String, value: Option<String>) -> Self {
+        Self { name, value }
     }
 }

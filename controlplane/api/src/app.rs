@@ -1,6 +1,7 @@
 //! What all requests share.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use tessera_api_types::Endpoint;
@@ -70,6 +71,8 @@ pub(crate) struct App {
     pub(crate) check_in_outage: Outage,
     pub(crate) hub: Hub,
     pub(crate) raised_level: RaisedLevel,
+    /// There are nodes, and they still lack the labels of some credential.
+    pub(crate) is_pushing_labels: AtomicBool,
     pub(crate) propagation: PropagationTimes,
     pub(crate) node_requests: NodeRequests,
     pub(crate) server_key: ServerKey,
@@ -149,6 +152,7 @@ impl App {
             check_in_outage: Outage::after(FAILURES_TOLERATED),
             hub,
             raised_level: RaisedLevel::default(),
+            is_pushing_labels: AtomicBool::new(false),
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
             audit_sampling: AuditSampling::default(),

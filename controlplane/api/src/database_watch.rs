@@ -3,6 +3,7 @@
 //! An outage of the database is logged here, once. Requests and jobs that fail meanwhile do not repeat it.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use tessera_outage::Outage;
@@ -54,11 +55,20 @@ impl App {
         let gone = tx.gone_nodes().await?;
         self.device_secret_key.choose(&mut tx, &gone).await?;
         let level = tx.raised_level().await?;
+        let has_variables = level >= Some(ClusterLevel::POLICY_VARIABLES);
+        let is_pushing_labels = has_variables && tx.tenant_with_unpushed_labels().await?.is_some();
         tx.commit().await?;
+        // Before the level, which lets policies with labels in.
+        if has_variables {
+            self.is_pushing_labels
+                .store(is_pushing_labels, Ordering::Relaxed);
+        }
         self.hub.set_gone(gone, began);
         self.raised_level.set(level, began);
         let is_raised = self.raised_level.get() >= Some(ClusterLevel::CONVERSION);
         self.store.announce_restores(is_raised);
+        let has_labels = self.raised_level.get() >= Some(ClusterLevel::POLICY_VARIABLES);
+        self.store.announce_labels(has_labels);
         Ok(())
     }
 

@@ -17,6 +17,7 @@ use crate::invoice_job::close_invoices;
 use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
 use crate::spend_job::enforce_spend_limits;
+use crate::templates::{self, rollout};
 use crate::{converting, mail_delivery, second_factor, spend_events};
 
 /// How often a control plane asks whether a job is due.
@@ -36,10 +37,13 @@ enum Job {
     EnforceSpendLimits,
     CloseInvoices,
     FinishConversions,
+    RollOutTemplates,
+    ResealTemplates,
+    PushLabels,
 }
 
 impl Job {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 12] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
@@ -49,6 +53,9 @@ impl Job {
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
         Self::FinishConversions,
+        Self::RollOutTemplates,
+        Self::ResealTemplates,
+        Self::PushLabels,
     ];
 
     /// The name of its row. Control planes of different versions must agree on it.
@@ -63,6 +70,9 @@ impl Job {
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
             Self::FinishConversions => "finish_conversions",
+            Self::RollOutTemplates => "roll_out_templates",
+            Self::ResealTemplates => "reseal_templates",
+            Self::PushLabels => "push_labels",
         }
     }
 
@@ -73,11 +83,23 @@ impl Job {
             | Self::PurgeDeletedTenants
             | Self::CheckIntegrations
             | Self::FinishConversions
+            | Self::RollOutTemplates
+            | Self::PushLabels
             | Self::EnforceSpendLimits => Duration::from_secs(1),
             Self::Prune
             | Self::ResealSecondFactors
             | Self::ResealIntegrations
+            | Self::ResealTemplates
             | Self::CloseInvoices => Duration::from_secs(60),
+        }
+    }
+
+    /// The pause after a step that has left more to do. A long job leaves the database alone for half of the time, unless a
+    /// customer waits for its end.
+    fn pause_after(self, step: Duration) -> Duration {
+        match matches!(self, Self::RollOutTemplates) {
+            true => step / 4,
+            false => step,
         }
     }
 
@@ -93,6 +115,9 @@ impl Job {
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
             Self::FinishConversions => converting::finish_repeated(tx, app).await,
+            Self::RollOutTemplates => rollout::step(tx, app).await,
+            Self::ResealTemplates => templates::recovery::reseal(tx, app).await,
+            Self::PushLabels => tx.push_some_labels().await,
         }
     }
 }
@@ -153,9 +178,8 @@ async fn step_if_due(app: &App, job: Job) -> Result<Duration, StoreError> {
         return Ok(CLAIM_EVERY);
     };
     let has_more = job.step(app, &mut claimed.tx).await?;
-    // So a long job leaves the database alone for half of the time.
     let next_in = if has_more {
-        began.elapsed()
+        job.pause_after(began.elapsed())
     } else {
         job.interval()
     };

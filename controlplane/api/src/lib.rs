@@ -30,6 +30,7 @@
 //! - [`time_limits`]: how long a request may take. `long_requests`: more time for those that sum or search many tenants.
 //! - `sharing`: what several control planes learn from each other through the database.
 //! - `integrations`: their sealed secrets, what workers are assigned, what they report, and the alerts that follow.
+//! - `templates`: gives tenants copies of their templates. `object_limits`: what holds for a copy as for any other object.
 //! - `invoice_job`: closes months, and has their invoices mailed. `billing_mail`: the mails about invoices and credit limits.
 //! - `jobs`: ending overrides, pruning, purging deleted tenants; each step in one control plane only.
 //! - `spend_job`: the job that enforces spend limits, and its notices. `spend_events` takes them to the nodes.
@@ -98,6 +99,7 @@ mod mail_delivery;
 mod members;
 mod metrics;
 mod node_requests;
+mod object_limits;
 mod oidc;
 mod organization_cursor;
 mod organization_streams;
@@ -133,8 +135,11 @@ mod spend_job;
 mod sse;
 mod stored;
 mod suspension;
+mod templates;
+mod tenant_health;
 mod upgrade;
 mod user_session;
+mod variables;
 mod visible;
 mod visitor;
 mod write;

@@ -1,20 +1,23 @@
 //! What a backup has of a tenant besides its data. These types are its stored form, as JSON.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::backup::Checksum;
 use tessera_tenancy::{
     ApiKeyId, CertificateFingerprint, CredentialId, CredentialRecord, DeviceUsername, KeyId,
-    LimitValues, ObjectId, OrganizationId, PlanSlug, Policy, SecretDigest, SettingValues,
-    Statements, TenantId, TenantObject, TenantSlug, TenantStatus,
+    LimitValues, ObjectId, ObjectName, ObjectType, OrganizationId, PlanSlug, Policy, SecretDigest,
+    SettingValues, Statements, TenantId, TenantObject, TenantSlug, TenantStatus, VariableSource,
+    VariableValues,
 };
 use time::OffsetDateTime;
 
+use crate::caps::Caps;
 use crate::integration::Definition;
 use crate::labels::{Labels, violations_of_credential};
 use crate::quota::Overrides;
 use crate::role::Role;
+use crate::template::Contents;
 
 /// Credentials of one page. Nodes get a page in one transaction, for which other changes wait.
 pub const CREDENTIALS_PER_PAGE: u32 = 250;
@@ -37,6 +40,12 @@ pub struct SavedTenant {
     pub plan_limits: LimitValues,
     /// What overrides the plan.
     pub overrides: Overrides,
+    /// Its own caps.
+    #[serde(default, skip_serializing_if = "Caps::is_empty")]
+    pub caps: Caps,
+    /// Whether its organization had suspended it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspended_by_owner: bool,
     /// Who owns it.
     pub organization: Option<OrganizationId>,
     /// Its labels.
@@ -50,6 +59,26 @@ pub struct SavedTenant {
     pub objects: BTreeMap<ObjectId, TenantObject>,
     /// Its API keys.
     pub api_keys: Vec<SavedApiKey>,
+    /// Its template.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub template: Option<SavedTemplate>,
+}
+
+/// Which template a tenant has, and the ids of its copies, which sessions and the event log name. The addresses and secrets
+/// of these belong to the organization, so a tenant's backup does not have them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SavedTemplate {
+    /// Its id.
+    pub id: ObjectId,
+    /// Its name.
+    pub name: ObjectName,
+    /// The copies among the tenant's `objects`.
+    pub policies: BTreeSet<ObjectId>,
+    /// Copies that are not among them.
+    pub token_issuers: BTreeMap<ObjectId, ObjectName>,
+    /// The same.
+    pub event_webhooks: BTreeMap<ObjectId, ObjectName>,
 }
 
 /// The whole configuration of a tenant with few credentials, at one moment.
@@ -139,6 +168,9 @@ pub struct SavedIntegration {
     pub id: ObjectId,
     /// What it is.
     pub definition: Definition,
+    /// It is a copy from the tenant's template. Then its definition has only the type of its target.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_copy: bool,
 }
 
 /// A deleted credential.
@@ -151,6 +183,9 @@ pub struct DeletedCredential {
     pub username: DeviceUsername,
     /// What its stored messages are judged by.
     pub statements: Statements,
+    /// The labels that these statements use.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: Labels,
 }
 
 /// A time, as RFC 3339 writes it.
@@ -216,13 +251,67 @@ impl SavedTenant {
             plan_version: self.plan_version,
             plan_limits: self.plan_limits,
             overrides: self.overrides,
+            caps: self.caps,
+            suspended_by_owner: false,
             organization: None,
             labels: BTreeMap::new(),
             settings: self.settings,
             deletion_protection: false,
             objects: self.objects,
             api_keys: Vec::new(),
+            template: None,
         }
+    }
+
+    /// Notes that the tenant has this template, and leaves out these copies unless they are policies.
+    pub fn withhold_copies(&mut self, (id, name): (ObjectId, ObjectName), copies: &[ObjectId]) {
+        let mut marks = SavedTemplate {
+            id,
+            name,
+            policies: BTreeSet::new(),
+            token_issuers: BTreeMap::new(),
+            event_webhooks: BTreeMap::new(),
+        };
+        for id in copies {
+            let withheld = match self.objects.get(id).map(TenantObject::object_type) {
+                Some(ObjectType::TokenIssuer) => &mut marks.token_issuers,
+                Some(ObjectType::EventWebhook) => &mut marks.event_webhooks,
+                Some(_) | None => {
+                    marks.policies.insert(*id);
+                    continue;
+                }
+            };
+            let object = self.objects.remove(id);
+            withheld.extend(object.map(|object| (*id, object.name().clone())));
+        }
+        self.template = Some(marks);
+    }
+
+    /// Takes the withheld copies from the template, as far as it still has them. Returns the ids of all copies.
+    pub fn add_copies(&mut self, template: &Contents, tenant: &TenantSlug) -> BTreeSet<ObjectId> {
+        let Some(marks) = self.template.clone() else {
+            return BTreeSet::new();
+        };
+        let mut copies = marks.policies.clone();
+        for (of, withheld) in [
+            (ObjectType::TokenIssuer, marks.token_issuers),
+            (ObjectType::EventWebhook, marks.event_webhooks),
+        ] {
+            for (id, name) in withheld {
+                let Some((_, original)) = template.object(of, name.as_str()) else {
+                    continue;
+                };
+                let policy_id = |name: &ObjectName| {
+                    let has_name =
+                        |id: &ObjectId| self.objects.get(id).is_some_and(|one| one.name() == name);
+                    marks.policies.iter().copied().find(has_name)
+                };
+                let copy = template.copy_for(tenant, original, policy_id);
+                self.objects.insert(id, copy);
+                copies.insert(id);
+            }
+        }
+        copies
     }
 
     fn shared_policy(&self, id: ObjectId) -> Option<Statements> {
@@ -239,8 +328,18 @@ impl CredentialPage {
         if self.count() > CREDENTIALS_PER_PAGE as usize {
             return Err(BadConfig::TooLarge("a page of credentials".to_owned()));
         }
-        let wrong = self.live().iter().find(|one| !one.is_within_bounds());
-        wrong.map_or(Ok(()), |one| Err(BadConfig::TooLarge(one.id.to_string())))
+        let wrong = match self {
+            Self::Live(page) => page
+                .iter()
+                .find(|one| !one.is_within_bounds())
+                .map(|one| one.id),
+            Self::Deleted(page) => {
+                let is_wrong =
+                    |one: &&DeletedCredential| !violations_of_credential(&one.labels).is_empty();
+                page.iter().find(is_wrong).map(|one| one.id)
+            }
+        };
+        wrong.map_or(Ok(()), |id| Err(BadConfig::TooLarge(id.to_string())))
     }
 
     /// How many credentials it has.
@@ -274,21 +373,20 @@ impl CredentialPage {
         let Self::Live(page) = self else {
             return self;
         };
-        let deleted = page
-            .into_iter()
-            .filter_map(|SavedCredential { id, record, .. }| {
-                let Policy::Statements(statements) =
-                    record.policy.resolved(|id| tenant.shared_policy(id))
-                else {
-                    return None;
-                };
-                let username = record.username;
-                Some(DeletedCredential {
-                    id,
-                    username,
-                    statements,
-                })
-            });
+        let deleted = page.into_iter().filter_map(|saved| {
+            let policy = saved.record.policy.resolved(|id| tenant.shared_policy(id));
+            let labels =
+                VariableValues::of_labels(&saved.labels).used_by(&policy, VariableSource::Label);
+            let Policy::Statements(statements) = policy else {
+                return None;
+            };
+            Some(DeletedCredential {
+                id: saved.id,
+                username: saved.record.username,
+                statements,
+                labels,
+            })
+        });
         Self::Deleted(deleted.collect())
     }
 

@@ -21,7 +21,7 @@ mod words;
 
 use self::evidence::Case;
 
-pub use evidence::{Evidence, Publisher, Question, RefusedLogin, Standing, TenantEvidence, Usage};
+pub use evidence::{Evidence, Publisher, Question, RefusedLogin, TenantEvidence, Usage};
 
 /// The answer to a [`Question`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -152,7 +152,7 @@ pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation
         ("drops", transfer::drops(&case)),
     ];
     let checks = Vec::from(checks.map(|(name, finding)| Check { name, finding }));
-    let decisive = decisive(&checks);
+    let decisive = decisive(&case, &checks);
     let (verdict, mut summary) = conclusion(&case, decisive.map(|check| &check.finding));
     // A loss must not hide behind another finding.
     if decisive.is_some_and(|check| check.name != "drops")
@@ -175,14 +175,15 @@ pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation
 }
 
 /// The first of the gravest checks. Two checks give way to a later one of the same weight, which says more: subscribing does
-/// not help if the policy denies the topic, and waiting does not help if the queue is full.
-fn decisive(checks: &[Check]) -> Option<&Check> {
+/// not help if the policy denies the topic, and waiting does not help if the queue is full. But a typo explains why the policy
+/// denies it, and must not lead to a wider policy.
+fn decisive<'a>(case: &Case<'_>, checks: &'a [Check]) -> Option<&'a Check> {
     let notable = checks
         .iter()
         .filter(|of| of.finding.weight < Weight::Skipped);
     let first = notable.min_by_key(|check| check.finding.weight)?;
     let deeper = match first.name {
-        "subscription" => "reader",
+        "subscription" if case.near_match().is_none() => "reader",
         "connection" => "queue",
         _ => return Some(first),
     };

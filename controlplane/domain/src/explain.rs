@@ -1,7 +1,10 @@
 //! Explains what a policy decides, for people who write one.
 
+use std::collections::BTreeSet;
+
 use tessera_tenancy::{
-    Action, DeviceUsername, Effect, Policy, Statement, Verdict, WideSubscriptions,
+    Action, DeviceUsername, Effect, Policy, Statement, Variable, VariableValues, Verdict,
+    WideSubscriptions,
 };
 
 /// What a device wants to do.
@@ -13,6 +16,8 @@ pub struct AccessRequest<'a> {
     pub username: &'a DeviceUsername,
     /// Its client identifier.
     pub client_id: &'a str,
+    /// Its labels and claims.
+    pub values: VariableValues<'a>,
     /// The topic or topic filter; empty to connect.
     pub topic: &'a str,
     /// The tenant's setting.
@@ -49,14 +54,15 @@ pub struct Explanation {
     pub statement: Option<Statement>,
     /// If nothing allows it: the statement that comes nearest.
     pub nearest: Option<Statement>,
+    /// If it is not allowed: a label or claim without a valid value in one of these two statements.
+    pub missing_variable: Option<String>,
 }
 
 /// What a policy, its shared statements in their place, says to an access request. Nodes decide by the same code.
 pub fn explain(policy: &Policy, access: &AccessRequest<'_>) -> Explanation {
-    let statements: &[Statement] = match policy {
-        Policy::Statements(statements) => statements.as_slice(),
-        Policy::AllowAll | Policy::Shared(_) => &[],
-    };
+    let written = statements_of(policy);
+    let policy = &policy.clone().bound(access.values);
+    let statements = statements_of(policy);
     let access = &access.without_share();
     let (client_id, topic) = (access.client_id.as_bytes(), access.topic.as_bytes());
     let strict = policy.judge(access.action, access.username, client_id, topic);
@@ -88,11 +94,43 @@ pub fn explain(policy: &Policy, access: &AccessRequest<'_>) -> Explanation {
         Verdict::NotAllowed => ("no statement allows it", None),
     };
     let is_missing = verdict == Verdict::NotAllowed;
+    let nearest = is_missing.then(|| nearest(statements, access)).flatten();
+    // Binding has left only the variables without a value.
+    let named = by.or(nearest).and_then(|at| statements.get(at));
+    let missing = named
+        .filter(|_| !verdict.is_allowed())
+        .and_then(|one| one.variables().next());
     Explanation {
         allowed: verdict.is_allowed(),
-        reason,
-        statement: by.and_then(|at| statements.get(at)).cloned(),
-        nearest: is_missing.then(|| nearest(statements, access)).flatten(),
+        reason: match (missing, by) {
+            (None, _) => reason,
+            (Some(_), None) => {
+                "no statement allows it; a variable without a valid value matches nothing"
+            }
+            (Some(_), Some(_)) => {
+                "this statement denies it; a variable without a valid value denies everything from its level on"
+            }
+        },
+        statement: by.and_then(|at| written.get(at)).cloned(),
+        nearest: nearest.and_then(|at| written.get(at)).cloned(),
+        missing_variable: missing.map(|variable| variable.to_string()),
+    }
+}
+
+/// Each label and claim of a policy once, with its value if it has a valid one.
+pub fn variables_of<'a>(
+    policy: &'a Policy,
+    values: VariableValues<'a>,
+) -> Vec<(Variable<'a>, Option<&'a str>)> {
+    let each = BTreeSet::from_iter(policy.variables()).into_iter();
+    each.map(|variable| (variable, values.get(variable)))
+        .collect()
+}
+
+fn statements_of(policy: &Policy) -> &[Statement] {
+    match policy {
+        Policy::Statements(statements) => statements.as_slice(),
+        Policy::AllowAll | Policy::Shared(_) => &[],
     }
 }
 
@@ -103,20 +141,23 @@ fn misses_own_level(statements: &[Statement], username: &DeviceUsername) -> bool
     username.as_str().contains(['+', '#', '/']) && topics.any(|topic| topic.contains("{username}"))
 }
 
-/// The statement that allows the most similar: with the longest common beginning of the topic, and the same action if
-/// several have that.
-fn nearest(statements: &[Statement], access: &AccessRequest<'_>) -> Option<Statement> {
-    let allowing = statements.iter().filter(|one| one.effect == Effect::Allow);
-    let score = |one: &&Statement| {
+/// The index of the statement that allows the most similar: with the longest common beginning of the topic, and the same
+/// action if several have that.
+fn nearest(statements: &[Statement], access: &AccessRequest<'_>) -> Option<usize> {
+    let allowing = statements
+        .iter()
+        .enumerate()
+        .filter(|(_, one)| one.effect == Effect::Allow);
+    let score = |one: &Statement| {
         let levels = one.topics.iter().map(|topic| common(topic, access));
         let has_action = one.actions.contains(&access.action);
         (levels.max().unwrap_or(0), has_action)
     };
-    let scored = allowing.map(|one| (score(&one), one));
+    let scored = allowing.map(|(at, one)| (score(one), at));
     // Of equal ones, the first.
     let best = scored.reduce(|best, next| if next.0 > best.0 { next } else { best });
     best.filter(|(score, _)| *score > (0, false))
-        .map(|(_, one)| one.clone())
+        .map(|(_, at)| at)
 }
 
 /// How many levels a filter and the topic have in common at their beginning.
@@ -130,6 +171,8 @@ fn common(filter: &str, access: &AccessRequest<'_>) -> usize {
             "+" => wanted.is_some(),
             "{username}" => wanted == Some(access.username.as_str()),
             "{client_id}" => wanted == Some(access.client_id),
+            // It has no value, and would fit with the right one.
+            level if Variable::parse(level).is_some() => wanted.is_some(),
             level => wanted == Some(level),
         };
         if !fits {
@@ -167,6 +210,7 @@ mod tests {
                     action,
                     username: &username,
                     client_id: "c",
+                    values: VariableValues::default(),
                     topic,
                     wide_subscriptions: WideSubscriptions::Refuse,
                 },
@@ -189,6 +233,7 @@ mod tests {
             action: Action::Publish,
             username: &"site/1".parse().unwrap(),
             client_id: "c",
+            values: VariableValues::default(),
             topic: "v1/site/1/up/x",
             wide_subscriptions: WideSubscriptions::Refuse,
         };
@@ -201,6 +246,7 @@ mod tests {
             action: Action::Will,
             username: &username,
             client_id: "",
+            values: VariableValues::default(),
             topic: "a",
             wide_subscriptions: WideSubscriptions::Refuse,
         };
@@ -229,6 +275,7 @@ mod tests {
                 action: Action::Subscribe,
                 username: &username,
                 client_id: "c",
+                values: VariableValues::default(),
                 topic,
                 wide_subscriptions,
             };

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tessera_tenancy::Variable;
+
 use crate::text::{Violation, check_label_count, check_label_key, check_label_value, member};
 
 /// Bytes of the names and values of all labels of a credential. It is lower than for a tenant, because lists, imports
@@ -40,6 +42,13 @@ pub fn violations_of_credential(labels: &Labels) -> Vec<Violation> {
         violations.push(Violation::new(POINTER, "too_long", detail));
     }
     violations
+}
+
+/// The labels that nodes get: those that a variable of a policy can stand for.
+pub fn for_nodes(labels: &Labels) -> Labels {
+    let mut usable = labels.clone();
+    usable.retain(|_, value| Variable::is_value(value));
+    usable
 }
 
 /// The labels after a merge patch (RFC 7396).

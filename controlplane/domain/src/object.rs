@@ -1,6 +1,7 @@
 //! Token issuers, certificate authorities and webhooks: what a body may say of them.
 
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
+use tessera_tenancy::{Variable, VariableSource};
 
 use crate::text::{Violation, check_display};
 
@@ -61,6 +62,7 @@ pub fn check_token_issuer(
             check_display(pointer, text, TEXT_LEN_MAX)?;
         }
     }
+    check_variable_claims(&issuer.variable_claims)?;
     if issuer.algorithms.is_empty() {
         issuer.algorithms = vec![TokenAlgorithm::RS256, TokenAlgorithm::ES256];
     }
@@ -71,6 +73,28 @@ pub fn check_token_issuer(
     }
     issuer.any_audience = any_audience(&issuer, former)?;
     Ok(issuer)
+}
+
+fn check_variable_claims(claims: &[String]) -> Result<(), Violation> {
+    let (count, max) = (claims.len(), TokenIssuer::VARIABLE_CLAIMS_MAX);
+    if count > max {
+        let detail = format!("must have at most {max} claims, has {count}");
+        return Err(Violation::new("/variable_claims", "too_long", detail));
+    }
+    let mut each = claims.iter().enumerate();
+    each.try_for_each(|(at, name)| check_variable_claim(&format!("/variable_claims/{at}"), name))
+}
+
+/// The name of a claim that a policy can use.
+pub fn check_variable_claim(pointer: &str, name: &str) -> Result<(), Violation> {
+    if VariableSource::Claim.is_name(name) {
+        return Ok(());
+    }
+    let detail = format!(
+        "must have 1 to {} characters of A-Z a-z 0-9 . _ : -",
+        Variable::NAME_LEN_MAX
+    );
+    Err(Violation::new(pointer, "invalid_value", detail))
 }
 
 /// An identity provider makes tokens for many applications, so its issuer refuses those of others by default.
@@ -109,6 +133,7 @@ mod tests {
             username_claim: "sub".into(),
             client_id_claim: None,
             policy_claim: None,
+            variable_claims: Vec::new(),
             policy: Policy::AllowAll,
         };
         let checked = check_token_issuer(issuer.clone(), None).unwrap();

@@ -19,6 +19,20 @@ pub fn check_statements(
         .map_err(|error| violation(pointer, &error))
 }
 
+/// The same for the statements in a token, which have no labels or claims.
+pub fn check_token_statements(
+    pointer: &str,
+    statements: Vec<Statement>,
+) -> Result<Statements, Violation> {
+    let statements = check_statements(pointer, statements)?;
+    if statements.has_variables() {
+        let detail =
+            "cannot have `{label.NAME}` or `{claim.NAME}` in a token: write the values instead";
+        return Err(Violation::new(pointer, "unknown_variable", detail));
+    }
+    Ok(statements)
+}
+
 /// One topic filter of a policy, by itself.
 pub fn check_topic(pointer: &str, text: &str) -> Result<(), Violation> {
     let alone = Statement {

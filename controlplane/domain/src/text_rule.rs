@@ -1,11 +1,11 @@
 //! The texts that requests hold: for each, what the API document says of it beside what is enforced.
 
 use tessera_tenancy::names::{HOST_NAME_LEN_MAX, INVISIBLE, LABEL_LEN_MAX, USERNAME_LEN_MAX};
-use tessera_tenancy::{CredentialId, OrganizationId};
+use tessera_tenancy::{CredentialId, OrganizationId, Variable};
 
 use crate::branding::{LINK_URL_LEN_MAX, LINK_URL_PATTERN, check_link_url};
 use crate::custom_domain::check_host_name;
-use crate::object::TEXT_LEN_MAX;
+use crate::object::{TEXT_LEN_MAX, check_variable_claim};
 use crate::policy::check_topic;
 use crate::sign_up::{MAIL_DOMAIN_LEN_MAX, check_mail_domain};
 use crate::text::{
@@ -61,17 +61,8 @@ pub fn text_rules() -> Vec<TextRule> {
         link_url(),
         mail_domain(),
         user_password(),
-        TextRule {
-            description: "A password, without invisible characters.",
-            example: "correct horse 7",
-            len_min: PASSWORD_LEN_MIN,
-            ..rule(
-                "Password",
-                PASSWORD_LEN_MAX,
-                &format!("[^{}]*", invisible()),
-                check_password,
-            )
-        },
+        variable_claim(),
+        password(),
         TextRule {
             description: "A display name, without invisible characters.",
             example: "Acme Corporation",
@@ -294,11 +285,38 @@ fn user_password() -> TextRule {
     }
 }
 
+fn password() -> TextRule {
+    TextRule {
+        description: "A password, without invisible characters.",
+        example: "correct horse 7",
+        len_min: PASSWORD_LEN_MIN,
+        ..rule(
+            "Password",
+            PASSWORD_LEN_MAX,
+            &format!("[^{}]*", invisible()),
+            check_password,
+        )
+    }
+}
+
+fn variable_claim() -> TextRule {
+    TextRule {
+        description: "The name of a claim that a policy can use as `{claim.NAME}`.",
+        example: "site",
+        ..rule(
+            "VariableClaim",
+            Variable::NAME_LEN_MAX,
+            "[A-Za-z0-9._:-]+",
+            check_variable_claim,
+        )
+    }
+}
+
 /// The policy as a whole is bounded, so one filter has no bound of its own.
 fn topic_filter() -> TextRule {
-    let level = r"(\+|\{username\}|\{client_id\}|[^+#/\{\}\u0000]*)";
+    let level = r"(\+|\{username\}|\{client_id\}|\{label\.[a-z][a-z0-9._-]{0,62}\}|\{claim\.[A-Za-z0-9._:-]{1,63}\}|[^+#/\{\}\u0000]*)";
     TextRule {
-        description: "A topic filter. A level may be `{username}` or `{client_id}`.",
+        description: "A topic filter. A level may be `{username}`, `{client_id}`, `{label.NAME}` or `{claim.NAME}`.",
         example: "v1/{username}/up/#",
         len_max: None,
         except: Some(r"^\$o?share/".to_owned()),
@@ -415,6 +433,9 @@ mod tests {
             "a{username}",
             "{client_id}",
             "{x}",
+            "{label.a-1}/{claim.A:b}",
+            "{label.A}",
+            "{claim.}",
             "$share/g/a",
             "$oshare/g/a",
             "$share",
@@ -436,6 +457,8 @@ mod tests {
         for len in [7, 8, 11, 12, 63, 64, 65, 128, 129, 256, 257] {
             agrees(&format!("{}@b", "a".repeat(len)));
             agrees(&format!("a@b.{}", "c".repeat(len)));
+            agrees(&format!("{{label.{}}}", "a".repeat(len)));
+            agrees(&format!("{{claim.{}}}", "a".repeat(len)));
             agrees(&"a".repeat(len));
             agrees(&"ä".repeat(len));
         }

@@ -89,6 +89,7 @@ impl Issuers<'_> {
             username_claim: "sub".to_owned(),
             client_id_claim: None,
             policy_claim: Some("statements".to_owned()),
+            variable_claims: Vec::new(),
             policy: former.map_or(Policy::AllowAll, |former| former.policy.clone()),
         })
     }
@@ -187,6 +188,7 @@ mod tests {
         let issuer = new_issuer("acme", &[], 1);
         let (_, token) = sign(&[&issuer]).unwrap();
         let expected = VerifiedToken {
+            claims: tessera_tenancy::NamedValues::new(),
             username: claims().username,
             client_id: None,
             policy: Some(claims().statements),

@@ -122,6 +122,9 @@ mod tests {
                     passwords: vec![password.parse().unwrap(); CredentialRecord::PASSWORDS_MAX],
                     certificates: vec![certificate; CredentialRecord::CERTIFICATES_MAX],
                     integration: true,
+                    labels: (0..16)
+                        .map(|at| (format!("l{at}"), "\"".repeat(128)))
+                        .collect(),
                 },
             }),
             change(&ChangeBody::Object {

@@ -6,6 +6,7 @@ use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
     SavedCredential, SavedIntegration, SavedTenant, SmallConfig,
 };
+use tessera_domain::template::without_target;
 use tessera_domain::{KeyOwner, Scopes};
 use tessera_tenancy::integration::manager_of;
 use tessera_tenancy::{ChangeBody, CredentialId, CredentialRecord, Policy, TenantId, TenantObject};
@@ -76,7 +77,8 @@ impl Tx {
         let api_keys = self
             .api_keys(KeyOwner::Tenant(id), None, API_KEYS_MAX)
             .await?;
-        Ok(Some(SavedTenant {
+        let copies = Vec::from_iter(objects.iter().filter(|row| row.is_copy).map(|row| row.id));
+        let mut saved = SavedTenant {
             id,
             slug: tenant.slug,
             status: tenant.status,
@@ -84,6 +86,8 @@ impl Tx {
             plan_version: quotas.plan_version,
             plan_limits: quotas.granted,
             overrides: quotas.overrides,
+            caps: quotas.caps,
+            suspended_by_owner: tenant.suspended_by_owner,
             organization: tenant.organization,
             labels: tenant.labels,
             settings: tenant.settings,
@@ -93,7 +97,12 @@ impl Tx {
                 .map(|row| (row.id, saved_object(row.object)))
                 .collect(),
             api_keys: api_keys.into_iter().map(saved_api_key).collect(),
-        }))
+            template: None,
+        };
+        if let Some(template) = tenant.template {
+            saved.withhold_copies((template.id, template.name), &copies);
+        }
+        Ok(Some(saved))
     }
 
     async fn saved_credentials(
@@ -132,7 +141,11 @@ impl Tx {
                 managed.secrets_created_at.clear();
                 managed.integration = Some(SavedIntegration {
                     id: row.id,
-                    definition: row.definition,
+                    is_copy: row.template.is_some(),
+                    definition: match row.template {
+                        Some(_) => without_target(row.definition),
+                        None => row.definition,
+                    },
                 });
             }
         }
@@ -178,7 +191,7 @@ impl Tx {
     }
 
     /// Gives a tenant that was [cleared](Self::clear_credentials) all that a backup has of it but its credentials. Its
-    /// status, its plan and its organization stay, and so does its protection against deletion.
+    /// status, its plan and its organization stay, and so do its caps, its owner's suspension and its protection against deletion.
     pub async fn set_saved_tenant(
         &mut self,
         old: &TenantRow,
@@ -366,16 +379,19 @@ impl Tx {
         let usernames: Vec<String> = page.iter().map(|one| one.username.to_string()).collect();
         let statements = page.iter().map(|one| to_json(&one.statements));
         let statements: Vec<serde_json::Value> = statements.collect::<Result<_, _>>()?;
+        let labels = page.iter().map(|one| to_json(&one.labels));
+        let labels: Vec<serde_json::Value> = labels.collect::<Result<_, _>>()?;
         let inserted = sqlx::query_scalar!(
-            r#"insert into former_credentials (tenant_id, credential_id, username, statements)
-            select $1, saved.id, saved.username, saved.statements
-            from unnest($2::bytea[], $3::text[], $4::jsonb[]) as saved (id, username, statements)
+            r#"insert into former_credentials (tenant_id, credential_id, username, statements, labels)
+            select $1, saved.id, saved.username, saved.statements, saved.labels
+            from unnest($2::bytea[], $3::text[], $4::jsonb[], $5::jsonb[]) as saved (id, username, statements, labels)
             where (select true from credentials c where c.tenant_id = $1 and c.credential_id = saved.id) is null
             on conflict do nothing returning credential_id"#,
             tenant.as_bytes(),
             &ids,
             &usernames,
-            &statements
+            &statements,
+            &labels
         );
         let inserted = inserted.fetch_all(&mut *self.sql).await?;
         let is_inserted =
@@ -393,7 +409,7 @@ impl Tx {
         after: Option<CredentialId>,
     ) -> Result<Vec<DeletedCredential>, StoreError> {
         let rows = sqlx::query!(
-            r#"select credential_id, username, statements from former_credentials
+            r#"select credential_id, username, statements, labels from former_credentials
             where tenant_id = $1 and credential_id > $2 order by credential_id limit $3"#,
             tenant.as_bytes(),
             after.as_ref().map_or(&[][..], |id| &id.as_bytes()[..]),
@@ -407,6 +423,7 @@ impl Tx {
                     id: CredentialId::from_bytes(id_bytes(&row.credential_id)?),
                     username: parsed(&row.username, "user name")?,
                     statements: from_json(row.statements, "policy")?,
+                    labels: from_json(row.labels, "labels")?,
                 })
             })
             .collect()
@@ -473,10 +490,12 @@ fn saved_api_key(row: ApiKeyRow) -> SavedApiKey {
 }
 
 fn saved_credential(row: &CredentialRow) -> SavedCredential {
-    let secrets = row.secrets.iter();
+    let (secrets, mut record) = (row.secrets.iter(), row.record());
+    // They stand beside the record, where every release reads them.
+    record.labels.clear();
     SavedCredential {
         id: row.id,
-        record: row.record(),
+        record,
         created_at: Moment(row.created_at),
         secrets_created_at: secrets.map(|secret| Moment(secret.created_at)).collect(),
         labels: row.labels.clone(),
@@ -500,7 +519,10 @@ fn removal_of(deleted: &DeletedCredential) -> ChangeBody {
     let policy = Policy::Statements(deleted.statements.clone());
     ChangeBody::CredentialRemoved {
         id: deleted.id,
-        former: Some(CredentialRecord::new(deleted.username.clone(), policy)),
+        former: Some(CredentialRecord {
+            labels: deleted.labels.clone(),
+            ..CredentialRecord::new(deleted.username.clone(), policy)
+        }),
     }
 }
 

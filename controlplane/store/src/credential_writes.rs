@@ -9,7 +9,7 @@ use tessera_domain::secrets::rotated;
 use tessera_tenancy::{
     CertificateFingerprint, ChangeBody, CredentialId, CredentialRecord, DeviceUsername, KeyId,
     LimitCode, ObjectId, PasswordHash, Policy, Revision, ScramKeys, SecretDigest, Statements,
-    TenantId,
+    TenantId, VariableSource, VariableValues,
 };
 
 use crate::convert::{id_bytes, signed, to_json, to_json_text};
@@ -64,9 +64,9 @@ pub struct CredentialUpdate {
 }
 
 impl CredentialUpdate {
-    /// Nodes do not know labels.
-    const fn concerns_nodes(&self) -> bool {
+    const fn concerns_nodes(&self, do_nodes_know_labels: bool) -> bool {
         self.policy.is_some()
+            || (self.labels.is_some() && do_nodes_know_labels)
             || self.passwords.is_some()
             || self.certificates.is_some()
             || self.ends_secrets
@@ -167,7 +167,7 @@ impl Tx {
         }
         let labels = update.labels.as_ref();
         self.touch_credential(tenant, old.id, labels).await?;
-        let rows = if update.concerns_nodes() {
+        let rows = if update.concerns_nodes(self.announces_labels_of(old)) {
             self.announce_credentials(tenant, &[old.id]).await?
         } else {
             self.credentials_with_ids(tenant, &[old.id]).await?
@@ -235,12 +235,13 @@ impl Tx {
     ) -> Result<Revision, StoreError> {
         if let Some((statements, record)) = &former {
             self.run(sqlx::query!(
-                r#"insert into former_credentials (tenant_id, credential_id, username, statements)
-                values ($1, $2, $3, $4)"#,
+                r#"insert into former_credentials (tenant_id, credential_id, username, statements, labels)
+                values ($1, $2, $3, $4, $5)"#,
                 tenant.as_bytes(),
                 id.as_bytes(),
                 record.username.as_str(),
-                to_json(statements)?
+                to_json(statements)?,
+                to_json(&record.labels)?
             ))
             .await?;
         }
@@ -357,6 +358,10 @@ impl Tx {
         let keys = CredentialKeys::of_tenant(tenant, ids);
         let rows = self.credentials_at(&keys).await?;
         let mut rows: Vec<CredentialRow> = rows.into_iter().map(|(_, row)| row).collect();
+        for row in &mut rows {
+            row.has_pushed_labels = !row.labels.is_empty() && self.announces_labels_of(row);
+        }
+        let pushed_labels = Vec::from_iter(rows.iter().map(|row| row.has_pushed_labels));
         let changes = rows.iter().map(|row| ChangeBody::Credential {
             id: row.id,
             record: row.record(),
@@ -368,12 +373,14 @@ impl Tx {
             row.config_revision = Revision(number);
         }
         self.run(sqlx::query!(
-            r#"update credentials c set config_revision = $3 + written.place - 1
-            from unnest($1::bytea[], $2::bytea[]) with ordinality as written (tenant_id, credential_id, place)
+            r#"update credentials c set config_revision = $3 + written.place - 1, pushed_labels = written.pushed_labels
+            from unnest($1::bytea[], $2::bytea[], $4::boolean[])
+                with ordinality as written (tenant_id, credential_id, pushed_labels, place)
             where c.tenant_id = written.tenant_id and c.credential_id = written.credential_id"#,
             &keys.tenants,
             &keys.credentials,
-            signed(first.0)?
+            signed(first.0)?,
+            &pushed_labels
         ))
         .await?;
         Ok(rows)
@@ -391,7 +398,10 @@ impl StoredMessages {
             (Self::Kept, Policy::Statements(statements)) => statements,
         };
         let policy = Policy::Statements(statements.clone());
-        let record = CredentialRecord::new(old.username.clone(), policy);
+        let record = CredentialRecord {
+            labels: VariableValues::of_labels(&old.labels).used_by(&policy, VariableSource::Label),
+            ..CredentialRecord::new(old.username.clone(), policy)
+        };
         Some((statements, record))
     }
 }

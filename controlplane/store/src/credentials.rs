@@ -1,7 +1,7 @@
 //! Credentials as they are stored: what lets their devices in, and what these may do.
 
 use serde::{Deserialize, Deserializer};
-use tessera_domain::labels::Labels;
+use tessera_domain::labels::{self, Labels};
 use tessera_tenancy::object::SharedPolicy;
 use tessera_tenancy::{
     CertificateFingerprint, CredentialId, CredentialRecord, CredentialSecret, DeviceUsername,
@@ -34,6 +34,8 @@ pub struct CredentialRow {
     pub certificates: Vec<CertificateRow>,
     /// Its labels.
     pub labels: Labels,
+    /// Whether it has labels, and its last record for the nodes had them.
+    pub has_pushed_labels: bool,
     /// Whether an integration manages it.
     pub integration: bool,
     /// When it was last used, as far as nodes have reported it.
@@ -113,6 +115,7 @@ struct Row {
     passwords: serde_json::Value,
     certificates: serde_json::Value,
     labels: serde_json::Value,
+    pushed_labels: bool,
     integration: bool,
     last_used_at: Option<OffsetDateTime>,
     revision: i64,
@@ -201,7 +204,8 @@ impl Tx {
                 (select coalesce(jsonb_agg(jsonb_build_object('fingerprint', encode(f.fingerprint, 'hex'),
                         'created_at', f.created_at) order by f.fingerprint), '[]') from credential_certificates f
                     where f.tenant_id = c.tenant_id and f.credential_id = c.credential_id) as "certificates!",
-                c.labels, c.integration, c.last_used_at, c.revision, c.config_revision, c.created_at, c.updated_at
+                c.labels, c.pushed_labels, c.integration, c.last_used_at,
+                c.revision, c.config_revision, c.created_at, c.updated_at
             from unnest($1::bytea[], $2::bytea[]) with ordinality as asked (tenant_id, credential_id, place)
             join credentials c on c.tenant_id = asked.tenant_id and c.credential_id = asked.credential_id
             order by asked.place"#,
@@ -243,6 +247,10 @@ impl CredentialRow {
             passwords: passwords.map(|password| password.hash.clone()).collect(),
             certificates: certificates.map(|one| one.fingerprint).collect(),
             integration: self.integration,
+            labels: match self.has_pushed_labels {
+                true => labels::for_nodes(&self.labels),
+                false => Labels::new(),
+            },
             ..CredentialRecord::new(self.username.clone(), self.policy.clone())
         }
     }
@@ -295,6 +303,7 @@ impl TryFrom<Row> for CredentialRow {
             passwords: from_json(row.passwords, "passwords")?,
             certificates: from_json(row.certificates, "certificates")?,
             labels: from_json(row.labels, "labels")?,
+            has_pushed_labels: row.pushed_labels,
             integration: row.integration,
             last_used_at: row.last_used_at,
             revision: unsigned(row.revision)?,

@@ -8,9 +8,11 @@
 //! - [`tenants`], [`credentials`], [`objects`], [`quotas`], [`organizations`], [`plans`], [`api_keys`]: the resources.
 //!   [`credential_writes`] changes credentials, `credential_proofs` how they are proved, `credential_uses` when they were
 //!   last used. [`credential_imports`] creates many at once, and [`credential_search`] finds them by a filter.
+//!   `credential_labels` pushes their labels.
 //!   `tenant_search` does the same for tenants. `totals`: how many tenants there are, and what they use together.
-//! - [`integrations`], each with its managed credential; [`integration_workers`]: who runs them; [`integration_alerts`]:
+//! - [`integrations`], each with its managed credential; [`integration_workers`] and [`assignments`]: who runs them; [`integration_alerts`]:
 //!   how their customers hear of trouble.
+//! - [`templates`] of organizations; [`template_rollouts`]: which revision of its template each tenant has.
 //! - People: [`users`], [`user_sessions`], [`members`], [`links`]. [`attempts`] counts what may happen only so often.
 //! - [`changes`]: the revision counter, and the changes that are sent to nodes; [`snapshot`]: the whole
 //!   configuration at one revision.
@@ -40,7 +42,7 @@
 //! - Nothing is kept in a session of PostgreSQL but LISTEN, and cached statements where no pooler is in between. Each
 //!   transaction sets its role and its time-outs.
 //! - A change that nodes need takes the next revision in the same transaction. Locks are taken in the order
-//!   organization, tenant, integration, credential, counter, version of the assignments, write budget.
+//!   organization, tenant, template, integration, credential, counter, version of the assignments, write budget.
 //! - No statement grows with a tenant: lists are paged, counts are capped, deletions take steps, and no cascade leads
 //!   to an unbounded number of rows.
 //! - Of a secret only the digest is stored, of a password only the hash. The secrets of webhooks are stored whole:
@@ -55,6 +57,7 @@
 //!   still has the tenant's data, and nothing but a deletion may erase it.
 
 pub mod api_keys;
+pub mod assignments;
 pub mod attempts;
 pub mod audit;
 pub mod audit_pages;
@@ -67,6 +70,7 @@ pub mod check_ins;
 mod connect_error;
 pub mod conversions;
 pub mod credential_imports;
+mod credential_labels;
 mod credential_proofs;
 pub mod credential_search;
 mod credential_uses;
@@ -94,6 +98,7 @@ pub mod objects;
 pub mod older_secrets;
 mod organization_suspensions;
 pub mod organizations;
+mod owner_control;
 pub mod plans;
 mod prune;
 mod purge;
@@ -108,6 +113,8 @@ pub mod single_sign_on;
 pub mod snapshot;
 mod sponsors;
 pub mod store;
+pub mod template_rollouts;
+pub mod templates;
 pub mod tenants;
 pub mod unknown_tenants;
 pub mod usage;
@@ -119,6 +126,7 @@ mod write_budgets;
 mod connect;
 mod convert;
 mod pooler;
+mod tenant_health;
 mod tenant_search;
 mod tls_client;
 mod tls_files;
@@ -126,6 +134,7 @@ mod tls_relay;
 mod totals;
 
 pub use api_keys::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError};
+pub use assignments::ActiveTenant;
 pub use attempts::Attempt;
 pub use audit::{AuditLogs, AuditOrigin, AuditRecord};
 pub use audit_pages::{ActorFilter, AuditId, AuditLog, AuditPage, AuditQuery, AuditRow};
@@ -148,7 +157,7 @@ pub use idempotency::{Claim, StoredResponse};
 pub use identity_providers::{IdentityOwner, IdentityRow, ProviderRow, ProviderSettings};
 pub use integration_alerts::{ClaimedAlert, DueCheck, FinishedCheck};
 pub use integration_workers::WorkerRow;
-pub use integrations::{IntegrationNew, IntegrationRow, SecretsAtRest};
+pub use integrations::{IntegrationNew, IntegrationRow, ManagedBy, SecretsAtRest};
 pub use jobs::ClaimedJob;
 pub use links::{InvitedRole, LinkCreator, LinkPurpose, LinkRequest, LinkRow};
 pub use listen::{News, NewsListener};
@@ -168,10 +177,14 @@ pub use restores::{RestoreRow, RestoreStage};
 pub use second_factors::{SecondFactorRow, SecondFactorSettingsRow};
 pub use sign_up::SignUpRow;
 pub use snapshot::SnapshotReader;
-pub use store::{Store, StoreOptions, Tx, View};
+pub use store::{Savepoint, Store, StoreOptions, Tx, View};
+pub use template_rollouts::{RolloutCounts, TemplateFailureRow};
+pub use templates::TemplateRow;
+pub use tenant_health::{FoundTenant, HealthRow, HealthStep, Reporters, Severity};
 pub use tenant_search::TenantFilter;
 pub use tenants::{
-    CreateTenantError, TenantDefaults, TenantNew, TenantRef, TenantRow, TenantUpdate,
+    CreateTenantError, TenantDefaults, TenantNew, TenantRef, TenantRow, TenantTemplate,
+    TenantUpdate,
 };
 pub use unknown_tenants::UnknownTenantRow;
 pub use usage::{NearLimitRow, UsageRow, dropped_by_reason};

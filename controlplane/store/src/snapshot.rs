@@ -11,7 +11,7 @@ use crate::changes::ConfigHeadRow;
 use crate::convert::{from_json, id_bytes, parsed};
 use crate::credentials::CredentialKeys;
 use crate::error::StoreError;
-use crate::quotas::overrides_of;
+use crate::quotas::{effective_limits, overrides_of};
 use crate::store::{Store, Tx, View};
 use crate::tenants::{effective_status, status_of};
 
@@ -99,7 +99,7 @@ impl SnapshotReader {
 
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
-            r#"select tenant_id, slug, status, plan, plan_version, limits, settings,
+            r#"select tenant_id, slug, status, plan, plan_version, limits, caps, template_caps, settings,
                 stopped_by_own_limit or stopped_by_organization as "is_stopped!",
                 tenant_id = any(array(select c.tenant_id from tenant_conversions c where status_after = 'active')) as "is_converting!"
             from tenants where tenant_id > $1 order by tenant_id limit $2"#,
@@ -119,10 +119,14 @@ impl SnapshotReader {
         let mut page = Vec::with_capacity(rows.len());
         for row in rows {
             let granted = self.granted_by(&row.plan, row.plan_version).await?;
+            let caps = [
+                &from_json(row.caps, "caps")?,
+                &from_json(row.template_caps, "caps")?,
+            ];
             let record = TenantRecord {
                 slug: parsed(&row.slug, "slug")?,
                 status: effective_status(status_of(&row.status)?, row.is_stopped),
-                limits: overrides_of(row.limits)?.effective(&granted),
+                limits: effective_limits(&granted, &overrides_of(row.limits)?, caps),
                 plan: parsed(&row.plan, "plan")?,
                 settings: from_json(row.settings, "settings")?,
                 is_converting: row.is_converting || self.restoring.contains(&row.tenant_id),
@@ -235,7 +239,7 @@ impl SnapshotReader {
         limit: u32,
     ) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
-            r#"select tenant_id, credential_id, username, statements
+            r#"select tenant_id, credential_id, username, statements, labels
             from former_credentials where (tenant_id, credential_id) > ($1, $2)
             order by tenant_id, credential_id limit $3"#,
             tenant,
@@ -252,10 +256,11 @@ impl SnapshotReader {
         };
         rows.into_iter()
             .map(|row| {
-                let former = CredentialRecord::new(
+                let mut former = CredentialRecord::new(
                     parsed(&row.username, "user name")?,
                     Policy::Statements(from_json(row.statements, "policy")?),
                 );
+                former.labels = from_json(row.labels, "labels")?;
                 let body = ChangeBody::CredentialRemoved {
                     id: CredentialId::from_bytes(id_bytes(&row.credential_id)?),
                     former: Some(former),

@@ -71,6 +71,8 @@ pub struct Store {
     has_pooler: Arc<AtomicBool>,
     /// See [`Store::announce_restores`].
     announces_restores: Arc<AtomicBool>,
+    /// See [`Store::announce_labels`].
+    announces_labels: Arc<AtomicBool>,
     timeouts: Timeouts,
 }
 
@@ -99,6 +101,15 @@ pub struct Tx {
     pub(crate) has_audit_entry: bool,
     /// See [`Store::announce_restores`].
     pub(crate) announces_restores: bool,
+    /// See [`Store::announce_labels`].
+    pub(crate) announces_labels: bool,
+}
+
+/// A point to which a transaction can go back.
+#[derive(Debug)]
+#[must_use]
+pub struct Savepoint {
+    recorded: Option<HistoryPoint>,
 }
 
 impl Store {
@@ -136,6 +147,7 @@ impl Store {
             _relay: route.relay.map(Arc::new),
             has_pooler,
             announces_restores: Arc::default(),
+            announces_labels: Arc::default(),
             timeouts: Timeouts::new(options.timeout),
         };
         store.check_role().await?;
@@ -199,12 +211,18 @@ impl Store {
             may_batch_changes: false,
             has_audit_entry: false,
             announces_restores: self.announces_restores.load(Ordering::Relaxed),
+            announces_labels: self.announces_labels.load(Ordering::Relaxed),
         })
     }
 
     /// Says whether a tenant's record may tell nodes that only a restore suspends it. Nodes below level 5 would refuse that record.
     pub fn announce_restores(&self, is_allowed: bool) {
         self.announces_restores.store(is_allowed, Ordering::Relaxed);
+    }
+
+    /// Says whether the records of all credentials may have their labels. Nodes below level 6 would refuse them.
+    pub fn announce_labels(&self, is_allowed: bool) {
+        self.announces_labels.store(is_allowed, Ordering::Relaxed);
     }
 
     /// Whether the database is reached through a connection pooler.
@@ -288,6 +306,21 @@ impl Tx {
     /// The last change that it recorded for the nodes.
     pub const fn recorded(&self) -> Option<HistoryPoint> {
         self.recorded
+    }
+
+    /// Notes the present point of the transaction, in place of an earlier one.
+    pub async fn savepoint(&mut self) -> Result<Savepoint, StoreError> {
+        self.sql.execute("savepoint attempt").await?;
+        Ok(Savepoint {
+            recorded: self.recorded,
+        })
+    }
+
+    /// Undoes all since that point, also a failed statement, and frees the locks that were taken since.
+    pub async fn roll_back_to(&mut self, savepoint: Savepoint) -> Result<(), StoreError> {
+        self.sql.execute("rollback to savepoint attempt").await?;
+        self.recorded = savepoint.recorded;
+        Ok(())
     }
 
     /// Commits the transaction.

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use tessera_config::{Config, HintedTenant};
 use tessera_login_methods::certificate::DeviceCertificate;
+use tessera_login_methods::token::TokenError;
+use tessera_tenancy::object::TokenIssuer;
 use tessera_tenancy::{
     CredentialId, CredentialRecord, DeviceUsername, GeneratedSecret, KeyId, Policy, SecretDigest,
-    ServerKey, TenantId, TenantObject,
+    ServerKey, TenantId, TenantObject, Variable, VariableSource, VariableValues,
 };
 
 use crate::find_tenant::{TenantFinder, TenantNotFound};
@@ -208,17 +210,28 @@ impl Credentials {
             .digest(b"salts of devices that do not exist")
     }
 
-    /// The present policy of a connected device, without its token's.
-    pub(crate) fn policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
+    /// Calls `read` with the present policy of a connected device, without its token's, and with the values for it.
+    pub(crate) fn with_policy<T>(
+        &self,
+        identity: &Identity,
+        read: impl FnOnce(Policy, VariableValues<'_>) -> T,
+    ) -> Result<T, RefusedCause> {
         let tenant = identity.tenant;
         if identity.proof == Proof::Api {
-            return Ok(Policy::AllowAll);
+            return Ok(read(Policy::AllowAll, VariableValues::default()));
         }
         if let Proof::Object(id) = identity.proof {
             let objects = self.config.objects(tenant);
             let policy = objects.get(id).and_then(TenantObject::policy_of_devices);
-            let policy = policy.ok_or(RefusedCause::UnknownUser)?;
-            return Ok(resolved(&self.config, tenant, policy));
+            let policy = resolved(
+                &self.config,
+                tenant,
+                policy.ok_or(RefusedCause::UnknownUser)?,
+            );
+            if let Some(TenantObject::TokenIssuer(issuer)) = objects.get(id) {
+                check_claims(issuer, &policy, identity.claims())?;
+            }
+            return Ok(read(policy, identity.claims()));
         }
         let found = self.config.credential(tenant, &identity.username);
         let (_, record) = found
@@ -227,7 +240,8 @@ impl Credentials {
         if !identity.proof.is_accepted_by(&record) {
             return Err(RefusedCause::WrongSecret);
         }
-        Ok(resolved(&self.config, tenant, &record.policy))
+        let policy = resolved(&self.config, tenant, &record.policy);
+        Ok(read(policy, VariableValues::of_labels(&record.labels)))
     }
 
     fn credential(
@@ -247,7 +261,8 @@ impl Credentials {
     ) -> LoggedIn {
         LoggedIn {
             identity: Arc::new(Identity::of_credential(tenant, id, record, proof)),
-            policy: resolved(&self.config, tenant, &record.policy),
+            policy: resolved(&self.config, tenant, &record.policy)
+                .bound(VariableValues::of_labels(&record.labels)),
         }
     }
 }
@@ -263,6 +278,23 @@ impl LoginProvider for Credentials {
             }
             Shown::Password(password) => Box::pin(self.by_password(request, password)),
         }
+    }
+}
+
+/// A connection has kept only the claims that were variable at its login. If its policy needs another one, it must log in
+/// again: otherwise its messages would be denied until its token expires.
+fn check_claims(
+    issuer: &TokenIssuer,
+    policy: &Policy,
+    kept: VariableValues<'_>,
+) -> Result<(), TokenError> {
+    let is_outdated = |one: Variable<'_>| {
+        one.source == VariableSource::Claim
+            && issuer.has_variable_claim(one.name) != kept.claims.contains_key(one.name)
+    };
+    match policy.variables().any(is_outdated) {
+        true => Err(TokenError::VariableClaimsChanged),
+        false => Ok(()),
     }
 }
 

@@ -6,7 +6,7 @@ use sha2::{Digest as _, Sha256};
 use tessera_tenancy::integration::{manager_of, named_by, owner_of};
 use tessera_tenancy::{
     Action, CertificateFingerprint, CredentialId, CredentialRecord, DeviceUsername, KeyId,
-    ObjectId, PasswordHash, Policy, PrincipalId, TenantId,
+    NamedValues, ObjectId, PasswordHash, Policy, PrincipalId, Statements, TenantId, VariableValues,
 };
 
 /// Who a connection acts as, from its CONNECT to its end. All who need it share it.
@@ -31,9 +31,14 @@ pub struct Identity {
 pub struct TokenTerms {
     /// When the connection must end, in Unix time.
     pub expires_at_seconds: u64,
-    /// What the device may do, if the issuer's policy allows it too.
-    pub policy: Policy,
+    /// What the device may do, if the issuer's policy allows it too. `None`: the token does not restrict it.
+    pub statements: Option<Statements>,
+    /// Each variable claim that its issuer had at the login. `None`: it had none.
+    pub claims: Option<Arc<NamedValues>>,
 }
+
+// Each connection with a token has one, whether or not it has variables.
+const _: () = assert!(size_of::<TokenTerms>() <= 32);
 
 /// What a device has shown. When the tenant removes it, the connection ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,19 +64,17 @@ pub struct Mark([u8; 8]);
 pub struct LoggedIn {
     /// Who it is.
     pub identity: Arc<Identity>,
-    /// What it may do now. Shared policies are resolved. Whoever holds the connection replaces it when it changes.
+    /// What it may do now, resolved and bound to its labels or claims. Whoever holds the connection replaces it when it changes.
     pub policy: Policy,
 }
 
 impl LoggedIn {
     /// Whether the device may do this with every topic of `topics`, a topic name or filter.
     pub fn may(&self, action: Action, client_id: &[u8], topics: &[u8]) -> bool {
-        let Identity {
-            username, token, ..
-        } = &*self.identity;
-        let allows = |policy: &Policy| policy.allows(action, username, client_id, topics);
-        allows(&self.policy)
-            && token.as_ref().is_none_or(|token| allows(&token.policy))
+        let username = &self.identity.username;
+        let allows = |own: &Statements| own.judge(action, username, client_id, topics).is_allowed();
+        self.policy.allows(action, username, client_id, topics)
+            && self.identity.token_statements().is_none_or(allows)
             && owner_of(topics).is_none_or(|owner| Some(owner) == self.integration())
     }
 
@@ -90,8 +93,8 @@ impl LoggedIn {
 
     /// Whether it may connect.
     pub(crate) fn may_connect(&self) -> bool {
-        let token = self.identity.token.as_ref();
-        self.policy.allows_connect() && token.is_none_or(|token| token.policy.allows_connect())
+        let of_token = self.identity.token_statements();
+        self.policy.allows_connect() && of_token.is_none_or(Statements::allows_connect)
     }
 }
 
@@ -104,6 +107,20 @@ impl Identity {
             }
             Proof::Object(_) | Proof::Api => None,
         }
+    }
+
+    /// The statements in its token, which must allow an action too.
+    pub fn token_statements(&self) -> Option<&Statements> {
+        self.token.as_ref()?.statements.as_ref()
+    }
+
+    /// What `{claim.NAME}` stands for in its policy.
+    pub(crate) fn claims(&self) -> VariableValues<'_> {
+        let claims = self
+            .token
+            .as_ref()
+            .and_then(|token| token.claims.as_deref());
+        claims.map_or_else(VariableValues::default, VariableValues::of_claims)
     }
 
     /// The identity that a credential gives.

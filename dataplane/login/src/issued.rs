@@ -181,7 +181,8 @@ impl Issued {
         }
         let terms = TokenTerms {
             expires_at_seconds: token.expires_at_seconds,
-            policy: token.policy.map_or(Policy::AllowAll, Policy::Statements),
+            statements: token.policy,
+            claims: (!token.claims.is_empty()).then(|| Arc::new(token.claims)),
         };
         let terms = Some(Box::new(terms));
         Ok(self.logged_in(request, id, &issuer.policy, token.username, terms))
@@ -207,10 +208,10 @@ impl Issued {
         token: Option<Box<TokenTerms>>,
     ) -> LoggedIn {
         let tenant = request.tenant;
-        LoggedIn {
-            identity: Arc::new(Identity::of_object(tenant, object, username, token)),
-            policy: policy.resolved(|id| self.config.objects(tenant).policy(id)),
-        }
+        let identity = Arc::new(Identity::of_object(tenant, object, username, token));
+        let policy = policy.resolved(|id| self.config.objects(tenant).policy(id));
+        let policy = policy.bound(identity.claims());
+        LoggedIn { identity, policy }
     }
 }
 

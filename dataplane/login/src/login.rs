@@ -7,7 +7,9 @@ use tessera_config::{Config, HintedTenant};
 use tessera_egress::HttpsClient;
 use tessera_login_methods::certificate::CertificateError;
 use tessera_login_methods::scram::ClientFirst;
-use tessera_tenancy::{CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus};
+use tessera_tenancy::{
+    CredentialRecord, Policy, PrincipalId, ServerKey, TenantId, TenantStatus, VariableValues,
+};
 use tokio::time::Instant;
 
 use crate::credentials::Credentials;
@@ -202,6 +204,16 @@ impl Login {
             .map_err(|cause| self.unless_unreadable(cause, failures))
     }
 
+    /// Calls `read` with the policy of a connected device as it is written, and with the values of its variables. `None`: its
+    /// login was removed.
+    pub fn with_variables<T>(
+        &self,
+        identity: &Identity,
+        read: impl FnOnce(Policy, VariableValues<'_>) -> T,
+    ) -> Option<T> {
+        self.credentials.with_policy(identity, read).ok()
+    }
+
     /// The devices of a tenant that is being restored or becoming spread must try again, also those whose credential is missing.
     fn refusal(
         &self,
@@ -233,7 +245,7 @@ impl Login {
 
     fn read_policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
         self.check_tenant(identity)?;
-        let policy = self.credentials.policy(identity)?;
+        let policy = self.credentials.with_policy(identity, Policy::bound)?;
         let is_allowed = policy.allows_connect() && !self.credentials.is_name_denied(identity);
         is_allowed
             .then_some(policy)

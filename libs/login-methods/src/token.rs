@@ -12,7 +12,7 @@ mod tests;
 
 use serde::Deserialize;
 use tessera_tenancy::object::TokenIssuer;
-use tessera_tenancy::{DeviceUsername, Statements};
+use tessera_tenancy::{DeviceUsername, NamedValues, Statements, Variable};
 
 use claims::{Claims, Parts};
 use keys::KeySet;
@@ -130,6 +130,9 @@ pub enum TokenError {
         "the token's `aud` names another application: give the issuer this audience, or let it accept any"
     )]
     ForeignAudience,
+    /// The policy of a connected device uses a claim that its issuer has added to or removed from its variable claims.
+    #[error("the issuer's variable claims have changed since the token was read")]
+    VariableClaimsChanged,
     /// A claim is missing or has the wrong form.
     #[error("the token's claim `{claim}` must be {expected}")]
     Claim {
@@ -149,6 +152,8 @@ pub struct VerifiedToken {
     pub client_id: Option<String>,
     /// A policy that holds besides the issuer's, if the issuer gives one.
     pub policy: Option<Statements>,
+    /// Each of the issuer's variable claims. One without a valid value is empty.
+    pub claims: NamedValues,
     /// When the connection must end, in Unix time: the token's `exp` and [`LEEWAY_SECONDS`].
     pub expires_at_seconds: u64,
 }
@@ -206,6 +211,7 @@ impl TokenVerifier {
             username: self.username(&claims)?,
             client_id: self.client_id(&claims)?,
             policy: self.policy(&claims)?,
+            claims: self.variable_claims(&claims),
             expires_at_seconds,
         })
     }
@@ -256,6 +262,15 @@ impl TokenVerifier {
         }
     }
 
+    fn variable_claims(&self, claims: &Claims) -> NamedValues {
+        let with_value = |name: &String| {
+            let value = claims.text_or_integer(name);
+            let value = value.filter(|text| Variable::is_value(text));
+            (name.clone(), value.unwrap_or_default())
+        };
+        self.issuer.variable_claims.iter().map(with_value).collect()
+    }
+
     /// A token without the claim is refused: what its issuer forgot to restrict is not allowed.
     fn policy(&self, claims: &Claims) -> Result<Option<Statements>, TokenError> {
         let Some(claim) = &self.issuer.policy_claim else {
@@ -265,6 +280,11 @@ impl TokenVerifier {
             .value(claim)
             .ok_or_else(|| wrong(claim, "the statements of a policy"))?;
         match Statements::deserialize(value) {
+            // Whoever writes the statements into a token can write the values there too.
+            Ok(statements) if statements.has_variables() => Err(wrong(
+                claim,
+                "the statements of a policy without `{label.NAME}` and `{claim.NAME}`",
+            )),
             Ok(statements) => Ok(Some(statements)),
             Err(error) => {
                 // It quotes the token, and is shown to the tenant.

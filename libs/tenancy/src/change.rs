@@ -21,7 +21,7 @@ use crate::limits::LimitValues;
 use crate::login::{CertificateFingerprint, PasswordHash, ScramKeys};
 use crate::names::{DeviceUsername, PlanSlug, TenantSlug};
 use crate::object::TenantObject;
-use crate::policy::Policy;
+use crate::policy::{NamedValues, Policy};
 use crate::secret::{KeyId, SecretDigest};
 use crate::settings::SettingValues;
 pub use frame_key::{FrameKey, FrameOpenError, SignedFrame};
@@ -76,6 +76,9 @@ pub struct CredentialRecord {
     /// An [integration](crate::integration) manages it. Nodes below level 5 refuse such a record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub integration: bool,
+    /// What `{label.NAME}` stands for. Needs [`ClusterLevel::POLICY_VARIABLES`](crate::ClusterLevel::POLICY_VARIABLES).
+    #[serde(default, skip_serializing_if = "NamedValues::is_empty")]
+    pub labels: NamedValues,
 }
 
 impl CredentialRecord {
@@ -95,6 +98,7 @@ impl CredentialRecord {
             passwords: Vec::new(),
             certificates: Vec::new(),
             integration: false,
+            labels: NamedValues::new(),
         }
     }
 }
@@ -352,6 +356,15 @@ mod tests {
             assert_eq!(serde_json::to_string(&body).unwrap(), golden);
             assert_eq!(serde_json::from_str::<ChangeBody>(&golden).unwrap(), body);
         }
+    }
+
+    #[test]
+    fn labels_are_golden() {
+        let golden =
+            r#"{"username":"s-7","secrets":[],"policy":"allow_all","labels":{"site":"berlin"}}"#;
+        let record: CredentialRecord = serde_json::from_str(golden).unwrap();
+        assert_eq!(record.labels["site"], "berlin");
+        assert_eq!(serde_json::to_string(&record).unwrap(), golden);
     }
 
     #[test]

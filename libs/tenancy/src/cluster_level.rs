@@ -115,6 +115,14 @@ impl ClusterLevel {
     pub const WILLS_IN_BACKUPS: Self = Self(6);
     /// A restore of data gives integrations their subscriptions before it lets devices in.
     pub const RESTORED_SUBSCRIPTIONS: Self = Self(6);
+    /// Organizations may cap the limits of their tenants. An older control plane would push the limits without the caps.
+    pub const CAPS: Self = Self(6);
+    /// Nodes find all queues of a tenant, and read any part of a queued payload.
+    pub const WHOLE_QUEUES: Self = Self(6);
+    /// Policies can have labels and claims as variables, and nodes get the labels of credentials.
+    pub const POLICY_VARIABLES: Self = Self(6);
+    /// Organizations can have templates. An older control plane would let a tenant read and change their copies.
+    pub const TEMPLATES: Self = Self(6);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(6);
 }

@@ -12,7 +12,7 @@ use crate::client_list::{ClientListing, ClientQuery};
 use crate::client_state::ClientState;
 use crate::ids::{NodeRequestId, ObjectId};
 use crate::names::DeviceUsername;
-use crate::policy::{Action, Policy, Statements};
+use crate::policy::{Action, NamedValues, Policy, Statements};
 
 /// What a node is to find out. Every node responds, also one that does not serve the tenant: logins are refused on any node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -170,6 +170,12 @@ pub struct ClientRights {
     pub policy: Policy,
     /// The policy of its token, which must allow it too.
     pub token_policy: Option<Policy>,
+    /// The labels that `policy` uses. They are not filled in, because the statements could then exceed their bound.
+    #[serde(default, skip_serializing_if = "NamedValues::is_empty")]
+    pub labels: NamedValues,
+    /// The claims that it uses.
+    #[serde(default, skip_serializing_if = "NamedValues::is_empty")]
+    pub claims: NamedValues,
 }
 
 /// A subscription whose filter matches a topic.

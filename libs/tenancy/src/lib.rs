@@ -18,7 +18,7 @@
 //! - [`client_list`]: sorted and searched lists of clients. [`client_activity`]: what nodes count for them.
 //! - [`event_request`]: its requests about events, presence and event webhooks.
 //! - [`message`]: messages that are published over HTTP.
-//! - [`stored`]: its requests about retained messages, queues and the receivers of a topic.
+//! - [`stored`]: its requests about retained messages, queues and the receivers of a topic. [`queues`]: how nodes name queues.
 //! - [`metering`]: what tenants have used.
 //! - [`encoding`]: text with a byte-order mark, for all that read JSON from outside.
 //! - [`EventCursor`]: a position in a tenant's event log.
@@ -49,6 +49,7 @@ pub mod names;
 pub mod node_request;
 pub mod object;
 pub mod policy;
+pub mod queues;
 pub mod registry;
 pub mod report;
 pub mod secret;
@@ -100,7 +101,8 @@ pub use node_request::{
 };
 pub use object::{ObjectType, TenantObject};
 pub use policy::{
-    Action, Effect, Policy, PolicyError, Statement, Statements, TopicFault, Verdict, filter_covers,
+    Action, Effect, NamedValues, Policy, PolicyError, Statement, Statements, TopicFault, Variable,
+    VariableSource, VariableValues, Verdict, filter_covers,
 };
 pub use registry::choices::*;
 pub use registry::{

@@ -85,6 +85,9 @@ pub struct TokenIssuer {
     /// The claim with the statements of a policy. The device may do what both policies allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_claim: Option<String>,
+    /// The claims that `{claim.NAME}` can name. A connection keeps only these. Needs [`crate::ClusterLevel::POLICY_VARIABLES`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variable_claims: Vec<String>,
     /// What its devices may do.
     pub policy: Policy,
 }
@@ -285,6 +288,14 @@ impl TenantObject {
 }
 
 impl TokenIssuer {
+    /// Variable claims of one issuer.
+    pub const VARIABLE_CLAIMS_MAX: usize = 8;
+
+    /// Whether a claim is among its variable claims.
+    pub fn has_variable_claim(&self, name: &str) -> bool {
+        self.variable_claims.iter().any(|claim| claim == name)
+    }
+
     /// Whether it accepts the tokens that an identity provider makes for other applications, although nobody has said
     /// that it should. Only older versions stored such issuers.
     pub const fn lacks_audience(&self) -> bool {
@@ -355,6 +366,7 @@ mod tests {
                 username_claim: "sub".into(),
                 client_id_claim: None,
                 policy_claim: None,
+                variable_claims: Vec::new(),
                 policy: policy.clone(),
             }),
             &json!({"type": "token_issuer", "name": "main", "issuer": "https://login.example.com",

@@ -13,12 +13,16 @@
 //! level. No `allow` matches with it, and a `deny` takes in everything from that level on. Nor does an `allow` match
 //! whose first level would be a user name that begins with `$`.
 //!
+//! `{label.NAME}` and `{claim.NAME}` are levels too, and [`Policy::bound`] fills them in. Without a valid value they are
+//! treated like such a name.
+//!
 //! `connect` is the one action without topics. It is allowed unless a statement denies it.
 //!
 //! On the wire a policy is the word `allow_all`, its statements, or the id of a shared policy. Another form will have
 //! another name, which a version that does not know it refuses.
 
 mod topics;
+mod variables;
 
 #[cfg(test)]
 mod tests;
@@ -28,6 +32,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 pub use topics::{TopicFault, filter_covers};
+pub use variables::{NamedValues, Variable, VariableSource, VariableValues};
 
 use crate::ids::ObjectId;
 use crate::names::DeviceUsername;
@@ -190,29 +195,11 @@ impl Policy {
         client_id: &[u8],
         topics: &[u8],
     ) -> Verdict {
-        let statements = match self {
-            Self::AllowAll => return Verdict::Allowed,
-            Self::Shared(_) => return Verdict::NotAllowed,
-            Self::Statements(statements) => statements,
-        };
-        if action == Action::Connect {
-            let denied = statements.find(Effect::Deny, action, |_| true);
-            return denied.map_or(Verdict::Allowed, Verdict::DeniedBy);
+        match self {
+            Self::AllowAll => Verdict::Allowed,
+            Self::Shared(_) => Verdict::NotAllowed,
+            Self::Statements(statements) => statements.judge(action, username, client_id, topics),
         }
-        let variables = Variables {
-            username: Some(username.as_str().as_bytes()),
-            client_id: Some(client_id),
-        };
-        let any = |one: &Statement, fits: fn(&[u8], &Variables<'_>, &[u8]) -> bool| {
-            let mut filters = one.topics.iter().map(String::as_bytes);
-            filters.any(|filter| fits(filter, &variables, topics))
-        };
-        let allowed = statements.find(Effect::Allow, action, |one| any(one, covers));
-        let Some(allowed) = allowed else {
-            return Verdict::NotAllowed;
-        };
-        let denied = statements.find(Effect::Deny, action, |one| any(one, overlaps));
-        denied.map_or(Verdict::AllowedBy(allowed), Verdict::DeniedBy)
     }
 
     /// Judges a subscription whose messages are checked one by one, as the setting `wide_subscriptions` allows it. An
@@ -223,36 +210,11 @@ impl Policy {
         client_id: &[u8],
         filter: &[u8],
     ) -> Verdict {
-        let statements = match self {
-            Self::AllowAll => return Verdict::Allowed,
-            Self::Shared(_) => return Verdict::NotAllowed,
-            Self::Statements(statements) => statements,
-        };
-        let variables = Variables {
-            username: Some(username.as_str().as_bytes()),
-            client_id: Some(client_id),
-        };
-        let denies_all = |one: &Statement, topics: &Intersection<'_>| {
-            let mut denied = one.topics.iter();
-            denied.any(|denied| topics.is_denied_by(denied.as_bytes(), &variables))
-        };
-        let mut verdict = Verdict::NotAllowed;
-        for (at, one) in statements.0.iter().enumerate() {
-            if one.effect != Effect::Allow || !one.is_about(Action::Subscribe) {
-                continue;
-            }
-            let allowed = one.topics.iter().map(String::as_bytes);
-            for topics in
-                allowed.filter_map(|allowed| Intersection::of(allowed, &variables, filter))
-            {
-                let fits = |one: &Statement| denies_all(one, &topics);
-                match statements.find(Effect::Deny, Action::Subscribe, fits) {
-                    None => return Verdict::AllowedBy(at),
-                    Some(denied) => verdict = Verdict::DeniedBy(denied),
-                }
-            }
+        match self {
+            Self::AllowAll => Verdict::Allowed,
+            Self::Shared(_) => Verdict::NotAllowed,
+            Self::Statements(statements) => statements.judge_filtered(username, client_id, filter),
         }
-        verdict
     }
 
     /// Whether a device may connect.
@@ -260,9 +222,7 @@ impl Policy {
         match self {
             Self::AllowAll => true,
             Self::Shared(_) => false,
-            Self::Statements(statements) => statements
-                .find(Effect::Deny, Action::Connect, |_| true)
-                .is_none(),
+            Self::Statements(statements) => statements.allows_connect(),
         }
     }
 
@@ -317,6 +277,73 @@ impl Statements {
     /// Each of them.
     pub fn as_slice(&self) -> &[Statement] {
         &self.0
+    }
+
+    /// See [`Policy::judge`].
+    pub fn judge(
+        &self,
+        action: Action,
+        username: &DeviceUsername,
+        client_id: &[u8],
+        topics: &[u8],
+    ) -> Verdict {
+        if action == Action::Connect {
+            let denied = self.find(Effect::Deny, action, |_| true);
+            return denied.map_or(Verdict::Allowed, Verdict::DeniedBy);
+        }
+        let variables = Variables {
+            username: Some(username.as_str().as_bytes()),
+            client_id: Some(client_id),
+        };
+        let any = |one: &Statement, fits: fn(&[u8], &Variables<'_>, &[u8]) -> bool| {
+            let mut filters = one.topics.iter().map(String::as_bytes);
+            filters.any(|filter| fits(filter, &variables, topics))
+        };
+        let allowed = self.find(Effect::Allow, action, |one| any(one, covers));
+        let Some(allowed) = allowed else {
+            return Verdict::NotAllowed;
+        };
+        let denied = self.find(Effect::Deny, action, |one| any(one, overlaps));
+        denied.map_or(Verdict::AllowedBy(allowed), Verdict::DeniedBy)
+    }
+
+    /// See [`Policy::judge_filtered`].
+    pub fn judge_filtered(
+        &self,
+        username: &DeviceUsername,
+        client_id: &[u8],
+        filter: &[u8],
+    ) -> Verdict {
+        let variables = Variables {
+            username: Some(username.as_str().as_bytes()),
+            client_id: Some(client_id),
+        };
+        let denies_all = |one: &Statement, topics: &Intersection<'_>| {
+            let mut denied = one.topics.iter();
+            denied.any(|denied| topics.is_denied_by(denied.as_bytes(), &variables))
+        };
+        let mut verdict = Verdict::NotAllowed;
+        for (at, one) in self.0.iter().enumerate() {
+            if one.effect != Effect::Allow || !one.is_about(Action::Subscribe) {
+                continue;
+            }
+            let allowed = one.topics.iter().map(String::as_bytes);
+            for topics in
+                allowed.filter_map(|allowed| Intersection::of(allowed, &variables, filter))
+            {
+                let fits = |one: &Statement| denies_all(one, &topics);
+                match self.find(Effect::Deny, Action::Subscribe, fits) {
+                    None => return Verdict::AllowedBy(at),
+                    Some(denied) => verdict = Verdict::DeniedBy(denied),
+                }
+            }
+        }
+        verdict
+    }
+
+    /// Whether a device may connect.
+    pub fn allows_connect(&self) -> bool {
+        self.find(Effect::Deny, Action::Connect, |_| true).is_none()
     }
 
     /// The index of the first statement with this effect that is about the action and fits.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use tessera_api_types::headers::PAGE_LIMIT_MAX;
-use tessera_domain::api_key::organization_key_scopes;
+use tessera_domain::api_key::{BACKEND_ROLE, organization_key_scopes};
 use tessera_domain::billing::{INCLUDED_MAX, Money, PER_MAX};
 use tessera_domain::cursor::CURSOR_LEN_MAX;
 use tessera_domain::login::IMPORT_MAX;
@@ -14,6 +14,7 @@ use tessera_domain::object::{CACHE_SECONDS_MAX, EVENTS_MAX};
 use tessera_domain::organization::{LIMIT_MAX, PLANS_MAX};
 use tessera_domain::quota::ENDS_AFTER_SECONDS_MAX;
 use tessera_domain::stored::TOPIC_LEN_MAX;
+use tessera_domain::template::{ENTRIES_MAX, POLICIES_MAX};
 use tessera_domain::text::{LABELS_MAX, REASON_LEN_MAX};
 use tessera_domain::token::{LIFETIME_SECONDS_MAX, LIFETIME_SECONDS_MIN};
 use tessera_domain::{Role, Scopes, TextRule, text_rules};
@@ -25,6 +26,7 @@ use tessera_tenancy::{
 
 use crate::integrations::target::MQTT_VERSIONS;
 use crate::resource::named_schema;
+use crate::routes::objects::name_schema;
 
 /// The name of a page's schema begins with this; the name of its items follows.
 const PAGE_OF: &str = "Page_";
@@ -68,9 +70,12 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         ),
         ("TenantSettings", settings()),
         ("TenantSettingsPatch", settings_patch()),
+        ("SettingChoices", setting_choices()),
         ("QuotaOverrides", quotas(OVERRIDE, Clone::clone)),
         ("PlanQuotas", quotas("PlanQuota", Clone::clone)),
         ("PlanQuota", plan_quota()),
+        ("Caps", caps(Clone::clone)),
+        ("CapsChanges", caps(or_null)),
         ("JsonWebKeySet", key_set()),
         ("JsonWebKey", key()),
         ("QuotaOverridesPatch", quotas(OVERRIDE, or_null)),
@@ -97,6 +102,7 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
     add_bounds_of_integrations(schemas);
     add_bounds_of_money(schemas);
     add_bounds_of_questions(schemas);
+    add_bounds_of_templates(schemas);
     name_items_of_pages(schemas);
     owners_of_keys(schemas);
 }
@@ -169,22 +175,16 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(schemas, "EventWebhookPut", "events", &events);
     bound(schemas, "EventResend", "after", &event_cursor_schema());
     schemas["EventResend"]["maxProperties"] = 1.into();
+    let claims = json!({"maxItems": tessera_tenancy::object::TokenIssuer::VARIABLE_CLAIMS_MAX});
+    bound(schemas, "TokenIssuerPut", "variable_claims", &claims);
     let cache_seconds = json!({"maximum": CACHE_SECONDS_MAX});
     bound(schemas, "LoginWebhookPut", "cache_seconds", &cache_seconds);
-    for limit in ["tenants", "members"] {
-        bound(
-            schemas,
-            "OrganizationLimitsPut",
-            limit,
-            &json!({"maximum": LIMIT_MAX}),
-        );
+    for request in ["OrganizationLimitsPut", "OrganizationLimitsPatch"] {
+        for limit in ["tenants", "members"] {
+            bound(schemas, request, limit, &json!({"maximum": LIMIT_MAX}));
+        }
+        bound(schemas, request, "plans", &json!({"maxItems": PLANS_MAX}));
     }
-    bound(
-        schemas,
-        "OrganizationLimitsPut",
-        "plans",
-        &json!({"maxItems": PLANS_MAX}),
-    );
     let pem = json!({"maxLength": PEM_BYTES_MAX, "pattern": PEM});
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
@@ -358,6 +358,29 @@ fn settings_patch() -> Value {
     })
 }
 
+/// One of its words for each setting.
+fn setting_choices() -> Value {
+    let setting = |row: &SettingRow| (row.name.to_owned(), json!({"enum": row.values}));
+    json!({
+        "type": "object",
+        "description": "Values for some settings, by name.",
+        "propertyNames": {"enum": SETTINGS.each_ref().map(|row| row.name)},
+        "properties": SETTINGS.iter().map(setting).collect::<Map<_, _>>(),
+    })
+}
+
+fn add_bounds_of_templates(schemas: &mut Map<String, Value>) {
+    for (entries, max) in [
+        ("policies", POLICIES_MAX),
+        ("token_issuers", ENTRIES_MAX),
+        ("event_webhooks", ENTRIES_MAX),
+        ("integrations", ENTRIES_MAX),
+    ] {
+        let bounds = json!({"maxProperties": max, "propertyNames": name_schema()});
+        bound(schemas, "TemplatePut", entries, &bounds);
+    }
+}
+
 fn plan_quota() -> Value {
     json!({
         "type": "object",
@@ -381,11 +404,24 @@ fn quotas(schema: &str, value: fn(&Value) -> Value) -> Value {
         }
         (row.name.to_owned(), value(&to))
     });
+    by_quota_name(&quota.collect())
+}
+
+fn caps(value: fn(&Value) -> Value) -> Value {
+    let caps = LIMITS.iter().map(|row| {
+        let cap =
+            json!({"type": "integer", "format": "int64", "minimum": 1, "maximum": row.value_max});
+        (row.name.to_owned(), value(&cap))
+    });
+    by_quota_name(&caps.collect())
+}
+
+fn by_quota_name(members: &Map<String, Value>) -> Value {
     json!({
         "type": "object",
         "description": "By name of the quota.",
         "propertyNames": {"enum": LIMITS.iter().map(|row| row.name).collect::<Vec<_>>()},
-        "properties": quota.collect::<Map<_, _>>(),
+        "properties": members,
     })
 }
 
@@ -424,6 +460,14 @@ fn owners_of_keys(schemas: &mut Map<String, Value>) {
         bound(schemas, name, "role", &json!({"enum": roles}));
         let scopes = json!({"minItems": 1, "items": {"type": "string", "enum": scopes.names()}});
         bound(schemas, name, "scopes", &scopes);
+    }
+    for (schema, inner) in [
+        ("Role", "/enum"),
+        ("OrganizationKeyCreate", "/properties/role/enum"),
+    ] {
+        if let Some(Value::Array(roles)) = schemas[schema].pointer_mut(inner) {
+            roles.push(BACKEND_ROLE.into());
+        }
     }
 }
 

@@ -70,6 +70,7 @@ async fn import_credentials(
                     for one in &new {
                         check_nodes_read(&app, &one.username)?;
                         check_nodes_verify(&app, Some(&one.password))?;
+                        app.check_variables_of_policy(&one.policy)?;
                     }
                     app.batch_changes_if_upgraded(tx);
                     let created = tx.import_credentials(tenant.id, &new).await?;

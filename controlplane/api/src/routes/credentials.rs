@@ -77,6 +77,7 @@ async fn create_credential(
                     check_nodes_read(&app, &new.username)?;
                     check_nodes_verify(&app, new.password.as_ref())?;
                     new.policy = policy.find(tx, tenant.id).await?;
+                    app.check_variables_of_policy(&new.policy)?;
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
                     let (revision, config) = (row.revision, row.config_revision);
@@ -167,7 +168,7 @@ async fn get_credential(
 /// This applies at once, also to connected devices. A device with a subscription that is denied now
 /// is disconnected, and its session loses that subscription. Queued and retained messages and wills
 /// are delivered only if their writer may publish them at that time, and their reader may subscribe
-/// to their topic.
+/// to their topic. That also holds after a change of a label that the policy uses.
 ///
 /// After a new password the one before stays valid until the next change, so that no device is cut off.
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}/credentials/{credential}", tag = "credentials",
@@ -271,6 +272,9 @@ impl Change {
             Some(choice) => Some(choice.find(tx, tenant).await?),
             None => None,
         };
+        if let Some(policy) = &policy {
+            app.check_variables_of_policy(policy)?;
+        }
         let mut known = old.certificates.iter().map(|one| one.fingerprint);
         let certificates = self
             .certificates

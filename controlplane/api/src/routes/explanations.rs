@@ -9,14 +9,14 @@ use tessera_api_types::{
     CheckResult, DeliveryCheck, DeliveryExplanation, DeliveryQuestion, DeliveryVerdict, RecentDrop,
 };
 use tessera_domain::Scope;
-use tessera_domain::billing::SpendStop;
+use tessera_domain::Standing;
 use tessera_domain::delivery::{
-    self, Check, Evidence, Explanation, Publisher, Question, RefusedLogin, Standing,
-    TenantEvidence, Usage, Verdict,
+    self, Check, Evidence, Explanation, Publisher, Question, RefusedLogin, TenantEvidence, Usage,
+    Verdict,
 };
 use tessera_store::{REFUSALS_PER_TENANT_MAX, TenantRow, Tx};
 use tessera_tenancy::diagnosis::{self, DiagnosisRequest, DiagnosisResponse, Inspection};
-use tessera_tenancy::{LimitCode, NodeId, ObjectType, TenantId, TenantObject, TenantStatus};
+use tessera_tenancy::{LimitCode, NodeId, ObjectType, TenantId, TenantObject};
 use time::OffsetDateTime;
 use tokio::time::timeout_at;
 use utoipa_axum::router::OpenApiRouter;
@@ -103,6 +103,7 @@ async fn read_evidence(
         publisher: publisher.map(|row| Publisher {
             policy: row.resolved_policy(),
             username: row.username,
+            labels: row.labels,
         }),
         refused: last_refusal(&mut tx, tenant.id, &question.client_id).await?,
         inspections: Vec::new(),
@@ -129,15 +130,7 @@ async fn tenant_evidence(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantEviden
     });
     Ok(TenantEvidence {
         slug: tenant.slug.clone(),
-        standing: match (tenant.status, &tenant.stop) {
-            (TenantStatus::Suspended, _) => Standing::Suspended,
-            (TenantStatus::Active, Some(SpendStop::OrganizationSuspended)) => {
-                Standing::OrganizationSuspended
-            }
-            (TenantStatus::Active, Some(SpendStop::CreditLimit)) => Standing::AtCreditLimit,
-            (TenantStatus::Active, Some(_)) => Standing::Stopped,
-            (TenantStatus::Active, None) => Standing::Active,
-        },
+        standing: Standing::of(tenant.status, tenant.stop),
         settings: tenant.settings.effective(),
         usage,
         bans: bans.collect(),

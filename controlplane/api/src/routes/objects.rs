@@ -16,13 +16,12 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tessera_api_types::{Ban, ErrorCode, ObjectInfo, PolicyRules};
-use tessera_domain::object_counts::ObjectCounts;
+use tessera_api_types::{Ban, ObjectInfo, PolicyRules};
 use tessera_domain::{Scope, Violation, secret_url};
-use tessera_store::{CreateObjectError, ObjectRow, PolicyUsers, TenantRow, Tx};
+use tessera_store::{ObjectRow, TenantRow, Tx};
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use tessera_tenancy::{
-    ClusterLevel, ObjectId, ObjectName, ObjectType, Policy, TenantId, TenantObject,
+    EventLog, ObjectId, ObjectName, ObjectType, Policy, SettingValues, TenantId, TenantObject,
 };
 
 use crate::app::App;
@@ -32,11 +31,13 @@ use crate::error::ApiError;
 use crate::extract::{Body, NoBody};
 use crate::list::{ListParams, Paging, unix_now};
 use crate::logins::{SharedPolicies, check_url};
+use crate::object_limits::{check_counts, refuse_if_used};
 use crate::outcome::{Audited, Outcome};
 use crate::random::random_bytes;
 use crate::read::{Read, with_etag};
 use crate::resource::text_schema;
 use crate::shape;
+use crate::templates::managed::refuse_copied_object;
 use crate::write::Write;
 
 /// A type of object, as REST has it.
@@ -61,6 +62,9 @@ pub(crate) trait ObjectResource: Sized + Serialize + Send + 'static {
 
     /// What is shown of an object; `None` if it is of another type, which the database never gives.
     fn shown(info: ObjectInfo, object: TenantObject, at: &ShowContext<'_>) -> Option<Self>;
+
+    /// Removes from a copy what only the organization may see.
+    fn withhold(&mut self) {}
 }
 
 /// Where an object is written.
@@ -88,9 +92,16 @@ impl WriteContext<'_> {
 
 /// How an object is shown.
 #[derive(Clone, Copy)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each holds or not, whatever the others do"
+)]
 pub(crate) struct ShowContext<'a> {
     pub(crate) policies: &'a SharedPolicies,
-    pub(crate) tenant: &'a TenantRow,
+    pub(crate) has_event_log: bool,
+    /// The template of the tenant.
+    template: Option<&'a ObjectName>,
+    is_for_tenant_key: bool,
     /// Its secret is new, so its owner does not know it yet.
     pub(crate) has_new_secret: bool,
     /// The caller may read it, but not change it.
@@ -98,19 +109,32 @@ pub(crate) struct ShowContext<'a> {
 }
 
 impl<'a> ShowContext<'a> {
-    const fn new(policies: &'a SharedPolicies, tenant: &'a TenantRow) -> Self {
+    fn new(policies: &'a SharedPolicies, tenant: &'a TenantRow) -> Self {
         Self {
-            policies,
-            tenant,
-            has_new_secret: false,
-            is_for_viewer: false,
+            template: tenant.template.as_ref().map(|template| &template.name),
+            ..Self::in_template(policies, &tenant.settings, false)
         }
     }
 
-    fn for_reader<T: ObjectResource>(mut self, caller: &Caller) -> Self {
-        self.is_for_viewer = caller
-            .require_in_tenant(self.tenant, T::WRITE.into())
-            .is_err();
+    /// For the entries of a template whose tenants have these settings.
+    pub(crate) fn in_template(
+        policies: &'a SharedPolicies,
+        settings: &SettingValues,
+        is_for_viewer: bool,
+    ) -> Self {
+        Self {
+            policies,
+            has_event_log: settings.effective().event_log == EventLog::On,
+            template: None,
+            is_for_tenant_key: false,
+            has_new_secret: false,
+            is_for_viewer,
+        }
+    }
+
+    fn for_reader<T: ObjectResource>(mut self, caller: &Caller, tenant: &TenantRow) -> Self {
+        self.is_for_viewer = caller.require_in_tenant(tenant, T::WRITE.into()).is_err();
+        self.is_for_tenant_key = caller.is_tenant_key();
         self
     }
 
@@ -123,15 +147,19 @@ impl<'a> ShowContext<'a> {
         }
     }
 
+    /// A policy with the statements of the shared one that it may name.
+    pub(crate) fn resolved(&self, policy: &Policy) -> Policy {
+        policy.resolved(|id| Some(self.policies.get(id)?.statements.clone()))
+    }
+
     /// The members `policy` and `policy_name`.
     pub(crate) fn policy(&self, policy: &Policy) -> (Option<PolicyRules>, Option<String>) {
         let shared = match policy {
             Policy::Shared(id) => self.policies.get(*id),
             Policy::AllowAll | Policy::Statements(_) => None,
         };
-        let resolved = policy.resolved(|_| shared.map(|shared| shared.statements.clone()));
         let name = shared.map(|shared| shared.name.to_string());
-        (shape::policy(&resolved), name)
+        (shape::policy(&self.resolved(policy)), name)
     }
 }
 
@@ -153,7 +181,7 @@ pub(crate) async fn list<T: ObjectResource>(
         .await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller);
+    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller, &tenant);
     let name = |row: &ObjectRow| row.object.name().to_string();
     let page = paging.page(rows, name, |row| show::<T>(row, &how));
     Ok(Json(page).into_response())
@@ -168,7 +196,7 @@ pub(crate) async fn get<T: ObjectResource>(
     let row = found::<T>(&mut tx, tenant.id, name).await?;
     let policies = SharedPolicies::read(&mut tx, tenant.id).await?;
     tx.commit().await?;
-    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller);
+    let how = ShowContext::new(&policies, &tenant).for_reader::<T>(&read.caller, &tenant);
     Ok(with_etag(row.revision, show::<T>(row, &how)))
 }
 
@@ -188,7 +216,10 @@ pub(crate) async fn put<T: ObjectResource>(
                 let policies = SharedPolicies::read(tx, tenant.id).await?;
                 let former = tx.object(tenant.id, T::TYPE, &name).await?;
                 match &former {
-                    Some(former) => precondition.check(former.revision)?,
+                    Some(former) => {
+                        refuse_copied_object(&tenant, former)?;
+                        precondition.check(former.revision)?;
+                    }
                     None if precondition.is_given() => {
                         return Err(ApiError::no_such(T::WORD, &name));
                     }
@@ -222,6 +253,7 @@ pub(crate) async fn delete<T: ObjectResource>(
         .in_tenant(&[T::WRITE], tenant, &body.bytes, |tx, tenant| {
             Box::pin(async move {
                 let row = found::<T>(tx, tenant.id, &name).await?;
+                refuse_copied_object(&tenant, &row)?;
                 precondition.check(row.revision)?;
                 if T::TYPE == ObjectType::Policy {
                     refuse_if_used(tx, tenant.id, row.id).await?;
@@ -252,6 +284,7 @@ pub(crate) async fn change<T: ObjectResource>(
         .in_tenant(&[T::WRITE], tenant, &body.bytes, |tx, tenant| {
             Box::pin(async move {
                 let old = found::<T>(tx, tenant.id, &name).await?;
+                refuse_copied_object(&tenant, &old)?;
                 precondition.check(old.revision)?;
                 let object = to(old.object.clone())?;
                 check_size(&object)?;
@@ -306,23 +339,6 @@ async fn make_room(
     tx.delete_object(tenant.id, expired.id).await?;
     let auditor = Auditor::system("delete_expired_ban");
     Ok(auditor.record(tx, audit.in_tenant(tenant)).await?)
-}
-
-fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiError> {
-    if !counts.are_allowed() {
-        let detail = format!(
-            "a tenant may have {} each of policies, token issuers, certificate authorities, login webhooks, event webhooks, \
-             custom domains and bans, and {} more of all these together; delete some first",
-            TenantObject::RESERVED_PER_TYPE,
-            TenantObject::SHARED_MAX
-        );
-        return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
-    }
-    if counts.need_level_5() {
-        let what = "a tenant with so many policies, issuers, webhooks and bans";
-        app.require_raised_level(ClusterLevel::RESERVED_OBJECTS, what)?;
-    }
-    Ok(())
 }
 
 async fn store<T: ObjectResource>(
@@ -384,26 +400,20 @@ pub(super) async fn found<T: ObjectResource>(
     row.ok_or_else(no_such)
 }
 
-async fn refuse_if_used(tx: &mut Tx, tenant: TenantId, policy: ObjectId) -> Result<(), ApiError> {
-    let users = tx.policy_users(tenant, policy).await?;
-    if users.credentials + users.objects == 0 {
-        return Ok(());
-    }
-    let is_capped = users.credentials >= u64::from(PolicyUsers::COUNTED_MAX);
-    let or_more = if is_capped { " or more" } else { "" };
-    let detail = format!(
-        "credentials that use this policy: {}{or_more}; token issuers, certificate authorities and login webhooks: {}",
-        users.credentials, users.objects
-    );
-    Err(ApiError::new(ErrorCode::PolicyInUse, detail))
-}
-
 fn show<T: ObjectResource>(row: ObjectRow, how: &ShowContext<'_>) -> Option<T> {
     let revisions = (row.revision, row.config_revision.0);
     let name = row.object.name().clone();
     let mut info = ObjectInfo::new(row.id, name, revisions, row.created_at);
     info.updated_at = row.updated_at;
-    T::shown(info, row.object, how)
+    info.managed_by = how
+        .template
+        .filter(|_| row.is_copy)
+        .map(ToString::to_string);
+    let mut shown = T::shown(info, row.object, how)?;
+    if row.is_copy && how.is_for_tenant_key {
+        shown.withhold();
+    }
+    Some(shown)
 }
 
 pub(super) fn checked_name(name: &str) -> Result<ObjectName, Violation> {
@@ -413,7 +423,7 @@ pub(super) fn checked_name(name: &str) -> Result<ObjectName, Violation> {
 }
 
 /// Nodes refuse larger ones.
-fn check_size(object: &TenantObject) -> Result<(), Violation> {
+pub(super) fn check_size(object: &TenantObject) -> Result<(), Violation> {
     // Serialising these types cannot fail: no map has keys that are not text.
     let bytes = serde_json::to_vec(object).map_or(usize::MAX, |json| json.len());
     if bytes <= TenantObject::JSON_BYTES_MAX {
@@ -434,16 +444,6 @@ const fn path_of(object_type: ObjectType) -> &'static str {
         ObjectType::EventWebhook => "event-webhooks",
         ObjectType::Ban => "bans",
         ObjectType::CustomDomain => "domains",
-    }
-}
-
-impl From<CreateObjectError> for ApiError {
-    fn from(error: CreateObjectError) -> Self {
-        match error {
-            CreateObjectError::TooMany => Self::new(ErrorCode::QuotaExceeded, error.to_string()),
-            CreateObjectError::DomainTaken => Self::new(ErrorCode::DomainTaken, error.to_string()),
-            CreateObjectError::Store(error) => error.into(),
-        }
     }
 }
 

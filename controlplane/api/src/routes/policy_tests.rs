@@ -1,11 +1,12 @@
 //! `/v1/tenants/{tenant}/policies/test`
 
 use axum::response::Response;
-use tessera_api_types::{PolicyDecision, PolicyRule, PolicyTest};
-use tessera_domain::explain::{AccessRequest, explain};
+use tessera_api_types::{PolicyDecision, PolicyRule, PolicyTest, PolicyVariable};
+use tessera_domain::explain::{AccessRequest, explain, variables_of};
+use tessera_domain::labels::Labels;
 use tessera_domain::{Scope, Violation};
 use tessera_store::Tx;
-use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId};
+use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId, VariableValues};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
@@ -43,11 +44,17 @@ async fn test_policy(
             &body.bytes,
             |tx, tenant| {
                 Box::pin(async move {
-                    let (username, policy) = asked(tx, tenant.id, &test).await?;
+                    let (username, mut labels, policy) = asked(tx, tenant.id, &test).await?;
+                    labels.extend(test.labels);
+                    let values = VariableValues {
+                        labels: &labels,
+                        claims: &test.claims,
+                    };
                     let access = AccessRequest {
                         action,
                         username: &username,
                         client_id: test.client_id.as_deref().unwrap_or(username.as_str()),
+                        values,
                         topic: &topic,
                         wide_subscriptions: tenant.settings.effective().wide_subscriptions,
                     };
@@ -56,12 +63,19 @@ async fn test_policy(
                     let mut decision = PolicyDecision::new(explained.allowed, reason);
                     decision.statement = explained.statement.map(PolicyRule::from);
                     decision.nearest = explained.nearest.map(PolicyRule::from);
+                    decision.variables = shown_variables(&policy, values);
                     let config = tx.config_revision().await?;
                     Ok(Outcome::shown(&decision, config).unaudited())
                 })
             },
         )
         .await
+}
+
+fn shown_variables(policy: &Policy, values: VariableValues<'_>) -> Vec<PolicyVariable> {
+    let each = variables_of(policy, values).into_iter();
+    each.map(|(name, value)| PolicyVariable::new(name.to_string(), value.map(str::to_owned)))
+        .collect()
 }
 
 fn topic_of(action: Action, topic: Option<String>) -> Result<String, Violation> {
@@ -80,22 +94,23 @@ fn topic_of(action: Action, topic: Option<String>) -> Result<String, Violation> 
     }
 }
 
-/// Who asks, and the policy that decides.
+/// Who asks, the labels of its credential, and the policy that decides.
 async fn asked(
     tx: &mut Tx,
     tenant: TenantId,
     test: &PolicyTest,
-) -> Result<(DeviceUsername, Policy), ApiError> {
-    let (username, own) = match (&test.credential, &test.username) {
+) -> Result<(DeviceUsername, Labels, Policy), ApiError> {
+    let (username, labels, own) = match (&test.credential, &test.username) {
         (Some(name), None) => {
             let row = found(tx, tenant, name).await?;
             let policy = row.resolved_policy();
-            (row.username, Some(policy))
+            (row.username, row.labels, Some(policy))
         }
         (None, name) => {
             let name = name.as_deref().unwrap_or("device");
             (
                 tessera_domain::text::check_username("/username", name)?,
+                Labels::new(),
                 None,
             )
         }
@@ -107,10 +122,14 @@ async fn asked(
     if test.policy.is_none() && test.policy_name.is_none() {
         let detail = "is required, or `policy_name` or `policy` in its place";
         let own = own.ok_or_else(|| Violation::new("/credential", "missing", detail))?;
-        return Ok((username, own));
+        return Ok((username, labels, own));
     }
     let choice = PolicyChoice::read(test.policy.clone(), test.policy_name.clone())?;
     let policies = SharedPolicies::read(tx, tenant).await?;
     let statements = |id| policies.get(id).map(|shared| shared.statements.clone());
-    Ok((username, policies.find(choice)?.resolved(statements)))
+    Ok((
+        username,
+        labels,
+        policies.find(choice)?.resolved(statements),
+    ))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use tessera_api_types::{NewToken, Secret, Token, TokenIssuer};
 use tessera_domain::Scope;
-use tessera_domain::policy::check_statements;
+use tessera_domain::policy::check_token_statements;
 use tessera_domain::text::check_username;
 use tessera_domain::token::{Issuers, TokenClaims, check_lifetime};
 use tessera_store::{ObjectRow, TenantRow, Tx};
@@ -63,7 +63,10 @@ fn claims_of(new: NewToken, now: u64) -> Result<TokenClaims, ApiError> {
     let mut violations = Vec::new();
     let username = collect(&mut violations, check_username("/username", &new.username));
     let statements = new.statements.into_iter().map(Statement::from).collect();
-    let statements = collect(&mut violations, check_statements("/statements", statements));
+    let statements = collect(
+        &mut violations,
+        check_token_statements("/statements", statements),
+    );
     let lifetime = check_lifetime("/expires_in_seconds", new.expires_in_seconds);
     let lifetime = collect(&mut violations, lifetime);
     let (Some(username), Some(statements), Some(lifetime)) = (username, statements, lifetime)

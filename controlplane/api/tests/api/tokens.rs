@@ -99,6 +99,7 @@ async fn first_calls_at_once_share_one_issuer_whose_tokens_open_no_other_tenant(
         assert_eq!(token.field("/mqtt_username"), "acme.phone");
         assert!((before + 900..=after + 900).contains(&expiry_of(token)));
         let expected = VerifiedToken {
+            claims: tessera_tenancy::NamedValues::new(),
             username: "phone".parse().unwrap(),
             client_id: None,
             policy: Some(serde_json::from_value(statements()).unwrap()),

@@ -1,5 +1,7 @@
 //! Says why a topic filter does not match a topic.
 
+use tessera_tenancy::Variable;
+
 use super::words::quoted;
 
 /// The first difference, as the end of a sentence. `subscription` may begin with the name of a group.
@@ -28,11 +30,53 @@ pub(super) fn difference(subscription: &str, topic: &str) -> String {
     "it differs in a part that is too long to show".to_owned()
 }
 
+/// Whether a filter would match but for case, spaces, a slash at either end, and one mistyped character.
+pub(super) fn is_near(subscription: &str, topic: &str) -> bool {
+    let plain = |text: &str| text.trim_matches('/').to_lowercase();
+    let (filter, topic) = (plain(without_group(subscription)), plain(topic));
+    if topic.starts_with('$') != filter.starts_with('$') {
+        return false;
+    }
+    let (mut levels, mut names) = (
+        filter.split('/').map(str::trim),
+        topic.split('/').map(str::trim),
+    );
+    let mut has_typo = false;
+    loop {
+        match (levels.next(), names.next()) {
+            (Some("#"), _) | (None, None) => return true,
+            (Some(level), Some(name)) if level == "+" || level == name => {}
+            (Some(level), Some(name)) if !has_typo && is_typo(level, name) => has_typo = true,
+            (Some(_) | None, _) => return false,
+        }
+    }
+}
+
+/// Whether two different words have one character more, less or other, or two of them swapped.
+/// Very short words are just different.
+fn is_typo(one: &str, other: &str) -> bool {
+    let (one, other) = (Vec::from_iter(one.chars()), Vec::from_iter(other.chars()));
+    let (mut left, mut right) = (&one[..], &other[..]);
+    while let ([a, left_rest @ ..], [b, right_rest @ ..]) = (left, right)
+        && a == b
+    {
+        (left, right) = (left_rest, right_rest);
+    }
+    while let ([left_rest @ .., a], [right_rest @ .., b]) = (left, right)
+        && a == b
+    {
+        (left, right) = (left_rest, right_rest);
+    }
+    let is_swapped = matches!((left, right), ([a, b], [c, d]) if a == d && b == c);
+    one.len().max(other.len()) > 2 && (is_swapped || left.len().max(right.len()) == 1)
+}
+
 fn of_levels(number: usize, level: &str, name: &str) -> String {
     let remark = match (number, level, name) {
         (1, "", _) => return "only the filter begins with `/`".to_owned(),
         (1, _, "") => return "only the topic begins with `/`".to_owned(),
         (_, "{username}" | "{client_id}", _) => ", and only policies have variables",
+        _ if Variable::parse(level).is_some() => ", and only policies have variables",
         _ if level.contains(['*', '>']) => ", and the wildcards of MQTT are `+` and `#`",
         _ if level.to_lowercase() == name.to_lowercase() => ", and case matters",
         _ if level.trim() == name.trim() => ", and spaces matter",
@@ -52,6 +96,23 @@ fn without_group(subscription: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_typo_is_near_and_another_topic_is_not() {
+        for (filter, topic, expected) in [
+            ("a/+/commands", "a/b/Commands", true),
+            ("$share/g/a/commands/#", "/a/comands/x", true),
+            ("a/commands", "a/commnads ", true),
+            ("a/command", "a/commands/", true),
+            ("a/commands", "a/status", false),
+            ("a/7", "a/8", false),
+            ("plant/commands", "plants/command", false),
+            ("a/commands", "a/commands/x", false),
+            ("#", "$SYS/x", false),
+        ] {
+            assert_eq!(is_near(filter, topic), expected, "{filter} and {topic}");
+        }
+    }
 
     #[test]
     fn the_common_slips_are_named() {

@@ -10,8 +10,11 @@ use tessera_tenancy::{
     DeviceUsername, LimitCode, LimitValues, Policy, Presence, TenantSettings, TenantSlug,
 };
 
+use super::difference::is_near;
 use super::words::{quoted, shell_word, span};
 use crate::clients::check_client_id;
+use crate::labels::Labels;
+use crate::standing::Standing;
 use crate::stored::check_topic;
 use crate::text::Violation;
 
@@ -86,21 +89,6 @@ pub struct TenantEvidence {
     pub bans: Vec<Ban>,
 }
 
-/// Whether the devices of a tenant are served.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Standing {
-    /// They are.
-    Active,
-    /// An operator has suspended it.
-    Suspended,
-    /// An operator has suspended its organization.
-    OrganizationSuspended,
-    /// A spend limit has stopped it.
-    Stopped,
-    /// Its organization has reached its credit limit.
-    AtCreditLimit,
-}
-
 /// What nodes have last reported of one limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
@@ -117,6 +105,8 @@ pub struct Publisher {
     pub username: DeviceUsername,
     /// Its policy, with the statements of a shared policy in their place.
     pub policy: Policy,
+    /// Its labels.
+    pub labels: Labels,
 }
 
 /// A connection that was refused.
@@ -187,6 +177,13 @@ impl<'a> Case<'a> {
         let is_own = self.question.publisher_client_id.as_ref() == Some(&self.question.client_id);
         let mut matching = self.client?.matching.iter();
         matching.find(|subscription| !(is_own && subscription.no_local))
+    }
+
+    /// If no subscription matches: the one that would, but for a typo in its filter or in the topic.
+    pub(super) fn near_match(&self) -> Option<&'a str> {
+        let client = self.client.filter(|client| client.matching.is_empty())?;
+        let nearest = client.nearest.as_deref();
+        nearest.filter(|filter| is_near(filter, &self.question.topic))
     }
 
     /// The QoS at which it would get it.

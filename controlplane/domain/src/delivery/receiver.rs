@@ -2,12 +2,13 @@
 
 use tessera_tenancy::diagnosis::{ClientRights, InspectedClient, Sharing};
 use tessera_tenancy::object::BanSubject;
-use tessera_tenancy::{Action, EventLog, Policy, Presence, WideSubscriptions};
+use tessera_tenancy::{Action, EventLog, Policy, Presence, VariableValues, WideSubscriptions};
 
 use super::difference::difference;
-use super::evidence::{Case, RefusedLogin, Standing};
-use super::words::{action_name, denial, quoted, span};
+use super::evidence::{Case, RefusedLogin};
+use super::words::{Denial, action_name, denial, quoted, span, values_text};
 use super::{Finding, Weight};
+use crate::standing::Standing;
 
 /// An older refusal is mentioned, but does not count as the reason why a client is away.
 const REFUSAL_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;
@@ -124,6 +125,7 @@ fn offline(case: &Case<'_>, since_ms: Option<u64>, expires_ms: Option<u64>) -> F
             Standing::Active => ". Its session never expires.".to_owned(),
             Standing::Suspended
             | Standing::OrganizationSuspended
+            | Standing::SuspendedByOwner
             | Standing::Stopped
             | Standing::AtCreditLimit => {
                 ". Its session does not expire while the tenant is locked out.".to_owned()
@@ -238,7 +240,10 @@ pub(super) fn reader(case: &Case<'_>) -> Finding {
         None | Some(Sharing::Own) => Action::Subscribe,
         Some(Sharing::Members(_) | Sharing::Uncounted) => Action::SubscribeShared,
     };
-    let device = (&rights.username, case.question.client_id.as_str());
+    let (labels, claims) = (&rights.labels, &rights.claims);
+    let values = VariableValues { labels, claims };
+    let device = (&rights.username, case.question.client_id.as_str(), values);
+    let values = values_text(&rights.policy, values);
     let username = quoted(rights.username.as_str());
     let policies = [
         ("policy", Some(&rights.policy)),
@@ -250,9 +255,9 @@ pub(super) fn reader(case: &Case<'_>) -> Finding {
             denial(policy?, device, action, &case.question.topic)?,
         ))
     });
-    let Some((source, reason)) = denied else {
+    let Some((source, Denial { reason, advice })) = denied else {
         return Weight::Passes.because(format!(
-            "The policy of {username} allows it to read {topic}."
+            "The policy of {username} allows it to read {topic}.{values}"
         ));
     };
     let action = action_name(action);
@@ -262,9 +267,12 @@ pub(super) fn reader(case: &Case<'_>) -> Finding {
     };
     Weight::Blocks
         .because(format!(
-            "The {source} of {username} does not allow {name} to read {topic}: {reason}."
+            "The {source} of {username} does not allow {name} to read {topic}: {reason}.{values}"
         ))
-        .advising(format!(
-            "Allow `{action}` for this topic in that {source}{then}."
-        ))
+        .advising(advice.unwrap_or_else(|| match case.near_match() {
+            Some(_) => {
+                format!("Only if the topic has no typo, allow `{action}` for it in that {source}.")
+            }
+            None => format!("Allow `{action}` for this topic in that {source}{then}."),
+        }))
 }

@@ -1,10 +1,11 @@
 //! The checks that decide whether a message is accepted at all.
 
 use tessera_tenancy::object::BanSubject;
-use tessera_tenancy::{Action, EventLog, LimitCode, MaximumQos, RetainAvailable};
+use tessera_tenancy::{Action, EventLog, LimitCode, MaximumQos, RetainAvailable, VariableValues};
 
-use super::evidence::{Case, Publisher, Standing};
-use super::words::{action_name, counted, denial, quoted};
+use super::difference::difference;
+use super::evidence::{Case, Publisher};
+use super::words::{Denial, action_name, counted, denial, quoted, values_text};
 use super::{Finding, Weight};
 
 /// The limits that can keep a message from a client, or the client from connecting and subscribing.
@@ -26,25 +27,12 @@ const LIMITS: [LimitCode; 11] = [
 const NO_CLIENT_ID: &str = "\0";
 
 pub(super) fn tenant(case: &Case<'_>) -> Finding {
-    let slug = case.slug();
-    match case.evidence.tenant.standing {
-        Standing::Active => Weight::Passes.because("The tenant is active."),
-        Standing::Suspended => Weight::Blocks
-            .because("The tenant is suspended, so no device can connect.")
-            .advising(format!(
-                "An operator resumes it with `tessera tenant resume {slug}`."
-            )),
-        Standing::OrganizationSuspended => Weight::Blocks
-            .because("The tenant's organization is suspended, so no device can connect.")
-            .advising(
-                "`tessera organization list` shows the reason. Only an operator can resume it.",
-            ),
-        Standing::AtCreditLimit => Weight::Blocks
-            .because("The organization has reached its credit limit, so no device can connect.")
-            .advising("Contact support for a higher limit, or wait until next month."),
-        Standing::Stopped => Weight::Blocks
-            .because("A spend limit has stopped the tenant, so no device can connect.")
-            .advising("Raise or remove the spend limit of the tenant or its organization."),
+    let slug = case.evidence.tenant.slug.as_str();
+    match case.evidence.tenant.standing.lockout(slug) {
+        None => Weight::Passes.because("The tenant is active."),
+        Some(lockout) => Weight::Blocks
+            .because(lockout.cause)
+            .advising(lockout.advice),
     }
 }
 
@@ -129,8 +117,10 @@ pub(super) fn publisher(case: &Case<'_>) -> Finding {
             .because("No publisher was specified, so its policy was not checked.")
             .advising("Specify the publisher's credential as `publisher`. MQTT 3 publishers are not notified when a message is denied.");
     };
-    let Publisher { username, policy } = publisher;
-    let (name, topic) = (quoted(username.as_str()), case.topic_name());
+    let Publisher {
+        username, policy, ..
+    } = publisher;
+    let name = quoted(username.as_str());
     let client_id = case.question.publisher_client_id.as_deref();
     let subject = BanSubject {
         client_id,
@@ -152,18 +142,33 @@ pub(super) fn publisher(case: &Case<'_>) -> Finding {
             .because(detail)
             .advising("Remove that statement.");
     }
+    right_to_publish(case, publisher)
+}
+
+fn right_to_publish(case: &Case<'_>, publisher: &Publisher) -> Finding {
+    let Publisher {
+        username,
+        policy,
+        labels,
+    } = publisher;
+    let (name, topic) = (quoted(username.as_str()), case.topic_name());
+    let client_id = case.question.publisher_client_id.as_deref();
+    let labels = VariableValues::of_labels(labels);
+    let values = values_text(policy, labels);
     let action = match case.question.retain {
         true => Action::PublishRetained,
         false => Action::Publish,
     };
-    let device = (username, client_id.unwrap_or(NO_CLIENT_ID));
-    let Some(reason) = denial(policy, device, action, &case.question.topic) else {
+    let device = (username, client_id.unwrap_or(NO_CLIENT_ID), labels);
+    let Some(Denial { reason, advice }) = denial(policy, device, action, &case.question.topic)
+    else {
         return Weight::Passes.because(format!(
-            "The policy of {name} allows it to publish to {topic}."
+            "The policy of {name} allows it to publish to {topic}.{values}"
         ));
     };
+    let bound = policy.clone().bound(labels);
     if client_id.is_none()
-        && policy.allows_publisher(action, Some(username), case.question.topic.as_bytes())
+        && bound.allows_publisher(action, Some(username), case.question.topic.as_bytes())
     {
         let detail = format!("Whether {name} may publish to {topic} depends on its client ID.");
         return Weight::Doubts
@@ -171,9 +176,21 @@ pub(super) fn publisher(case: &Case<'_>) -> Finding {
             .advising("Specify it as `publisher_client_id`.");
     }
     let action = action_name(action);
-    Weight::Blocks
-        .because(format!("The policy of {name} does not allow it to publish to {topic}: {reason}."))
-        .advising(format!("Allow `{action}` for this topic in the publisher's policy, or use a topic that it allows."))
+    let detail =
+        format!("The policy of {name} does not allow it to publish to {topic}: {reason}.{values}");
+    match (advice, case.near_match()) {
+        (Some(advice), _) => Weight::Blocks.because(detail).advising(advice),
+        (None, Some(filter)) => Weight::Blocks
+            .because(format!(
+                "The topic nearly matches the subscription {}: {}. {detail}",
+                quoted(filter),
+                difference(filter, &case.question.topic)
+            ))
+            .advising(format!("Correct the publisher's topic. Only if it has no typo, allow `{action}` for it in the publisher's policy.")),
+        (None, None) => Weight::Blocks
+            .because(detail)
+            .advising(format!("Allow `{action}` for this topic in the publisher's policy, or use a topic that it allows.")),
+    }
 }
 
 pub(super) fn limits(case: &Case<'_>) -> Finding {

@@ -15,6 +15,7 @@ use tessera_tenancy::{
 
 use super::Verdict::{Delivered, NotDelivered, Queued, Shared, Unknown};
 use super::*;
+use crate::standing::Standing;
 
 const NOW_MS: u64 = 1_000_000_000;
 const MINUTE_MS: u64 = 60_000;
@@ -73,6 +74,8 @@ fn healthy() -> Trial {
             username: "pumps".parse().unwrap(),
             policy: Policy::AllowAll,
             token_policy: None,
+            labels: BTreeMap::new(),
+            claims: BTreeMap::new(),
         }),
         matching: vec![MatchingSubscription {
             filter: "plant/+/cmd".to_owned(),
@@ -112,6 +115,7 @@ fn healthy() -> Trial {
             publisher: Some(Publisher {
                 username: "backend".parse().unwrap(),
                 policy: Policy::AllowAll,
+                labels: BTreeMap::new(),
             }),
             refused: None,
             inspections: vec![inspection, Inspection::default()],
@@ -208,6 +212,7 @@ fn a_name_that_a_shell_would_interpret_gets_into_no_command() {
 fn a_tenant_that_is_not_served_comes_before_all_else() {
     for (standing, text) in [
         (Standing::Suspended, "is suspended"),
+        (Standing::SuspendedByOwner, "by its organization"),
         (Standing::Stopped, "spend limit"),
     ] {
         absent()
@@ -435,6 +440,52 @@ fn a_policy_or_token_that_denies_the_topic_is_the_cause_also_of_a_missing_subscr
     by_token.gives(NotDelivered, "reader", "The token of");
     let unknown = offline().with(|t| t.client().rights = None);
     assert_eq!(unknown.finding("reader").weight.has_passed(), None);
+}
+
+#[test]
+fn a_typo_comes_before_the_policy_that_denies_its_topic() {
+    let typo = healthy().with(|t| {
+        t.question.topic = "plant/7/Cmd".to_owned();
+        t.client().matching.clear();
+        t.client().nearest = Some("plant/7/cmd".to_owned());
+        t.client().rights.as_mut().unwrap().policy = policy("allow", "subscribe", "plant/7/cmd");
+    });
+    typo.gives(NotDelivered, "subscription", "and case matters");
+    assert!(typo.explained().advice.starts_with("Correct"));
+    let refused = typo.with(|t| {
+        t.evidence.publisher.as_mut().unwrap().policy = policy("allow", "publish", "plant/+/cmd");
+    });
+    refused.gives(NotDelivered, "publisher", "No. The topic nearly matches");
+    assert!(refused.explained().advice.starts_with("Correct"));
+    typo.with(|t| t.question.topic = "plant/7/firmware".to_owned())
+        .gives(NotDelivered, "reader", "does not allow");
+}
+
+#[test]
+fn the_values_of_variables_are_shown_and_a_missing_one_is_the_advice() {
+    let line = |value: &str| BTreeMap::from([("line".to_owned(), value.to_owned())]);
+    let reader = healthy().with(|t| {
+        t.client().rights.as_mut().unwrap().policy =
+            policy("allow", "subscribe", "plant/{claim.line}/#");
+    });
+    reader.gives(NotDelivered, "reader", "`{claim.line}` has no valid value");
+    assert!(reader.explained().advice.starts_with("Give `{claim.line}`"));
+    let on = |value| reader.with(|t| t.client().rights.as_mut().unwrap().claims = line(value));
+    on("8").gives(NotDelivered, "reader", "`{claim.line}` is `8`");
+    on("7").gives(Delivered, "", "Yes.");
+    assert!(on("7").finding("reader").detail.contains("is `7`"));
+    let publisher = |value| {
+        healthy().with(|t| {
+            let publisher = t.evidence.publisher.as_mut().unwrap();
+            (publisher.policy, publisher.labels) = (
+                policy("deny", "publish", "plant/{label.line}/cmd"),
+                line(value),
+            );
+        })
+    };
+    publisher("8").gives(Delivered, "", "Yes.");
+    publisher("7").gives(NotDelivered, "publisher", "`{label.line}` is `7`");
+    publisher("+").gives(NotDelivered, "publisher", "has no valid value");
 }
 
 #[test]

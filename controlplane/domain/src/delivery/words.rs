@@ -1,9 +1,19 @@
 //! The parts that the sentences of an explanation share.
 
 use tessera_tenancy::names::escape;
-use tessera_tenancy::{Action, DeviceUsername, Effect, Policy, Statement, WideSubscriptions};
+use tessera_tenancy::{
+    Action, DeviceUsername, Effect, Policy, Statement, VariableValues, WideSubscriptions,
+};
 
-use crate::explain::{AccessRequest, explain};
+use crate::explain::{AccessRequest, explain, variables_of};
+
+/// Why a policy does not allow something.
+pub(super) struct Denial {
+    /// The end of a sentence.
+    pub(super) reason: String,
+    /// What to do, if a variable lacks its value. Then the policy itself may be right.
+    pub(super) advice: Option<String>,
+}
 
 /// A name that a device or a caller has chosen, with its invisible characters spelled out.
 pub(super) fn quoted(name: &str) -> String {
@@ -41,14 +51,15 @@ pub(super) fn span(from_ms: u64, to_ms: u64) -> String {
 /// allows it.
 pub(super) fn denial(
     policy: &Policy,
-    (username, client_id): (&DeviceUsername, &str),
+    (username, client_id, values): (&DeviceUsername, &str, VariableValues<'_>),
     action: Action,
     topic: &str,
-) -> Option<String> {
+) -> Option<Denial> {
     let access = AccessRequest {
         action,
         username,
         client_id,
+        values,
         topic,
         wide_subscriptions: WideSubscriptions::Refuse,
     };
@@ -58,7 +69,27 @@ pub(super) fn denial(
         (None, Some(near)) => format!("{}, and the nearest is {}", decided.reason, statement(near)),
         (None, None) => decided.reason.to_owned(),
     };
-    (!decided.allowed).then_some(reason)
+    let advice = decided.missing_variable.map(|variable| {
+        format!(
+            "Give `{variable}` a value that is one topic level: in the labels of the credential, or in the token and the \
+             `variable_claims` of its issuer."
+        )
+    });
+    (!decided.allowed).then_some(Denial { reason, advice })
+}
+
+/// A further sentence with the values of a policy's labels and claims. Empty if it has none.
+pub(super) fn values_text(policy: &Policy, values: VariableValues<'_>) -> String {
+    let each = variables_of(policy, values)
+        .into_iter()
+        .map(|(variable, value)| match value {
+            Some(value) => format!("`{variable}` is {}", quoted(value)),
+            None => format!("`{variable}` has no valid value"),
+        });
+    match &Vec::from_iter(each)[..] {
+        [] => String::new(),
+        parts => format!(" For this device, {}.", parts.join(", and ")),
+    }
 }
 
 /// A statement in the form of the command line.

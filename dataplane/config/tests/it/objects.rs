@@ -45,6 +45,7 @@ pub(crate) fn issuer(issuer: &str) -> TenantObject {
         username_claim: "sub".into(),
         client_id_claim: None,
         policy_claim: None,
+        variable_claims: Vec::new(),
         policy: Policy::AllowAll,
     })
 }

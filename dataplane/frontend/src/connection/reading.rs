@@ -6,7 +6,7 @@
 use tessera_inbox::Queued;
 use tessera_login::LoggedIn;
 use tessera_mqtt::{FilterSpec, TopicFilter, TopicName};
-use tessera_tenancy::{Action, Policy, WideSubscriptions};
+use tessera_tenancy::{Action, Statements, WideSubscriptions};
 
 use super::session::Session;
 use crate::outbox::EndReason;
@@ -135,12 +135,13 @@ impl Session {
     fn may_receive_some(&self, filter: &TopicFilter) -> bool {
         let LoggedIn { identity, policy } = &self.device;
         let (client_id, filter) = (self.outbox.client().as_bytes(), filter.as_bytes());
-        let allows = |policy: &Policy| {
-            let verdict = policy.judge_filtered(&identity.username, client_id, filter);
-            verdict.is_allowed()
-        };
-        let token = identity.token.as_ref();
-        allows(policy) && token.is_none_or(|token| allows(&token.policy))
+        let username = &identity.username;
+        let allows =
+            |own: &Statements| own.judge_filtered(username, client_id, filter).is_allowed();
+        policy
+            .judge_filtered(username, client_id, filter)
+            .is_allowed()
+            && identity.token_statements().is_none_or(allows)
     }
 
     fn may_read(&self, action: Action, topics: &[u8]) -> bool {

@@ -82,11 +82,12 @@ pub(super) const fn end_reason(cause: &RefusedCause) -> EndReason {
         RefusedCause::UnknownTenant | RefusedCause::Suspended => EndReason::TenantClosed,
         RefusedCause::ConnectDenied => EndReason::ConnectDenied,
         RefusedCause::Unavailable => EndReason::ConfigBehind,
+        // A token is verified only once. Later, only its issuer's variable claims can stop fitting it.
+        RefusedCause::Token(_) => EndReason::VariableClaimsChanged,
         RefusedCause::NotNamed(_)
         | RefusedCause::UnknownUser
         | RefusedCause::WrongSecret
         | RefusedCause::WrongPassword
-        | RefusedCause::Token(_)
         | RefusedCause::Scram(_)
         | RefusedCause::NoKeys
         | RefusedCause::Certificate(_)

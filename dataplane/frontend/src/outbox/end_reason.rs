@@ -14,6 +14,8 @@ pub(crate) enum EndReason {
     CredentialRevoked,
     /// The client's token has expired.
     TokenExpired,
+    /// The policy needs a claim of the client's token that the connection has not kept.
+    VariableClaimsChanged,
     /// The policy denies to connect now.
     ConnectDenied,
     /// The credential's policy does not allow all of the client's subscriptions any more.
@@ -46,6 +48,7 @@ impl EndReason {
             Self::KeepAliveTimeout
             | Self::CredentialRevoked
             | Self::TokenExpired
+            | Self::VariableClaimsChanged
             | Self::ConnectDenied
             | Self::TenantClosed
             | Self::EndedByOperator
@@ -67,7 +70,7 @@ impl EndReason {
             Self::CredentialRevoked | Self::ConnectDenied | Self::SubscriptionDenied => {
                 ReasonCode::NotAuthorized
             }
-            Self::TokenExpired => ReasonCode::MaximumConnectTime,
+            Self::TokenExpired | Self::VariableClaimsChanged => ReasonCode::MaximumConnectTime,
             Self::TenantClosed | Self::EndedByOperator | Self::Banned => {
                 ReasonCode::AdministrativeAction
             }
@@ -87,7 +90,9 @@ impl EndReason {
             Self::KeepAliveTimeout => "keep_alive_timeout",
             Self::CredentialRevoked => "credential_revoked",
             Self::TokenExpired => "token_expired",
-            Self::ConnectDenied | Self::SubscriptionDenied => "policy_denied",
+            Self::ConnectDenied | Self::SubscriptionDenied | Self::VariableClaimsChanged => {
+                "policy_denied"
+            }
             Self::TenantClosed => "tenant_closed",
             Self::EndedByOperator => "ended_by_operator",
             Self::Banned => "banned",
@@ -107,6 +112,9 @@ impl EndReason {
             Self::KeepAliveTimeout => "nothing was heard for 1.5 times the keep alive",
             Self::CredentialRevoked => "the credential was revoked",
             Self::TokenExpired => "the token has expired",
+            Self::VariableClaimsChanged => {
+                "the issuer's variable claims have changed; connect again"
+            }
             Self::ConnectDenied => "the credential's policy no longer allows connecting",
             Self::SubscriptionDenied => "the credential's policy denies a subscription now",
             Self::TenantClosed => "the tenant is suspended or deleted",

@@ -9,6 +9,7 @@ use tessera_login::is_device_of;
 use tessera_mqtt::{ClientId, TopicName};
 use tessera_tenancy::{
     Action, CredentialId, CredentialRecord, DeviceUsername, Policy, PrincipalId, TenantId,
+    TenantObject, VariableValues,
 };
 
 /// Decides by the current policies whether a stored message or will may still be delivered, and caches these policies.
@@ -35,7 +36,8 @@ pub(crate) struct TenantRights<'a> {
 #[error("the rights of its publisher cannot be read")]
 pub(crate) struct RightsUnreadable;
 
-/// Publishers that are cached. Each takes about 150 bytes, and up to 6,000 more if its policy has statements.
+/// Publishers that are cached. Each takes about 150 bytes, and up to 6,000 more if its policy has statements. The
+/// values of variables add to that.
 const CACHED_PUBLISHERS_MAX: u64 = 65_536;
 
 /// What the configuration says about the publisher of a stored message or will.
@@ -120,7 +122,10 @@ impl PublisherRights {
         let credential = CredentialId::from_bytes(*publisher.as_bytes());
         let rights = |record: Arc<CredentialRecord>| {
             let username = Some(record.username.clone());
-            self.rights(tenant, &record.policy, username)
+            let labels = VariableValues::of_labels(&record.labels);
+            self.rights(tenant, &record.policy, username, |policy| {
+                policy.bound(labels)
+            })
         };
         let (is_present, rights) = match self.config.message_writer(tenant, credential)? {
             writer if writer.is_purged() => (false, Rights::None),
@@ -131,7 +136,11 @@ impl PublisherRights {
             MessageWriter::Deleted(None) => {
                 let objects = self.config.try_objects(tenant)?;
                 match policy_of_issuer(&objects, publisher) {
-                    Some(policy) => (true, self.rights(tenant, policy, None)?),
+                    Some((policy, claims)) => {
+                        // Its claims are not stored with a message, no more than its name.
+                        let for_any = |policy: Policy| policy.for_any_claims(claims);
+                        (true, self.rights(tenant, policy, None, for_any)?)
+                    }
                     None => (false, Rights::All),
                 }
             }
@@ -145,6 +154,7 @@ impl PublisherRights {
         tenant: TenantId,
         policy: &Policy,
         username: Option<DeviceUsername>,
+        bind: impl FnOnce(Policy) -> Policy,
     ) -> Option<Rights> {
         let policy = match policy {
             Policy::AllowAll => return Some(Rights::All),
@@ -154,15 +164,25 @@ impl PublisherRights {
                 policy.resolved(|id| objects.policy(id))
             }
         };
+        let policy = bind(policy);
         Some(Rights::Policy(Arc::new(BoundPolicy { policy, username })))
     }
 }
 
-/// What the devices of a token issuer or a certificate authority may do, if the publisher is one of them.
-fn policy_of_issuer(objects: &TenantObjects, publisher: PrincipalId) -> Option<&Policy> {
-    objects.iter().find_map(|(id, object)| {
-        let is_its = is_device_of(publisher, id);
-        is_its.then(|| object.policy_of_devices()).flatten()
+/// What the devices of a token issuer or a certificate authority may do, and its variable claims, if the publisher is one
+/// of them.
+fn policy_of_issuer(
+    objects: &TenantObjects,
+    publisher: PrincipalId,
+) -> Option<(&Policy, &[String])> {
+    let mut its = objects
+        .iter()
+        .filter(|(id, _)| is_device_of(publisher, *id));
+    its.find_map(|(_, object)| {
+        if let TenantObject::TokenIssuer(issuer) = object {
+            return Some((&issuer.policy, &issuer.variable_claims[..]));
+        }
+        Some((object.policy_of_devices()?, &[][..]))
     })
 }
 

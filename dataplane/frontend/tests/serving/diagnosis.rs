@@ -12,7 +12,11 @@ use tessera_tenancy::{NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse}
 
 use crate::harness::{Harness, tenant_id};
 
-async fn diagnose(harness: &Harness, tenant: u8, request: DiagnosisRequest) -> DiagnosisResponse {
+pub(crate) async fn diagnose(
+    harness: &Harness,
+    tenant: u8,
+    request: DiagnosisRequest,
+) -> DiagnosisResponse {
     diagnose_on(&harness.frontend, tenant, request).await
 }
 

@@ -106,6 +106,7 @@ pub(crate) fn set_issuer() -> (TenantId, ChangeBody) {
         username_claim: "sub".into(),
         client_id_claim: None,
         policy_claim: None,
+        variable_claims: Vec::new(),
         policy: Policy::AllowAll,
     });
     let id = ObjectId::from_bytes([5; 16]);
@@ -114,7 +115,12 @@ pub(crate) fn set_issuer() -> (TenantId, ChangeBody) {
 
 /// A token of that issuer.
 pub(crate) fn token(username: &str) -> String {
-    let claims = format!(r#"{{"iss":"login","sub":"{username}","exp":4000000000}}"#);
+    token_with(username, "")
+}
+
+/// The same with further claims, each behind a comma.
+pub(crate) fn token_with(username: &str, more: &str) -> String {
+    let claims = format!(r#"{{"iss":"login","sub":"{username}","exp":4000000000{more}}}"#);
     let parts = [r#"{"alg":"HS256"}"#, &claims].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part));
     let signed = parts.join(".");
     let mac = Hmac::<Sha256>::new_from_slice(&ISSUER_KEY).unwrap();

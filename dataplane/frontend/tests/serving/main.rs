@@ -67,5 +67,6 @@ mod throttled;
 mod turns;
 mod usage;
 mod v311;
+mod variables;
 mod wide;
 mod wills;

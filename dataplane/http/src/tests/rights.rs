@@ -114,6 +114,31 @@ async fn a_shared_connection_does_not_outlive_its_rights() {
 }
 
 #[tokio::test]
+async fn a_shared_connection_follows_the_label_of_its_credential() {
+    let rig = Rig::start().await;
+    let mut http = rig.http().await;
+    let statements =
+        json!([{"effect": "allow", "actions": ["publish"], "topics": ["{label.site}/up"]}]);
+    let policy = Policy::Statements(serde_json::from_value(statements).unwrap());
+    for site in ["berlin", "paris", "+"] {
+        let mut change = credential("backend", policy.clone());
+        if let ChangeBody::Credential { record, .. } = &mut change {
+            record.labels.insert("site".to_owned(), site.to_owned());
+        }
+        rig.change(change);
+        for wanted in ["berlin", "paris"] {
+            let answer = http.call(&to(&format!("{wanted}/up"), 1)).await;
+            let expected = if wanted == site {
+                "200 no_receivers"
+            } else {
+                "403 forbidden"
+            };
+            assert_eq!(answer.summary(), expected, "{wanted} from {site}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_login_that_is_revoked_while_its_body_arrives_publishes_nothing() {
     let rig = Rig::start().await;
     let mut http = rig.http().await;
@@ -138,6 +163,7 @@ async fn a_token_logs_in_until_its_issuer_has_another_key() {
             username_claim: "sub".into(),
             client_id_claim: None,
             policy_claim: None,
+            variable_claims: Vec::new(),
             policy: Policy::AllowAll,
         });
         rig.change(ChangeBody::Object {

@@ -67,6 +67,7 @@ fn issuer(keys: TokenKeys) -> TokenIssuer {
         username_claim: "sub".into(),
         client_id_claim: None,
         policy_claim: None,
+        variable_claims: Vec::new(),
         policy: Policy::AllowAll,
     }
 }

@@ -66,6 +66,19 @@ impl Claims {
         self.0.get(name)?.as_str()
     }
 
+    /// A text, or the digits of a whole number.
+    pub(super) fn text_or_integer(&self, name: &str) -> Option<String> {
+        match self.0.get(name)? {
+            Value::String(text) => Some(text.clone()),
+            Value::Number(number) if !number.is_f64() => Some(number.to_string()),
+            Value::Number(_)
+            | Value::Null
+            | Value::Bool(_)
+            | Value::Array(_)
+            | Value::Object(_) => None,
+        }
+    }
+
     /// Whether a claim is this text, or a list that contains it.
     pub(super) fn names(&self, name: &str, text: &str) -> bool {
         self.texts(name).any(|one| one == text)

@@ -88,6 +88,7 @@ fn issuer() -> TokenIssuer {
         username_claim: "sub".into(),
         client_id_claim: None,
         policy_claim: None,
+        variable_claims: Vec::new(),
         policy: Policy::AllowAll,
     }
 }

@@ -23,7 +23,7 @@ static FILTERS: LazyLock<Vec<(String, Vec<bool>)>> = LazyLock::new(|| {
         .collect()
 });
 
-fn texts(levels: &[&str], count_max: usize) -> Vec<String> {
+pub(super) fn texts(levels: &[&str], count_max: usize) -> Vec<String> {
     let mut all = Vec::new();
     let mut longest: Vec<String> = levels.iter().map(ToString::to_string).collect();
     for _ in 0..count_max {
@@ -36,7 +36,7 @@ fn texts(levels: &[&str], count_max: usize) -> Vec<String> {
     all
 }
 
-fn matches(filter: &str, topic: &str) -> bool {
+pub(super) fn matches(filter: &str, topic: &str) -> bool {
     fn match_levels(filter: &[&str], topic: &[&str]) -> bool {
         match (filter, topic) {
             (["#"], _) | ([], []) => true,
@@ -52,7 +52,7 @@ fn matches(filter: &str, topic: &str) -> bool {
     !is_hidden && match_levels(&levels(filter), &levels(topic))
 }
 
-fn statement(effect: Effect, topics: &[&str]) -> Statement {
+pub(super) fn statement(effect: Effect, topics: &[&str]) -> Statement {
     Statement {
         effect,
         actions: vec![Action::Publish, Action::Subscribe],
@@ -60,12 +60,12 @@ fn statement(effect: Effect, topics: &[&str]) -> Statement {
     }
 }
 
-fn policy(statements: Vec<Statement>) -> Policy {
+pub(super) fn policy(statements: Vec<Statement>) -> Policy {
     Policy::Statements(statements.try_into().unwrap())
 }
 
 /// What `sensor-7` may do as client `c-1`.
-fn may(policy: &Policy, action: Action, topics: &str) -> bool {
+pub(super) fn may(policy: &Policy, action: Action, topics: &str) -> bool {
     policy.allows(
         action,
         &"sensor-7".parse().unwrap(),

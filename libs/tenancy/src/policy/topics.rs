@@ -2,7 +2,7 @@
 //!
 //! Both walks are linear in the shorter text, and allocate nothing. Only an [`Intersection`] takes memory.
 
-use super::Effect;
+use super::{Effect, Variable};
 
 const USERNAME: &[u8] = b"{username}";
 const CLIENT_ID: &[u8] = b"{client_id}";
@@ -23,7 +23,7 @@ pub enum TopicFault {
     Wildcard,
     /// A brace that belongs to no variable.
     #[error(
-        "the only variables are `{{username}}` and `{{client_id}}`, and each must be a whole level"
+        "the only variables are `{{username}}`, `{{client_id}}`, `{{label.NAME}}` and `{{claim.NAME}}`, and each must be a whole level"
     )]
     Variable,
     /// `$share/` or `$oshare/`: shared subscriptions are judged by the filter behind the group.
@@ -67,6 +67,7 @@ pub(super) fn check(text: &str) -> Result<(), TopicFault> {
         match level.as_bytes() {
             b"+" | USERNAME | CLIENT_ID => {}
             b"#" if is_last => {}
+            _ if Variable::parse(level).is_some() => {}
             _ if level.contains(['+', '#']) => return Err(TopicFault::Wildcard),
             _ if level.contains(['{', '}']) => return Err(TopicFault::Variable),
             _ => {}
@@ -212,6 +213,8 @@ fn resolved<'a>(
         USERNAME if at == 0 && is_reserved && effect == Effect::Allow => value(None),
         USERNAME => value(username),
         CLIENT_ID => value(client_id),
+        // A label or claim that has no value.
+        [b'{', ..] => without_value(effect),
         _ => level(text),
     })
 }
@@ -221,8 +224,15 @@ fn named(value: &[u8], effect: Effect) -> Level<'_> {
     let is_level = !value
         .iter()
         .any(|byte| matches!(byte, b'+' | b'#' | b'/' | 0));
+    match is_level {
+        true => Level::Exact(value),
+        false => without_value(effect),
+    }
+}
+
+/// An allowed filter matches nothing, and a denied one everything from this level on.
+const fn without_value(effect: Effect) -> Level<'static> {
     match effect {
-        _ if is_level => Level::Exact(value),
         Effect::Allow => Level::Exact(NO_LEVEL),
         Effect::Deny => Level::Rest,
     }

@@ -62,7 +62,7 @@ enum Action {
     },
     /// Change a credential's password or certificates. The previous password stays valid until the next change.
     Login(Box<ChangeLoginArgs>),
-    /// Set or remove labels.
+    /// Set or remove labels. If the policy uses one as `{label.NAME}`, connected devices follow at once.
     Label(LabelArgs),
     /// Import credentials from a CSV or JSON file.
     ///
@@ -174,6 +174,8 @@ struct LabelArgs {
     /// A label to remove. Repeatable.
     #[arg(long, value_name = "KEY")]
     remove: Vec<String>,
+    #[command(flatten)]
+    wait: WaitArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -335,15 +337,13 @@ impl LabelArgs {
         let removed = self.remove.into_iter().map(|key| (key, None));
         let mut to = CredentialChange::default();
         to.labels = Some(Some(set.chain(removed).collect()));
-        // Nodes do not know labels, so there is nothing to wait for.
-        let wait = WaitArgs { no_wait: true };
         change(
             client.api(),
             &self.tenant,
             format,
             &self.credential,
             &to,
-            wait,
+            self.wait,
         )
         .await
     }

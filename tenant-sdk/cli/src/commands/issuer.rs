@@ -7,7 +7,7 @@ use tessera_api_types::{
     CertificateAuthority, CertificateAuthorityPut, ObjectInfo, TokenIssuer, TokenIssuerPut,
 };
 
-use super::objects::{ObjectAction, Printed, SetArgs};
+use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, managed_by};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
 use crate::input::read_text;
@@ -62,6 +62,9 @@ struct SetIssuerArgs {
     /// Claim that holds policy statements. The device gets only what both policies allow.
     #[arg(long, value_name = "CLAIM")]
     policy_claim: Option<String>,
+    /// Claim that the policy can use as `{claim.NAME}`. Repeatable.
+    #[arg(long = "variable-claim", value_name = "NAME")]
+    variable_claims: Vec<String>,
     #[command(flatten)]
     policy: PolicyArgs,
 }
@@ -130,6 +133,7 @@ impl SetIssuerArgs {
         put.username_claim.clone_from(&self.username_claim);
         put.client_id_claim.clone_from(&self.client_id_claim);
         put.policy_claim.clone_from(&self.policy_claim);
+        put.variable_claims.clone_from(&self.variable_claims);
         Ok(put)
     }
 }
@@ -180,7 +184,8 @@ impl Printed for TokenIssuer {
     const WORD: &'static str = "token issuer";
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "issuer", "keys", "policy", "audience"]);
+        let mut table = Table::new(&["name", "issuer", "keys", "policy", "audience", MANAGED_BY])
+            .with_terminal_only(&[MANAGED_BY]);
         for issuer in objects {
             let keys = issuer
                 .keys_url
@@ -193,6 +198,7 @@ impl Printed for TokenIssuer {
                 keys,
                 policy,
                 audience_text(issuer),
+                managed_by(&issuer.info),
             ]);
         }
         table

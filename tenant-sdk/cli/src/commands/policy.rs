@@ -2,13 +2,15 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{
-    DeviceAction, ObjectInfo, PolicyPreview, PolicyPut, PolicyRename, PolicyTest, SharedPolicy,
+    DeviceAction, ObjectInfo, PolicyPreview, PolicyPut, PolicyRename, PolicyTest, PolicyVariable,
+    SharedPolicy,
 };
 use tessera_sdk::rest::Client;
 
 use super::WaitArgs;
-use super::objects::{ObjectAction, Printed, SetArgs, show_written};
+use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, managed_by, show_written};
 use super::policy_args::{RuleArgs, statements_text};
+use super::tenant::key_value;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, json_text, print, print_text, yes_or_no};
 
@@ -71,6 +73,12 @@ struct TestArgs {
     /// Client ID. Default: the username.
     #[arg(long, value_name = "ID")]
     client_id: Option<String>,
+    /// Value of `{label.NAME}`. Default: the credential's label. Repeatable.
+    #[arg(long = "label", value_name = "NAME=VALUE", value_parser = key_value)]
+    labels: Vec<(String, String)>,
+    /// Value of `{claim.NAME}`. Repeatable.
+    #[arg(long = "claim", value_name = "NAME=VALUE", value_parser = key_value)]
+    claims: Vec<(String, String)>,
     #[command(flatten)]
     action: ActionArgs,
 }
@@ -179,6 +187,8 @@ impl TestArgs {
         test.credential = self.credential;
         test.policy_name = self.policy;
         test.client_id = self.client_id;
+        test.labels.extend(self.labels);
+        test.claims.extend(self.claims);
         let decision = client.api().test_policy(&self.tenant, &test).await;
         let decision = decision.context("asking what the policy says")?;
         print(format, &decision, || {
@@ -195,8 +205,18 @@ impl TestArgs {
                 decision.reason.clone(),
                 statement,
             ]);
+            table.details(&Vec::from_iter(
+                decision.variables.iter().map(variable_text),
+            ));
             table
         })
+    }
+}
+
+fn variable_text(PolicyVariable { name, value, .. }: &PolicyVariable) -> String {
+    match value {
+        Some(value) => format!("{name} = {value}"),
+        None => format!("{name} has no valid value"),
     }
 }
 
@@ -219,13 +239,16 @@ impl Printed for SharedPolicy {
     const WORD: &'static str = "policy";
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "policy", "id"]).with_optional(&["id"]);
+        let mut table = Table::new(&["name", "policy", "id", MANAGED_BY])
+            .with_terminal_only(&[MANAGED_BY])
+            .with_optional(&["id"]);
         for policy in objects {
             let rules = statements_text(&policy.statements);
             table.row([
                 policy.info.name.to_string(),
                 rules,
                 policy.info.id.to_string(),
+                managed_by(&policy.info),
             ]);
         }
         table

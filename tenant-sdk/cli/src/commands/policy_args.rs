@@ -13,7 +13,7 @@ struct Rule {
 #[derive(Debug, clap::Args)]
 pub(crate) struct RuleArgs {
     /// Allow an action on a topic filter: `publish`, `subscribe`, `publish_retained`, `will` or `subscribe_shared`. Filters
-    /// can use `{username}` and `{client_id}`. Anything not allowed is denied. Repeatable.
+    /// can use `{username}`, `{client_id}`, `{label.NAME}` and `{claim.NAME}`. Anything not allowed is denied. Repeatable.
     #[arg(long, value_name = "ACTION=FILTER", value_parser = rule)]
     allow: Vec<Rule>,
     /// Deny an action on a topic filter, overriding --allow. `--deny connect` denies connecting. Repeatable.

@@ -20,6 +20,7 @@ use crate::integrations::recovery;
 use crate::random::random_bytes;
 use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
 use crate::routes::credentials::check_nodes_read;
+use crate::templates::recovery::{finish_restore, set_saved_tenant};
 use crate::time_limits::WAIT_LIMIT;
 
 /// One `tessera restore`, and each that continues it.
@@ -138,7 +139,7 @@ pub(super) async fn set_tenant(
         let stage = RestoreStage::Loading;
         tx.set_restore(tenant.id, RestoreRow { stage, ..row })
             .await?;
-        tx.set_saved_tenant(&tenant, saved).await?;
+        Box::pin(set_saved_tenant(&mut tx, &tenant, saved)).await?;
     }
     commit(app, tx).await
 }
@@ -157,12 +158,13 @@ pub(super) async fn add_credentials(
     for username in page.usernames() {
         check_nodes_read(app, username)?;
     }
+    app.check_variables_of_page(page)?;
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage != RestoreStage::Loading {
         return Err(replaced());
     }
     tx.add_saved_credentials(tenant.id, page).await?;
-    recovery::restore(app, &mut tx, tenant.id, page).await?;
+    recovery::restore(app, &mut tx, &tenant, page).await?;
     commit(app, tx).await
 }
 
@@ -186,7 +188,10 @@ pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Re
     if row.stage == RestoreStage::Loading && row.scope != RestoreScope::Tenant {
         recovery::subscribe(app, attempt.tenant).await?;
     }
-    let (mut tx, tenant, row) = open(app, attempt).await?;
+    let (mut tx, mut tenant, row) = open(app, attempt).await?;
+    if (row.stage, row.scope) == (RestoreStage::Loading, RestoreScope::Tenant) {
+        tenant = Box::pin(finish_restore(app, &mut tx, tenant)).await?;
+    }
     resume(&mut tx, auditor, &tenant, row).await?;
     commit(app, tx).await
 }
@@ -244,6 +249,9 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
         .any(TenantObject::has_webhook_options)
     {
         app.require_raised_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
+    }
+    for object in saved.objects.values() {
+        app.check_variables_of_object(object)?;
     }
     if saved.objects.values().any(TenantObject::is_custom_domain) {
         app.require_raised_level(
@@ -334,6 +342,10 @@ async fn create(
         Some(former) => tx.resume_billing(&tenant, former).await?,
         None => tx.set_saved_plan_version(id, saved).await?,
     }
+    // A tenant that exists keeps what its owner has imposed since the backup, so only a new one gets these.
+    tx.set_caps(id, &saved.caps).await?;
+    tx.set_owner_suspension(id, saved.suspended_by_owner)
+        .await?;
     Ok(tenant)
 }
 

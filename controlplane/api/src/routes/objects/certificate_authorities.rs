@@ -71,13 +71,15 @@ impl ObjectResource for CertificateAuthority {
             (Err(violation), None) => return Err(violation.into()),
         };
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
+        let policy = at.policies.find(choice)?;
+        at.app.check_variables_of_policy(&policy)?;
         Ok(TenantObject::CertificateAuthority(
             stored::CertificateAuthority {
                 name,
                 subject: authority.subject(),
                 certificate: authority.text_to_store(put.certificate),
                 username_from: put.username_from.unwrap_or(CertificateField::CommonName),
-                policy: at.policies.find(choice)?,
+                policy,
             },
         ))
     }

@@ -48,12 +48,14 @@ impl ObjectResource for LoginWebhook {
         put.url = at.webhook_url(put.url)?;
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
+        let policy = at.policies.find(choice)?;
+        at.app.check_variables_of_policy(&policy)?;
         Ok(TenantObject::LoginWebhook(stored::LoginWebhook {
             name,
             url: put.url,
             secret: webhook_secret::kept_or_new(at.former)?,
             cache_seconds,
-            policy: at.policies.find(choice)?,
+            policy,
         }))
     }
 

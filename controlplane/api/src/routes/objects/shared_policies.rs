@@ -14,6 +14,7 @@ use crate::extract::{At, Body};
 use crate::handler::routes;
 use crate::resource::Resource;
 use crate::shape;
+use crate::templates::managed::refuse_copied_object;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -38,10 +39,11 @@ impl ObjectResource for SharedPolicy {
     fn object(
         put: Self::Put,
         name: ObjectName,
-        _: &WriteContext<'_>,
+        at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
         let statements = put.statements.into_iter().map(Statement::from);
         let statements = policy::check_statements("/statements", statements.collect())?;
+        at.app.check_shared_variables(&statements)?;
         Ok(TenantObject::Policy(object::SharedPolicy {
             name,
             statements,
@@ -84,6 +86,7 @@ async fn rename_policy(
             |tx, tenant| {
                 Box::pin(async move {
                     let row = found::<SharedPolicy>(tx, tenant.id, &name).await?;
+                    refuse_copied_object(&tenant, &row)?;
                     precondition.check(row.revision)?;
                     let holder = tx
                         .object(tenant.id, ObjectType::Policy, new_name.as_str())

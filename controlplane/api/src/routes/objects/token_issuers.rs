@@ -2,10 +2,13 @@
 
 use serde_json::Value;
 use tessera_api_types::{ObjectInfo, TokenIssuer, TokenIssuerPut};
+use tessera_domain::template::WITHHELD;
 use tessera_domain::{Violation, object};
 use tessera_login_methods::token::TokenVerifier;
 use tessera_tenancy::object::TokenKeys;
-use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
+use tessera_tenancy::{
+    ObjectName, ObjectType, Policy, TenantObject, VariableSource, object as stored,
+};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
@@ -63,6 +66,7 @@ impl ObjectResource for TokenIssuer {
             username_claim: put.username_claim,
             client_id_claim: put.client_id_claim,
             policy_claim: put.policy_claim,
+            variable_claims: put.variable_claims,
             policy: at.policies.find(choice)?,
         };
         let issuer = object::check_token_issuer(issuer, former)?;
@@ -76,6 +80,7 @@ impl ObjectResource for TokenIssuer {
                 "a token issuer with `any_audience`, or with `keys_url` and no `audience`,",
             )?;
         }
+        at.app.check_variables_of_object(&issuer)?;
         Ok(issuer)
     }
 
@@ -84,6 +89,7 @@ impl ObjectResource for TokenIssuer {
             return None;
         };
         let warning = object.lacks_audience().then(|| LACKS_AUDIENCE.to_owned());
+        let unlisted = unlisted_claim(&object, &how.resolved(&object.policy));
         let mut put = TokenIssuerPut::default();
         put.issuer = object.issuer;
         put.audience = object.audience;
@@ -96,11 +102,30 @@ impl ObjectResource for TokenIssuer {
         put.username_claim = object.username_claim;
         put.client_id_claim = object.client_id_claim;
         put.policy_claim = object.policy_claim;
+        put.variable_claims = object.variable_claims;
         (put.policy, put.policy_name) = how.policy(&object.policy);
         let mut shown = Self::new(info, put);
-        shown.warnings.extend(warning);
+        shown.warnings.extend(warning.into_iter().chain(unlisted));
         Some(shown)
     }
+
+    /// The organization may have sent a private key for a public one, and that would open all its tenants.
+    fn withhold(&mut self) {
+        self.keys = None;
+        self.keys_url = self.keys_url.as_ref().map(|_| WITHHELD.to_owned());
+    }
+}
+
+/// The warning if its policy has a claim that can never have a value.
+fn unlisted_claim(issuer: &stored::TokenIssuer, policy: &Policy) -> Option<String> {
+    let mut claims = policy
+        .variables()
+        .filter(|one| one.source == VariableSource::Claim);
+    let unlisted = claims.find(|one| !issuer.has_variable_claim(one.name))?;
+    Some(format!(
+        "Its policy has `{unlisted}`, which has no value until `{}` is among its `variable_claims`.",
+        unlisted.name
+    ))
 }
 
 /// Where the keys of an issuer are: in the request, or at an address.

@@ -14,7 +14,9 @@ use tessera_tenancy::diagnosis::{
     ClientRights, FirstQueued, InspectedClient, Inspection, LastConnection, MatchingSubscription,
     Sharing,
 };
-use tessera_tenancy::{ClientState, CredentialId, TenantId};
+use tessera_tenancy::{
+    ClientState, CredentialId, DeviceUsername, Policy, TenantId, VariableSource, VariableValues,
+};
 use tokio::time::{Instant, timeout};
 
 use super::nearest::Distance;
@@ -302,10 +304,14 @@ impl Frontend {
     /// `None`: its login was removed, so the connection is about to end.
     fn rights_of_connection(&self, outbox: &Outbox) -> Option<ClientRights> {
         let identity = outbox.identity();
-        Some(ClientRights {
-            username: identity.username.clone(),
-            policy: self.state.login.current_policy(&identity).ok()?,
-            token_policy: identity.token.as_ref().map(|token| token.policy.clone()),
+        let login = &self.state.login;
+        login.current_policy(&identity).ok()?;
+        login.with_variables(&identity, |policy, values| ClientRights {
+            token_policy: identity.token.as_ref().map(|token| {
+                let statements = token.statements.clone();
+                statements.map_or(Policy::AllowAll, Policy::Statements)
+            }),
+            ..rights(&identity.username, policy, values)
         })
     }
 
@@ -327,13 +333,22 @@ impl Frontend {
         let Some(MessageWriter::Present(record)) = config.message_writer(tenant, credential) else {
             return Ok(None);
         };
-        Ok(Some(ClientRights {
-            username: record.username.clone(),
-            policy: record
-                .policy
-                .resolved(|id| config.objects(tenant).policy(id)),
-            token_policy: None,
-        }))
+        let policy = record
+            .policy
+            .resolved(|id| config.objects(tenant).policy(id));
+        let values = VariableValues::of_labels(&record.labels);
+        Ok(Some(rights(&record.username, policy, values)))
+    }
+}
+
+/// Those of a device without a token.
+fn rights(username: &DeviceUsername, policy: Policy, values: VariableValues<'_>) -> ClientRights {
+    ClientRights {
+        username: username.clone(),
+        labels: values.used_by(&policy, VariableSource::Label),
+        claims: values.used_by(&policy, VariableSource::Claim),
+        policy,
+        token_policy: None,
     }
 }
 

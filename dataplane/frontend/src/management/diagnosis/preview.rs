@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_config::Config;
 use tessera_login::{Identity, Proof};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::diagnosis::{Preview, PreviewEffect, PreviewExample};
@@ -18,6 +17,7 @@ use crate::connected::mailboxes::MailboxRequest;
 use crate::diagnostics::records::shortened;
 use crate::frontend::Frontend;
 use crate::outbox::Outbox;
+use crate::state::FrontendState;
 
 /// Connections of this node that one preview judges.
 const CONNECTIONS_MAX: usize = 10_000;
@@ -29,10 +29,10 @@ const STEP_PAUSE: Duration = Duration::from_millis(2);
 const TIME_MAX: Duration = Duration::from_secs(7);
 
 /// How a connection depends on a shared policy.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug)]
 enum Dependence {
-    /// Its login has this policy.
-    Own,
+    /// Its login has this policy, and would get that one.
+    Own(Policy),
     /// It has no credential, but a credential with its user name has this policy. If that denies `connect`, it denies it for
     /// this device too.
     ByUsername,
@@ -46,7 +46,9 @@ impl Frontend {
         statements: Statements,
     ) -> Result<Preview, ReadError> {
         let (policy, deadline) = (Policy::Statements(statements), Instant::now() + TIME_MAX);
-        let (users, unsearched) = self.users_of(tenant, shared, deadline).await?;
+        let (users, unsearched) = self
+            .users_of(tenant, (shared, policy.clone()), deadline)
+            .await?;
         let mut preview = Preview {
             not_examined: unsearched as u64,
             ..Preview::default()
@@ -58,8 +60,11 @@ impl Frontend {
             return Ok(preview);
         }
         let mut replies = Vec::new();
-        for (outbox, _) in users.iter().filter(|(_, of)| *of == Dependence::Own) {
-            let request = |reply| MailboxRequest::Preview(policy.clone(), reply);
+        for (outbox, dependence) in &users {
+            let Dependence::Own(bound) = dependence else {
+                continue;
+            };
+            let request = |reply| MailboxRequest::Preview(bound.clone(), reply);
             replies.push(self.state.mailboxes.post(outbox, request));
             if replies.len() % STEP_CONNECTIONS == 0 {
                 sleep(STEP_PAUSE).await;
@@ -79,7 +84,7 @@ impl Frontend {
     async fn users_of(
         &self,
         tenant: TenantId,
-        shared: ObjectId,
+        (shared, previewed): (ObjectId, Policy),
         deadline: Instant,
     ) -> Result<(Vec<(Arc<Outbox>, Dependence)>, usize), ReadError> {
         let state = Arc::clone(&self.state);
@@ -99,7 +104,7 @@ impl Frontend {
                 && let Some(outbox) = page.next()
             {
                 searched += 1;
-                let dependence = dependence(&state.config, &outbox.identity(), shared);
+                let dependence = dependence(&state, &outbox.identity(), shared, &previewed);
                 users.extend(dependence.map(|dependence| (outbox, dependence)));
             }
             if users.len() < CONNECTIONS_MAX && Instant::now() < deadline {
@@ -113,16 +118,27 @@ impl Frontend {
     }
 }
 
-fn dependence(config: &Config, identity: &Identity, shared: ObjectId) -> Option<Dependence> {
-    let (tenant, wanted) = (identity.tenant, Policy::Shared(shared));
+fn dependence(
+    state: &FrontendState,
+    identity: &Identity,
+    shared: ObjectId,
+    previewed: &Policy,
+) -> Option<Dependence> {
+    let (config, tenant, wanted) = (&state.config, identity.tenant, Policy::Shared(shared));
+    let own = || {
+        let bound = state
+            .login
+            .with_variables(identity, |_, values| previewed.clone().bound(values));
+        bound.map(Dependence::Own)
+    };
     let credential = config.credential(tenant, &identity.username);
     let is_of_credential = credential.is_some_and(|(_, record)| record.policy == wanted);
     let Proof::Object(login) = identity.proof else {
-        return (is_of_credential && identity.credential().is_some()).then_some(Dependence::Own);
+        return (is_of_credential && identity.credential().is_some()).then(own)?;
     };
     let objects = config.objects(tenant);
     match objects.get(login).and_then(TenantObject::policy_of_devices) == Some(&wanted) {
-        true => Some(Dependence::Own),
+        true => own(),
         false => is_of_credential.then_some(Dependence::ByUsername),
     }
 }
