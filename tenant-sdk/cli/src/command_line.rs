@@ -36,6 +36,7 @@ use crate::commands::quota::QuotaArgs;
 use crate::commands::retained::RetainedArgs;
 use crate::commands::sign_in::{SignInArgs, SignOutArgs};
 use crate::commands::subscribe::SubscribeArgs;
+use crate::commands::template::TemplateArgs;
 use crate::commands::tenant::TenantArgs;
 use crate::commands::token::TokenArgs;
 use crate::commands::trace::TraceArgs;
@@ -69,6 +70,8 @@ enum Command {
     Console(ConsoleArgs),
     /// Manage tenants, each with its own clients and topics.
     Tenant(TenantArgs),
+    /// Define things once for many tenants.
+    Template(TemplateArgs),
     /// Manage device credentials.
     Credential(CredentialArgs),
     /// Import users and ACLs from Mosquitto or EMQX.
@@ -206,6 +209,7 @@ impl CommandLine {
         match self.command {
             Command::Console(args) => on_this_thread(args.run()),
             Command::Tenant(args) => on_this_thread(args.run()),
+            Command::Template(args) => on_this_thread(args.run()),
             Command::Credential(args) => on_this_thread(args.run()),
             Command::Import(args) => on_this_thread(args.run()),
             Command::Policy(args) => on_this_thread(args.run()),

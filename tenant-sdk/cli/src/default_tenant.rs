@@ -15,7 +15,7 @@ use crate::output::note;
 const TENANT: &str = "tenant";
 
 /// Commands that act on a tenant as a whole. A forgotten argument must not choose it.
-const ALWAYS_NAMED: [&str; 10] = [
+const ALWAYS_NAMED: [&str; 11] = [
     "backup",
     "cluster",
     "plan",
@@ -24,6 +24,7 @@ const ALWAYS_NAMED: [&str; 10] = [
     "tenant plan",
     "tenant spread",
     "tenant suspend",
+    "tenant template",
     "tenant unprotect",
     "unknown-tenant",
 ];

@@ -19,7 +19,7 @@ pub(crate) const GROUPS: [(&str, &str); 8] = [
     ("Troubleshooting", "doctor connect-attempts explain trace"),
     (
         "Account and billing",
-        "tenant organization member api-key quota usage plan invoice audit",
+        "tenant template organization member api-key quota usage plan invoice audit",
     ),
     (
         "Platform administration",

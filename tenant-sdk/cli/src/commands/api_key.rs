@@ -8,6 +8,7 @@ use time::OffsetDateTime;
 
 use super::owner::Owner;
 use crate::access::ApiArgs;
+use crate::exit::WrongArgument;
 use crate::output::{Table, note, print, print_text, word};
 use crate::units::{future_time, time_text};
 
@@ -58,7 +59,7 @@ struct CreateArgs {
     #[arg(long, value_enum)]
     role: Option<RoleName>,
     /// Restrict the key to this scope, such as credentials:write. Repeatable. Organization keys can also have
-    /// tenants:create, tenants:delete, plans:assign, billing:read and billing:write.
+    /// tenants:create, tenants:delete, tenants:control, plans:assign, billing:read and billing:write.
     #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
     scopes: Vec<String>,
     /// When the key expires: after a duration such as 90d, at a date, or at a time such as 2027-01-01T12:00:00Z.
@@ -72,6 +73,8 @@ enum RoleName {
     Admin,
     /// Read-only access.
     Viewer,
+    /// For an organization: as admin, and it also creates, limits, suspends and deletes tenants.
+    Backend,
 }
 
 /// The keys of one owner.
@@ -160,15 +163,27 @@ impl Keys {
         Ok(found?.value)
     }
 
-    async fn create(&self, args: CreateArgs) -> Result<CreatedApiKey, Error> {
-        let role = match (&self.owner, args.role.unwrap_or(RoleName::Admin)) {
-            (Owner::Platform, RoleName::Admin) => Role::PlatformAdmin,
-            (Owner::Platform, RoleName::Viewer) => Role::PlatformViewer,
-            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Admin) => Role::TenantAdmin,
-            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Viewer) => Role::TenantViewer,
+    async fn create(&self, args: CreateArgs) -> anyhow::Result<CreatedApiKey> {
+        let name = args.name;
+        let mut new = match (&self.owner, args.role.unwrap_or(RoleName::Admin)) {
+            (Owner::Platform, RoleName::Admin) => NewApiKey::new(name, Role::PlatformAdmin),
+            (Owner::Platform, RoleName::Viewer) => NewApiKey::new(name, Role::PlatformViewer),
+            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Admin) => {
+                NewApiKey::new(name, Role::TenantAdmin)
+            }
+            (Owner::Organization(_) | Owner::Tenant(_), RoleName::Viewer) => {
+                NewApiKey::new(name, Role::TenantViewer)
+            }
+            (Owner::Organization(_), RoleName::Backend) => NewApiKey::backend(name),
+            (Owner::Platform | Owner::Tenant(_), RoleName::Backend) => {
+                return Err(
+                    WrongArgument("the role backend needs --organization".to_owned()).into(),
+                );
+            }
         };
-        let mut new = NewApiKey::new(args.name, role);
-        new.scopes = Some(args.scopes).filter(|scopes| !scopes.is_empty());
+        if !args.scopes.is_empty() {
+            new.scopes = Some(args.scopes);
+        }
         new.expires_at = args.expires;
         let api = self.client.api();
         let created = match &self.owner {

@@ -12,6 +12,9 @@ use crate::output::{Format, Table, note, print};
 /// The most objects of one type that a tenant has.
 const OBJECTS_MAX: usize = 256;
 
+/// The column that names the template of which an object is a copy.
+pub(super) const MANAGED_BY: &str = "managed by";
+
 /// An object that commands print.
 pub(crate) trait Printed: ObjectCalls + Serialize {
     /// What messages call it.
@@ -140,4 +143,10 @@ pub(crate) fn show_written<T: Printed>(
     }
     note_applied("written", written.info().applied);
     Ok(())
+}
+
+/// The cell of the column [`MANAGED_BY`].
+pub(super) fn managed_by(info: &ObjectInfo) -> String {
+    let template = info.managed_by.as_ref();
+    template.map_or_else(String::new, |name| format!("template {name}"))
 }

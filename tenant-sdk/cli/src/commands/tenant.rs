@@ -3,18 +3,17 @@
 use anyhow::Context as _;
 use std::collections::BTreeMap;
 
-use tessera_api_types::{
-    NewTenant, SuspensionCause, TenantChange, TenantDetails, TenantSettings, TenantStatus,
-};
+use tessera_api_types::{NewTenant, TenantChange, TenantDetails, TenantSettings};
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{SETTINGS, SettingRow};
 
-use super::operation::deleted;
 use super::owner::{Identity, Owner, with_options};
 use super::plan_prices::note_version_prices;
+use super::tenant_control::{DeleteArgs, HealthArgs, SuspensionArgs};
 use super::{WaitArgs, note_applied, plan_preview};
 use crate::access::ApiArgs;
 use crate::backup::make_spread;
+use crate::export::ExportArgs;
 use crate::output::{Format, Table, note, print, print_text, word, yes_or_no};
 
 /// The most tenants that are listed.
@@ -39,6 +38,8 @@ enum Action {
         /// Tenant ID or slug.
         tenant: String,
     },
+    /// Show which tenants are in trouble, and why.
+    Health(HealthArgs),
     /// Show the broker URLs for devices.
     Endpoints {
         /// Tenant ID or slug.
@@ -66,6 +67,8 @@ enum Action {
     },
     /// Change a tenant's plan, after showing its prices and any limits that would be exceeded.
     Plan(PlanArgs),
+    /// Give a tenant a template, or detach it from its template.
+    Template(TemplateChoice),
     /// Change a tenant's settings. Applies to connected devices from their next message.
     #[command(after_long_help = settings_help())]
     Set {
@@ -78,19 +81,9 @@ enum Action {
         wait: WaitArgs,
     },
     /// Disconnect all devices and reject new connections. Data is kept.
-    Suspend {
-        /// Tenant ID or slug.
-        tenant: String,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
-    /// Resume a suspended tenant.
-    Resume {
-        /// Tenant ID or slug.
-        tenant: String,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
+    Suspend(SuspensionArgs),
+    /// Resume a suspended tenant. A customer lifts only its own suspension.
+    Resume(SuspensionArgs),
     /// Spread an existing tenant over all nodes. Its devices cannot connect while its data is copied.
     ///
     /// This cannot be undone. If the command is interrupted, run it again.
@@ -98,6 +91,11 @@ enum Action {
         /// Tenant ID or slug.
         tenant: String,
     },
+    /// Write a tenant's configuration without secrets, and its stored messages with whole payloads, to a folder.
+    ///
+    /// It has retained messages, sessions with their queues, and the backlogs and dead letters of integrations, as JSON Lines.
+    /// Suspend the tenant first for an exact export.
+    Export(ExportArgs),
     /// Enable deletion protection.
     Protect {
         /// Tenant ID or slug.
@@ -112,19 +110,8 @@ enum Action {
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Delete a tenant and all its data.
-    Delete {
-        /// Tenant ID or slug.
-        tenant: String,
-        /// Confirm the deletion.
-        #[arg(long, required = true)]
-        yes: bool,
-        /// Wait until the nodes have removed its data, up to an hour.
-        #[arg(long = "wait", conflicts_with = "no_wait")]
-        until_removed: bool,
-        #[command(flatten)]
-        wait: WaitArgs,
-    },
+    /// Delete a tenant and all its data. Warns of undelivered messages.
+    Delete(DeleteArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -153,6 +140,12 @@ struct CreateArgs {
     /// ID or slug of the owning organization. Default for customers: their own.
     #[arg(long)]
     organization: Option<String>,
+    /// Template whose settings, policies and integrations it gets. See `tessera template list`.
+    #[arg(long, value_name = "NAME")]
+    template: Option<String>,
+    /// Setting to begin with, as for `tessera tenant set`. Repeatable.
+    #[arg(long = "setting", value_name = "SETTING=VALUE", value_parser = key_value)]
+    settings: Vec<(String, String)>,
     /// Label to add. Repeatable.
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
     labels: Vec<(String, String)>,
@@ -185,6 +178,23 @@ struct PlanArgs {
     wait: WaitArgs,
 }
 
+#[derive(Debug, clap::Args)]
+struct TemplateChoice {
+    /// Tenant ID or slug.
+    tenant: String,
+    /// Template name.
+    #[arg(required_unless_present = "detach")]
+    template: Option<String>,
+    /// Keep the template's policies and settings, and delete its other copies.
+    #[arg(long, conflicts_with = "template")]
+    detach: bool,
+    /// Allow deleting the copy of an integration, with its backlog.
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    wait: WaitArgs,
+}
+
 impl TenantArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let client = self.api.client()?;
@@ -205,6 +215,7 @@ impl TenantArgs {
                 update(&client, format, &tenant, &patch, wait).await
             }
             Action::Plan(args) => change_plan(&client, format, args).await,
+            Action::Template(args) => change_template(&client, format, args).await,
             Action::Set {
                 tenant,
                 settings,
@@ -213,23 +224,10 @@ impl TenantArgs {
                 let patch = settings_patch(settings);
                 update(&client, format, &tenant, &patch, wait).await
             }
-            Action::Suspend { tenant, wait } => {
-                let done = client.api().suspend_tenant(&tenant).wait(wait.wait()).await;
-                let done = done.with_context(|| format!("suspending tenant {tenant}"))?;
-                changed(format, "suspended", &done.value)
-            }
-            Action::Resume { tenant, wait } => {
-                let done = client.api().resume_tenant(&tenant).wait(wait.wait()).await;
-                let done = done.with_context(|| format!("resuming tenant {tenant}"))?;
-                if done.value.suspended_for == Some(SuspensionCause::OrganizationSuspended) {
-                    note("its organization is suspended: see `tessera organization resume`");
-                } else if done.value.suspended_for == Some(SuspensionCause::CreditLimit) {
-                    note("its organization is at its credit limit: raise or remove that limit");
-                } else if done.value.status == TenantStatus::Suspended {
-                    note("a spend limit keeps the tenant suspended: raise or remove that limit");
-                }
-                changed(format, "resumed", &done.value)
-            }
+            Action::Health(args) => args.run(&client, format).await,
+            Action::Suspend(args) => changed(format, "suspended", &args.suspend(&client).await?),
+            Action::Resume(args) => changed(format, "resumed", &args.resume(&client).await?),
+            Action::Export(args) => Box::pin(args.run(&client, format)).await,
             Action::Spread { tenant } => {
                 Box::pin(make_spread(client.clone(), &tenant)).await?;
                 get(&client, format, &tenant).await
@@ -240,17 +238,7 @@ impl TenantArgs {
             Action::Unprotect { tenant, wait } => {
                 update(&client, format, &tenant, &protection_patch(false), wait).await
             }
-            Action::Delete {
-                tenant,
-                yes: _,
-                until_removed,
-                wait,
-            } => {
-                let call = client.api().delete_tenant(&tenant).wait(wait.wait());
-                let done = call.with_operation().await;
-                let done = done.with_context(|| format!("deleting tenant {tenant}"))?;
-                deleted(&client, format, done, until_removed).await
-            }
+            Action::Delete(args) => args.run(&client, format).await,
         }
     }
 }
@@ -323,6 +311,8 @@ async fn create(client: &Client, format: Format, args: CreateArgs) -> anyhow::Re
     };
     let mut new = NewTenant::new(&args.slug, &args.plan);
     new.organization = organization;
+    new.template = args.template;
+    new.settings = args.settings.into_iter().collect();
     new.labels = args.labels.into_iter().collect();
     new.deletion_protection = args.deletion_protection;
     new.spread = args.spread;
@@ -346,6 +336,20 @@ async fn change_plan(client: &Client, format: Format, args: PlanArgs) -> anyhow:
     let mut patch = TenantChange::default();
     patch.plan = Some(args.plan);
     update(client, format, &args.tenant, &patch, args.wait).await
+}
+
+async fn change_template(
+    client: &Client,
+    format: Format,
+    args: TemplateChoice,
+) -> anyhow::Result<()> {
+    let mut patch = TenantChange::default();
+    patch.template = Some(args.template);
+    let call = client.api().patch_tenant(&args.tenant, &patch);
+    let call = with_options!(call, force: args.force.then_some(true));
+    let done = call.wait(args.wait.wait()).await;
+    let done = done.with_context(|| format!("changing the template of tenant {}", args.tenant))?;
+    changed(format, "changed", &done.value)
 }
 
 async fn list(client: &Client, format: Format, args: ListArgs) -> anyhow::Result<()> {
@@ -396,7 +400,9 @@ fn table(tenants: &[TenantDetails]) -> Table {
         "id",
         "protected",
         "spread",
+        "template",
     ])
+    .with_terminal_only(&["template"])
     .with_optional(&["id", "spread", "settings", "labels"]);
     for tenant in tenants {
         let cause = tenant
@@ -411,6 +417,7 @@ fn table(tenants: &[TenantDetails]) -> Table {
             tenant.id.to_string(),
             yes_or_no(tenant.deletion_protection),
             yes_or_no(tenant.spread),
+            tenant.template.clone().unwrap_or_default(),
         ]);
     }
     table

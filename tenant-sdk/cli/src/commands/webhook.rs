@@ -11,7 +11,7 @@ use time::OffsetDateTime;
 
 use super::WaitArgs;
 use super::client::time_text;
-use super::objects::{ObjectAction, Printed, SetArgs, show_written};
+use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, managed_by, show_written};
 use super::policy_args::{PolicyArgs, policy_text};
 use super::webhook_deliveries::DeliveryArgs;
 use crate::access::ApiArgs;
@@ -262,7 +262,8 @@ impl Printed for EventWebhook {
     }
 
     fn table(objects: &[Self]) -> Table {
-        let mut table = Table::new(&["name", "url", "events", "format", "headers"])
+        let mut table = Table::new(&["name", "url", "events", "format", "headers", MANAGED_BY])
+            .with_terminal_only(&[MANAGED_BY])
             .with_optional(&["format", "headers"]);
         for webhook in objects {
             let events = match webhook.events.as_slice() {
@@ -276,6 +277,7 @@ impl Printed for EventWebhook {
                 events,
                 if is_single { "single" } else { "batch" }.to_owned(),
                 webhook.header_names.join(", "),
+                managed_by(&webhook.info),
             ]);
         }
         table

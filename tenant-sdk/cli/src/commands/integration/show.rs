@@ -6,6 +6,7 @@ use tessera_api_types::{Integration, IntegrationState, IntegrationStatus};
 use tessera_sdk::rest::Client;
 use time::OffsetDateTime;
 
+use crate::commands::objects::{MANAGED_BY, managed_by};
 use crate::output::{Format, Table, escape, json_text, note, print, print_text, word, yes_or_no};
 use crate::terminal::{COLUMNS_DEFAULT, wrap};
 use crate::units::{bytes_text, count_text, duration_text, time_text};
@@ -43,7 +44,8 @@ pub(super) async fn list(client: &Client, format: Format, tenant: &str) -> anyho
     let found = listing.collect(INTEGRATIONS_MAX).await;
     let found = found.with_context(|| format!("listing the integrations of {tenant}"))?;
     print(format, &found, || {
-        let mut table = Table::new(&["name", "state", "target", "filters"]);
+        let mut table = Table::new(&["name", "state", "target", "filters", MANAGED_BY])
+            .with_terminal_only(&[MANAGED_BY]);
         for integration in &found {
             let target = &integration.target;
             let direction = if target.is_inward() { " (in)" } else { "" };
@@ -52,6 +54,7 @@ pub(super) async fn list(client: &Client, format: Format, tenant: &str) -> anyho
                 integration.state.map(state_text).unwrap_or_default(),
                 format!("{}{direction}", target.kind()),
                 integration.filters.join(", "),
+                managed_by(&integration.info),
             ]);
         }
         table
@@ -106,7 +109,7 @@ fn status_facts(status: &IntegrationStatus, is_inward: bool) -> Facts {
     if let Some(error) = &status.last_error {
         let is_current = status.state == IntegrationState::Failing;
         facts.add(
-            if is_current { "Error" } else { "Earlier error" },
+            if is_current { "Error" } else { "Last error" },
             &error.message,
         );
         facts.add("", &moment_text(error.at));
@@ -142,6 +145,7 @@ fn settings_facts(integration: &Integration) -> Facts {
     let kind = integration.target.kind();
     let target = json!(integration.target);
     let mut facts = Facts::default();
+    facts.add("Managed by", &managed_by(&integration.info));
     facts.add("Filters", &integration.filters.join(", "));
     facts.add("Consumers", &integration.consumers.to_string());
     facts.add("Target", kind);
