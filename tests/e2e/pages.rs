@@ -103,6 +103,12 @@ pub(crate) async fn follow_in(sandbox: &Sandbox, page: &str) {
     follow(page, &sandbox.path("."), &sandbox.path("no-clients")).await;
 }
 
+/// The same for a page that has programs in Python.
+pub(crate) async fn follow_with_clients(sandbox: &Sandbox, page: &str) {
+    make_clone(sandbox);
+    follow(page, &sandbox.path("."), &installed().await).await;
+}
+
 /// Makes the folder look like a clone in which Tessera was built and `dev` runs.
 fn make_clone(sandbox: &Sandbox) {
     for (link, original) in [

@@ -95,7 +95,7 @@ async fn as_a_customer_with_one_tenant(sandbox: &Sandbox, url: &str) {
 }
 
 /// `script` of util-linux gives the command a pseudo-terminal.
-async fn in_terminal(sandbox: &Sandbox, line: &str) -> String {
+pub(crate) async fn in_terminal(sandbox: &Sandbox, line: &str) -> String {
     let command = format!("stty cols 80 rows 24; \"$PROGRAM\" {line}");
     let output = Command::new("script")
         .args(["--quiet", "--command", &command, "/dev/null"])
