@@ -24,12 +24,13 @@ const TOKEN_ISSUERS: ObjectKind<TokenIssuer> = {
   advice: "Register the service that signs your tokens. A device then sends its token as its password.",
   loss: "Devices that use its tokens will be disconnected and can no longer connect.",
   param: "issuer",
+  templateTab: "token_issuers",
   columns: [
     {
       title: "Issuer",
       cell: ({ issuer, warnings = [] }) => (
         <>
-          {warnings.length > 0 && <Badge tone="warn">Unsafe</Badge>} <Mono text={issuer} />
+          {warnings.length > 0 && <Badge tone="warn">Warning</Badge>} <Mono text={issuer} />
         </>
       ),
     },
@@ -72,6 +73,9 @@ function IssuerDetails({ object: issuer }: { object: TokenIssuer }): ReactNode {
         </Fact>
         <Fact name="Client ID claim">{client_id_claim && <Mono text={client_id_claim} wraps />}</Fact>
         <Fact name="Policy claim">{policy_claim && <Mono text={policy_claim} wraps />}</Fact>
+        <Fact name="Variable claims">
+          <ValueList values={issuer.variable_claims} />
+        </Fact>
         <HistoryFacts of={issuer} />
       </Facts>
       <PolicySection of={issuer} />

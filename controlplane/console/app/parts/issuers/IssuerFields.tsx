@@ -68,6 +68,14 @@ export function IssuerFields({ bind, audience }: Props): ReactNode {
         isMono
         {...bind("policy_claim")}
       />
+      <TextField
+        label="Variable claims"
+        hint={<Prose text="Up to 8 claims that the policy can use as `{claim.NAME}`, separated by commas." />}
+        isOptional
+        isMono
+        placeholder="site, team"
+        {...bind("variable_claims")}
+      />
     </>
   );
 }

@@ -17,6 +17,8 @@ export interface IssuerDraft {
   username_claim: string;
   client_id_claim: string;
   policy_claim: string;
+  /** Separated by commas or spaces. */
+  variable_claims: string;
   policy: PolicyChoice;
 }
 
@@ -39,6 +41,7 @@ export function draftOf(former?: TokenIssuer): IssuerDraft {
     username_claim: former?.username_claim ?? "sub",
     client_id_claim: former?.client_id_claim ?? "",
     policy_claim: former?.policy_claim ?? "",
+    variable_claims: former?.variable_claims?.join(", ") ?? "",
     policy: choiceOf(former),
   };
 }
@@ -57,6 +60,7 @@ export function requestOf(draft: IssuerDraft): Whole<TokenIssuerPut> {
     username_claim: draft.username_claim,
     client_id_claim: draft.client_id_claim || undefined,
     policy_claim: draft.policy_claim || undefined,
+    variable_claims: draft.variable_claims.match(/[^\s,]+/g) ?? undefined,
     ...policyMembers(draft.policy),
   };
 }

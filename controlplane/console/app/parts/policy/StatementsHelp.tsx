@@ -3,6 +3,8 @@ import type { ReactNode } from "react";
 const LEVELS = {
   "{username}": "The device's username. Use it to give each device its own topics.",
   "{client_id}": "The client ID. Devices choose their own, so prefer the username.",
+  "{label.NAME}": "A label of the device's credential, such as its site. Without a value, it allows nothing.",
+  "{claim.NAME}": "A claim of the device's token. List it among the issuer's variable claims.",
   "+": "Any single level.",
   "#": "All remaining levels.",
 };

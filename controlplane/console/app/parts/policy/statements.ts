@@ -73,6 +73,15 @@ export function inOtherView(draft: StatementsDraft, pointer: string): Statements
   );
 }
 
+/** Those that are well formed, while the user is still typing. */
+export function statementsSoFar(draft: StatementsDraft): PolicyStatement[] {
+  try {
+    return statementsOf(draft, "").filter(fitsForm);
+  } catch {
+    return [];
+  }
+}
+
 /** Gives `undefined` while the JSON is broken. */
 export function compactJson(draft: StatementsDraft): string | undefined {
   try {

@@ -93,6 +93,10 @@ func TestAccTokenIssuer(t *testing.T) {
 			Check:  all(i.accepts(tokenOf(first), "a"), i.refuses(tokenOf(first), "b", notAuthorized)),
 		},
 		importsInTenant("tessera_token_issuer.it", i.slug+"/app", "keys"),
+		{
+			Config: alone + issuerWithKey(first, "variable_claims = [\"iss\"]\n"+allowPublish("{claim.iss}")),
+			Check:  all(i.accepts(tokenOf(first), "app"), i.refuses(tokenOf(first), "b", notAuthorized)),
+		},
 		{Config: alone + issuerWithKey(second, ""), Check: i.accepts(tokenOf(second), "b")},
 		{PreConfig: otherClaim, Config: alone + issuerWithKey(second, ""), Check: i.accepts(tokenOf(second), "b")},
 		{Config: withKeysURL("any_audience = true"), Check: i.has(i.path(tokenIssuers, "app"), `"any_audience":true`)},

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
-	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -55,7 +54,7 @@ var statementSchema = schema.NestedAttributeObject{
 			Required:    true,
 		},
 		"topics": schema.SetAttribute{
-			Description: "Topic filters. A level may be {username} or {client_id}. Leave it out for connect.",
+			Description: "Topic filters. A level may be {username}, {client_id}, {label.NAME} or {claim.NAME}. Leave it out for connect.",
 			ElementType: types.StringType,
 			Optional:    true,
 			Validators:  []validator.Set{setvalidator.SizeAtLeast(1)},
@@ -63,14 +62,16 @@ var statementSchema = schema.NestedAttributeObject{
 	},
 }
 
+var policyStatements = schema.SetNestedAttribute{
+	Description:  "What devices may do. What no statement allows is denied.",
+	NestedObject: statementSchema,
+	Required:     true,
+}
+
 func (*policy) schema() schema.Schema {
 	return objectSchema("A policy that logins share.", attributes{
-		"name": schema.StringAttribute{Description: "Its name in the tenant. After a change, the same logins use it.", Required: true},
-		"statements": schema.SetNestedAttribute{
-			Description:  "What devices may do. What no statement allows is denied.",
-			NestedObject: statementSchema,
-			Required:     true,
-		},
+		"name":       schema.StringAttribute{Description: "Its name in the tenant. After a change, the same logins use it.", Required: true},
+		"statements": policyStatements,
 	})
 }
 
@@ -123,7 +124,7 @@ var loginPolicyAttributes = attributes{
 		Description:  "A policy of its own. Without this and policy_name, its devices may do everything in their tenant.",
 		NestedObject: statementSchema,
 		Optional:     true,
-		Validators:   []validator.Set{setvalidator.ConflictsWith(path.MatchRoot("policy_name"))},
+		Validators:   []validator.Set{setvalidator.ConflictsWith(sibling("policy_name"))},
 	},
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-validators/boolvalidator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
-	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 
@@ -19,41 +18,53 @@ import (
 
 type tokenIssuer struct {
 	object
+	issuerTerms
+	Audience    *string `tfsdk:"audience"`
+	AnyAudience *bool   `tfsdk:"any_audience"`
+}
+
+// issuerTerms is what the issuers of tenants and of templates share. Those of templates cannot choose their audience.
+type issuerTerms struct {
 	loginPolicy
-	Issuer        string                   `tfsdk:"issuer"`
-	Audience      *string                  `tfsdk:"audience"`
-	AnyAudience   *bool                    `tfsdk:"any_audience"`
-	Keys          *string                  `tfsdk:"keys"`
-	KeysURL       *string                  `tfsdk:"keys_url"`
-	Algorithms    []tessera.TokenAlgorithm `tfsdk:"algorithms"`
-	UsernameClaim string                   `tfsdk:"username_claim"`
-	ClientIDClaim *string                  `tfsdk:"client_id_claim"`
-	PolicyClaim   *string                  `tfsdk:"policy_claim"`
+	Issuer         string                   `tfsdk:"issuer"`
+	Keys           *string                  `tfsdk:"keys"`
+	KeysURL        *string                  `tfsdk:"keys_url"`
+	Algorithms     []tessera.TokenAlgorithm `tfsdk:"algorithms"`
+	UsernameClaim  string                   `tfsdk:"username_claim"`
+	ClientIDClaim  *string                  `tfsdk:"client_id_claim"`
+	PolicyClaim    *string                  `tfsdk:"policy_claim"`
+	VariableClaims []string                 `tfsdk:"variable_claims"`
 }
 
 func (*tokenIssuer) schema() schema.Schema {
-	algorithms := setWithDefault("The algorithms that tokens may use. Default: RS256 and ES256.", "RS256", "ES256")
-	algorithms.Validators = []validator.Set{setvalidator.SizeAtLeast(1)}
-	return objectSchema("Who issues tokens (JWT) for devices.", loginPolicyAttributes, attributes{
-		"issuer":   schema.StringAttribute{Description: "What the claim iss must be.", Required: true},
+	return objectSchema("Who issues tokens (JWT) for devices.", loginPolicyAttributes, issuerAttributes(), attributes{
 		"audience": optionalText("What the claim aud must be or contain."),
 		"any_audience": schema.BoolAttribute{
 			Description: "Whether tokens for any application may log in. Default: false with keys_url, true with keys.",
 			Optional:    true,
-			Validators:  []validator.Bool{boolvalidator.ConflictsWith(path.MatchRoot("audience"))},
+			Validators:  []validator.Bool{boolvalidator.ConflictsWith(sibling("audience"))},
 		},
+	})
+}
+
+func issuerAttributes() attributes {
+	algorithms := setWithDefault("The algorithms that tokens may use. Default: RS256 and ES256.", "RS256", "ES256")
+	algorithms.Validators = []validator.Set{setvalidator.SizeAtLeast(1)}
+	return attributes{
+		"issuer": schema.StringAttribute{Description: "What the claim iss must be.", Required: true},
 		"keys": schema.StringAttribute{
 			Description: "The keys that sign tokens, as a JSON Web Key Set: jsonencode({ keys = [ … ] }).",
 			Optional:    true,
 			Sensitive:   true,
-			Validators:  []validator.String{stringvalidator.ExactlyOneOf(path.MatchRoot("keys_url"))},
+			Validators:  []validator.String{stringvalidator.ExactlyOneOf(sibling("keys_url"))},
 		},
 		"keys_url":        optionalText("The address of that key set, in place of keys."),
 		"algorithms":      algorithms,
 		"username_claim":  textWithDefault("The claim that is the device's user name.", "sub"),
 		"client_id_claim": optionalText("The claim that the client identifier must be equal to."),
 		"policy_claim":    optionalText("The claim with the statements of a further policy."),
-	})
+		"variable_claims": setWithDefault("At most 8 claims that the policy can use as {claim.NAME}."),
+	}
 }
 
 func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
@@ -61,25 +72,31 @@ func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	t.Issuer, t.Audience, t.KeysURL = found.Issuer, nilIfZero(found.Audience), nilIfZero(found.KeysURL)
-	t.UsernameClaim, t.ClientIDClaim, t.PolicyClaim = found.UsernameClaim, nilIfZero(found.ClientIDClaim), nilIfZero(found.PolicyClaim)
-	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), loginPolicyOf(found.PolicyName, found.Policy)
+	t.Audience = nilIfZero(found.Audience)
 	// With keys_url the API shows its default, which is no change of an argument that is left out.
-	isDefault := t.KeysURL != nil && found.AnyAudience != nil && !*found.AnyAudience
+	isDefault := found.KeysURL != "" && found.AnyAudience != nil && !*found.AnyAudience
 	if t.AnyAudience != nil || !isDefault {
 		t.AnyAudience = found.AnyAudience
 	}
 	for _, warning := range found.Warnings {
-		op.diagnostics.AddWarning("The token issuer "+t.Name+" is not safe", warning)
+		op.diagnostics.AddWarning("The token issuer "+t.Name+" needs attention", warning)
 	}
+	return found.ETag, t.refresh(found)
+}
+
+func (t *issuerTerms) refresh(found *tessera.TokenIssuer) error {
+	t.Issuer, t.KeysURL = found.Issuer, nilIfZero(found.KeysURL)
+	t.UsernameClaim, t.ClientIDClaim, t.PolicyClaim = found.UsernameClaim, nilIfZero(found.ClientIDClaim), nilIfZero(found.PolicyClaim)
+	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), loginPolicyOf(found.PolicyName, found.Policy)
+	t.VariableClaims = asSet(found.VariableClaims)
 	if keys := withoutSecrets(string(found.Keys)); keys == nil {
 		t.Keys = nil
 	} else if t.Keys == nil || !reflect.DeepEqual(withoutSecrets(*t.Keys), keys) {
 		text, err := json.Marshal(keys)
 		t.Keys = new(string(text))
-		return found.ETag, err
+		return err
 	}
-	return found.ETag, nil
+	return nil
 }
 
 // withoutSecrets returns a key set as the API shows it: without the values of secret keys.
@@ -101,10 +118,17 @@ func (t *tokenIssuer) create(ctx context.Context, op operation) error {
 }
 
 func (t *tokenIssuer) update(ctx context.Context, op operation, _ tokenIssuer, etag string) error {
+	body, err := t.request()
+	if err != nil {
+		return err
+	}
+	body.Audience, body.AnyAudience = t.Audience, t.AnyAudience
+	return errorOf(op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...))
+}
+
+func (t issuerTerms) request() (tessera.TokenIssuerPut, error) {
 	body := tessera.TokenIssuerPut{
 		Issuer:        t.Issuer,
-		Audience:      t.Audience,
-		AnyAudience:   t.AnyAudience,
 		KeysURL:       t.KeysURL,
 		Algorithms:    t.Algorithms,
 		UsernameClaim: &t.UsernameClaim,
@@ -113,12 +137,16 @@ func (t *tokenIssuer) update(ctx context.Context, op operation, _ tokenIssuer, e
 		PolicyName:    t.PolicyName,
 		Policy:        t.ownPolicy(),
 	}
+	// Servers without variables refuse the member, also if it is empty.
+	if len(t.VariableClaims) > 0 {
+		body.VariableClaims = t.VariableClaims
+	}
 	if t.Keys != nil {
 		if body.Keys = json.RawMessage(*t.Keys); !json.Valid(body.Keys) {
-			return errors.New("keys must be JSON: use jsonencode({ keys = [ … ] }) or file()")
+			return body, errors.New("keys must be JSON: use jsonencode({ keys = [ … ] }) or file()")
 		}
 	}
-	return errorOf(op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...))
+	return body, nil
 }
 
 func (t *tokenIssuer) delete(ctx context.Context, op operation) error {

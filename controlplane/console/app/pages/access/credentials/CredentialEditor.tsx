@@ -49,7 +49,7 @@ export function CredentialEditor({ former, onEnd }: { former: Versioned<Credenti
       onCancel={onEnd}
     >
       <PolicyField {...bind("policy")} />
-      <CredentialPreview credential={credential} choice={draft.policy} />
+      <CredentialPreview credential={credential} choice={draft.policy} rows={draft.labels} />
       <CredentialLabelsField {...bind("labels")} />
       <hr />
       <LoginFields {...{ credential, draft, bind }} />

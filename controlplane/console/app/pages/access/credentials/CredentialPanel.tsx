@@ -56,7 +56,7 @@ export function CredentialPanel({ username }: { username: string }): ReactNode {
             </Facts>
             <LoginMethods credential={credential} />
             <PolicySection of={credential} />
-            <PolicyTest credential={credential.username} policy={credential.policy} />
+            <PolicyTest credential={credential.username} labels={credential.labels} policy={credential.policy} />
             <CredentialClients username={credential.username} />
           </>
         )}

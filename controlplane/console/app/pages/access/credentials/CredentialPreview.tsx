@@ -3,25 +3,37 @@ import type { Credential } from "tessera-sdk";
 import { useTenant } from "../../../api/context";
 import { describeFailure } from "../../../api/failure";
 import { useRead } from "../../../api/read";
+import type { LabelRow } from "../../../parts/labels/labels";
 import { choiceOf, type PolicyChoice, policyMembers } from "../../../parts/policy/choice";
 import { ACTION_TITLES } from "../../../parts/policy/statements";
+import { variablesOf } from "../../../parts/policy/variables";
 import { Skeleton } from "../../../ui/Loaded";
 import { Mono } from "../../../ui/Mono";
 import { Notice } from "../../../ui/Notice";
 import { useSettled } from "../../../ui/settled";
 import { readUses, type Use } from "./uses";
 
-/** Tells, while a policy is edited, what it would deny to the credential's devices. */
-export function CredentialPreview({ credential, choice }: { credential: Credential; choice: PolicyChoice }): ReactNode {
+interface Props {
+  credential: Credential;
+  choice: PolicyChoice;
+  rows: readonly LabelRow[];
+}
+
+/** Tells, while a policy or a label that it uses is edited, what it would deny to the credential's devices. */
+export function CredentialPreview({ credential, choice, rows }: Props): ReactNode {
   const tenant = useTenant().id;
-  const edited = JSON.stringify(choice);
+  const labels = Object.fromEntries(rows.filter(({ name }) => name !== "").map(({ name, value }) => [name, value]));
+  const isRelabelled = variablesOf(credential.policy?.statements).some(
+    ({ source, name }) => source === "label" && labels[name] !== credential.labels?.[name],
+  );
+  const edited = JSON.stringify([choice, labels]);
   const isSettled = useSettled(edited) === edited;
   const hasPolicy = choice.source === "own" || (choice.source === "shared" && choice.name !== "");
-  const isWanted = hasPolicy && edited !== JSON.stringify(choiceOf(credential));
+  const isWanted = hasPolicy && (isRelabelled || JSON.stringify(choice) !== JSON.stringify(choiceOf(credential)));
   const read = useRead(
     ["credentialPreview", tenant, credential.id, edited],
     async (api, signal) => {
-      const judged = { username: credential.username, ...policyMembers(choice) };
+      const judged = { username: credential.username, labels, ...policyMembers(choice) };
       const uses = await readUses(api, tenant, credential, signal);
       const decisions = await Promise.all(uses.map((use) => api.testPolicy(tenant, { ...judged, ...use }, { signal })));
       return { uses, denied: uses.filter((_, index) => !decisions[index]?.data.allowed) };

@@ -5,9 +5,9 @@ import { exampleTopic } from "../../../parts/policy/example";
 
 /** A command that publishes one message with a credential, if its policy and an address allow that. */
 export function publishCommand(credential: CredentialWithSecret, endpoints: readonly Endpoint[]): string | undefined {
-  const { username, mqtt_username, secret, certificates = [], policy } = credential;
+  const { username, mqtt_username, secret, certificates = [], policy, labels } = credential;
   const endpoint = chooseEndpoint(endpoints.filter(isTcp), undefined);
-  const topic = exampleTopic(policy, "publish", username);
+  const topic = exampleTopic(policy, "publish", username, labels);
   if (!endpoint || !topic) return undefined;
   return [
     `mosquitto_pub -V 5 -h ${shellWord(bareHost(endpoint))} -p ${endpoint.port}${hasTls(endpoint) ? " --tls-use-os-certs" : ""}`,

@@ -27,5 +27,10 @@ export function CertificateField(props: FieldProps & Props<string> & { label: st
 }
 
 export function CredentialLabelsField(props: Props<LabelRow[]>): ReactNode {
-  return <LabelsField hint="Use labels to organize and find credentials. They do not affect devices." {...props} />;
+  return (
+    <LabelsField
+      hint="Use labels to find credentials, and as {label.NAME} in a policy. Changing such a label drops the queued messages of its former topics."
+      {...props}
+    />
+  );
 }
