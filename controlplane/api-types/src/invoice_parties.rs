@@ -18,6 +18,9 @@ pub struct InvoiceParty {
     /// Only of a buyer: its id in the operator's books.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<String>,
+    /// Only of a buyer: what the invoice says about tax. Without it, the invoice says that it includes no tax.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_note: Option<String>,
     /// Only of the seller: a text below the invoice, such as how to pay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
@@ -74,4 +77,15 @@ pub struct CustomerIdPut {
     /// The organization's id in the operator's books; null removes it.
     #[schema(value_type = Option<DisplayName>, required = true)]
     pub customer_id: Option<String>,
+}
+
+/// `PUT /v1/platform/organizations/{organization}/tax-note`
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"tax_note": "Reverse charge: the buyer accounts for VAT."})))]
+#[non_exhaustive]
+pub struct TaxNotePut {
+    /// What the organization's invoices say about tax; null removes it.
+    #[schema(value_type = Option<InvoiceNote>, required = true)]
+    pub tax_note: Option<String>,
 }

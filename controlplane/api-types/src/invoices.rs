@@ -55,14 +55,72 @@ pub struct Invoice {
     pub credit_left: u64,
     /// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`.
     pub total: u64,
-    /// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
+    /// The total at the end of the month if usage goes on at its average rate; null once the month has ended. A tenant counts
+    /// with its usage so far until a day has passed since its first usage of the month.
     pub forecast: Option<u64>,
+    /// Whether no tenant has a day of usage yet. Then `forecast` only repeats `total`, and should not be shown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub forecast_pending: bool,
+    /// The tenants that cost the most, if the parameter `summary` asks for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<InvoiceSummary>,
     /// Five for each tenant and each period with one plan. Lists of payers and of months leave them out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lines: Option<Vec<InvoiceLine>>,
     /// The `cursor` for the lines of further tenants, if there are any. The sums are always of all tenants.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_cursor: Option<String>,
+}
+
+/// An invoice by tenant. What the listed tenants leave of the invoice's sums belongs to the others.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct InvoiceSummary {
+    /// How many tenants the invoice has.
+    pub tenant_count: u64,
+    /// Those that cost the most, in that order.
+    pub tenants: Vec<InvoiceTenant>,
+}
+
+/// The sums of one tenant's lines, before spend limits and credits.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct InvoiceTenant {
+    /// `ten_…`
+    #[schema(value_type = String)]
+    pub tenant: TenantId,
+    /// Its slug in that month.
+    #[schema(value_type = String)]
+    pub tenant_slug: TenantSlug,
+    /// Its last plan in that month.
+    #[schema(value_type = String)]
+    pub plan: PlanSlug,
+    /// The sum of its base prices, in millionths.
+    pub base_charges: u64,
+    /// The sum of its other lines, in millionths.
+    pub usage_charges: u64,
+}
+
+/// The sums of all payers' invoices in one month, in millionths.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct InvoiceTotals {
+    /// A calendar month in UTC, such as `2027-01`.
+    pub month: String,
+    /// A code of ISO 4217; null while no plan has had prices.
+    pub currency: Option<String>,
+    /// How many payers have an invoice.
+    pub invoice_count: u64,
+    /// The sum of the base prices.
+    pub base_charges: u64,
+    /// The sum of all other lines.
+    pub usage_charges: u64,
+    /// What spend limits waive.
+    pub waived: u64,
+    /// What credits pay.
+    pub credit: u64,
+    /// What is to be collected.
+    pub total: u64,
 }
 
 /// Whether an invoice can still change.
@@ -108,7 +166,7 @@ pub struct InvoiceLine {
     pub period_end: Option<OffsetDateTime>,
     /// `base`, `messages`, `traffic`, `connection_time` or `storage`.
     pub item: String,
-    /// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a base price is in `seconds`.
+    /// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A prorated base price is in `seconds`.
     pub unit: String,
     /// What was used.
     pub used: u64,
@@ -120,6 +178,19 @@ pub struct InvoiceLine {
     pub per: u64,
     /// (`used` - `included`) × `price` / `per`, rounded to the nearest millionth; 0 if no more was used than is included.
     pub charge: u64,
+}
+
+impl InvoiceTenant {
+    /// A tenant without charges.
+    pub const fn new(tenant: TenantId, tenant_slug: TenantSlug, plan: PlanSlug) -> Self {
+        Self {
+            tenant,
+            tenant_slug,
+            plan,
+            base_charges: 0,
+            usage_charges: 0,
+        }
+    }
 }
 
 impl InvoiceLine {

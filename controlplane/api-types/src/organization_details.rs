@@ -36,6 +36,9 @@ pub struct OrganizationDetails {
     /// Its id in the operator's books. Only the platform sets it.
     #[serde(default)]
     pub customer_id: Option<String>,
+    /// What its invoices say about tax. Only the platform sets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_note: Option<String>,
     /// The number in its `ETag`.
     pub revision: u64,
     /// When it was created.
@@ -121,6 +124,38 @@ pub struct OrganizationLimitsPut {
     #[schema(value_type = Option<u64>)]
     pub members: Option<Option<u64>>,
     /// The plans that it may choose for its tenants: only `free` unless given.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Vec<PlanName>, required = false)]
+    pub plans: Option<Vec<String>>,
+}
+
+/// `PATCH /v1/platform/organizations/{organization}/limits`. What is absent stays.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({"tenants": 100})))]
+#[non_exhaustive]
+pub struct OrganizationLimitsPatch {
+    /// Tenants at most; null is unlimited.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<u64>)]
+    pub tenants: Option<Option<u64>>,
+    /// Members at most; null is unlimited.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "not_null"
+    )]
+    #[schema(value_type = Option<u64>)]
+    pub members: Option<Option<u64>>,
+    /// The plans that it may choose for its tenants.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",

@@ -19,6 +19,29 @@ pub struct PlanPreview {
     pub lowered_quotas: Vec<LoweredQuota>,
     /// Whether the caller could change back to the tenant's present plan, in its present version.
     pub reversible: bool,
+    /// What the change would cost in the running month. It is absent for the tenant's own plan, and while no plan has had prices.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub charges: Option<PlanChangeCharges>,
+}
+
+/// How a change of plan at this second would alter the running month's invoice, in millionths.
+///
+/// A tenant without usage is priced as if it had some. An organization's spend limit and its credits are not applied.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PlanChangeCharges {
+    /// The running month, such as `2027-01`.
+    pub month: String,
+    /// A code of ISO 4217.
+    pub currency: String,
+    /// The `base_charges` that the tenant's invoice would have: each plan's base price, prorated.
+    pub base_charges: u64,
+    /// By how much the payer's total would rise. This includes a deleted tenant that the tenant would continue.
+    pub increase: u64,
+    /// By how much it would fall.
+    pub decrease: u64,
+    /// What earlier usage would cost more, because the month would include less. `increase` and `decrease` take it into account.
+    pub charged_back: u64,
 }
 
 /// A quota that a change of plan would lower.

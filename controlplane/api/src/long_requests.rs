@@ -12,11 +12,13 @@ use crate::fair_permits::{FairPermits, Sharing};
 use crate::request_log::RequestSubject;
 
 /// The operations that may have to sum or search all tenants of an organization or of the platform, or all organizations.
-const OPERATIONS: [&str; 13] = [
+const OPERATIONS: [&str; 15] = [
     "get_organization_invoice",
     "get_organization_invoice_csv",
     "get_organization_usage",
     "get_organization_usage_csv",
+    "get_platform_invoice",
+    "get_platform_invoice_totals",
     "get_platform_usage",
     "get_platform_usage_csv",
     "list_organization_invoices",

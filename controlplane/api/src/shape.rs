@@ -32,6 +32,7 @@ pub(crate) fn organization(
     organization.billing_address = row.billing_address;
     organization.tax_id = row.tax_id;
     organization.customer_id = row.customer_id;
+    organization.tax_note = row.tax_note;
     organization
 }
 
@@ -82,11 +83,17 @@ pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
         applied: None,
     });
     tenant.deletion_protection = row.deletion_protection;
+    if let Some(template) = row.template {
+        tenant.template = Some(template.name.to_string());
+        tenant.managed_settings = template.settings;
+    }
+    tenant.suspended_by_owner = row.suspended_by_owner;
     tenant.suspended_for = match (row.status, row.stop) {
         (TenantStatus::Suspended, _) => Some(shape::SuspensionCause::Operator),
         (_, Some(SpendStop::OrganizationSuspended)) => {
             Some(shape::SuspensionCause::OrganizationSuspended)
         }
+        (_, Some(SpendStop::OwnerSuspended)) => Some(shape::SuspensionCause::Owner),
         (_, Some(SpendStop::CreditLimit)) => Some(shape::SuspensionCause::CreditLimit),
         (_, Some(SpendStop::OwnLimit)) => Some(shape::SuspensionCause::SpendLimit),
         (_, Some(SpendStop::OrganizationLimit)) => {
@@ -167,7 +174,12 @@ pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> sh
     });
     quotas.plan_version = rows.plan_version;
     quotas.dropped = tessera_store::dropped_by_reason(usage);
+    let (uncapped, effective) = (rows.overrides.effective(&rows.granted), rows.effective());
     for (quota, limit) in quotas.data.iter_mut().zip(&LIMITS) {
+        if effective.get(limit.code) != uncapped.get(limit.code) {
+            (quota.capped, quota.uncapped_limit) = (true, quota.limit);
+            quota.limit = effective.get(limit.code);
+        }
         if let Some(to) = rows.overrides.get(limit.code) {
             quota.observe = to.observe;
             quota.ends_at = to
@@ -197,15 +209,6 @@ pub(crate) const fn role(role: Role) -> shape::Role {
         Role::PlatformViewer => shape::Role::PlatformViewer,
         Role::TenantAdmin => shape::Role::TenantAdmin,
         Role::TenantViewer => shape::Role::TenantViewer,
-    }
-}
-
-pub(crate) const fn role_of(shape: shape::Role) -> Role {
-    match shape {
-        shape::Role::PlatformAdmin => Role::PlatformAdmin,
-        shape::Role::PlatformViewer => Role::PlatformViewer,
-        shape::Role::TenantAdmin => Role::TenantAdmin,
-        shape::Role::TenantViewer => Role::TenantViewer,
     }
 }
 

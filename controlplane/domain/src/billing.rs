@@ -15,6 +15,7 @@ mod party;
 mod payer_terms;
 mod prices;
 mod spend_limit;
+mod summary;
 
 pub use billed_usage::BilledUsage;
 pub use charges::Charges;
@@ -26,6 +27,7 @@ pub use party::Party;
 pub use payer_terms::PayerTerms;
 pub use prices::{INCLUDED_MAX, Item, Line, PER_MAX, Price, Prices};
 pub use spend_limit::{LimitKind, SpendAction, SpendLimit, SpendState, SpendStop};
+pub use summary::{TenantSummary, TenantSums};
 
 /// The largest whole number that the database stores.
 const STORED_MAX: u64 = i64::MAX.unsigned_abs();

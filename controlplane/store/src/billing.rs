@@ -3,6 +3,7 @@
 //! - `prices`: the currency, and the prices of plans' versions.
 //! - `previews`: invoices as they follow from the usage so far. `invoices`: reads closed ones and previews alike.
 //!   `closing`: the job that writes the closed ones. `invoice_mails`: which of them are still to be mailed.
+//! - `summaries`: an invoice by tenant, and the totals of a month. `plan_changes`: what another plan would cost.
 //! - `parties`: seller and buyer. `credits`: what the operator has granted, and what is left of it.
 //! - `histories`: the plans and the usage that previews are priced from. Triggers record them.
 //!   `organization_caps`: each tenant's part of its organization's cap and credit. `former_tenants`: what a restore goes on with.
@@ -19,6 +20,7 @@ mod invoice_mails;
 mod invoices;
 mod organization_caps;
 mod parties;
+mod plan_changes;
 mod previews;
 mod prices;
 mod spend_checks;
@@ -26,11 +28,13 @@ mod spend_events;
 mod spend_limits;
 mod stops;
 mod subject;
+mod summaries;
 
 pub use credits::CreditRow;
 pub use former_tenants::FormerTenant;
 pub use invoice_mails::InvoiceNotice;
 pub use parties::SellerRow;
+pub use plan_changes::PlanChangeQuote;
 pub use previews::{BilledMonth, InvoiceHead, InvoiceRow, Pricing, TenantInvoiceRow};
 pub use spend_checks::{SpendChecks, SpendNotice};
 pub use spend_events::ClaimedSpendEvent;

@@ -24,6 +24,8 @@ pub struct OrganizationRow {
     pub tax_id: Option<String>,
     /// Its id in the operator's books.
     pub customer_id: Option<String>,
+    /// What its invoices say about tax.
+    pub tax_note: Option<String>,
     /// What the platform allows it.
     pub limits: OrganizationLimits,
     /// Why the operator has suspended it; `None` if it is active.
@@ -74,6 +76,7 @@ struct Row {
     billing_address: Option<String>,
     tax_id: Option<String>,
     customer_id: Option<String>,
+    tax_note: Option<String>,
     tenants_max: Option<i32>,
     members_max: Option<i32>,
     plans: Vec<String>,
@@ -93,7 +96,7 @@ impl Tx {
             r#"insert into organizations (organization_id, slug, name, tenants_max, members_max, plans)
             values ($1, $2, $3, $4::bigint, $5::bigint, $6) on conflict (slug) do nothing
             returning organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason, tax_id, customer_id"#,
+                suspension_reason, tax_id, customer_id, tax_note"#,
             new.id.as_bytes(),
             new.slug.as_str(),
             new.name,
@@ -120,7 +123,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason, tax_id, customer_id
+                suspension_reason, tax_id, customer_id, tax_note
             from organizations where organization_id = $1 or slug = $2"#,
             id,
             slug
@@ -138,7 +141,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason, tax_id, customer_id
+                suspension_reason, tax_id, customer_id, tax_note
             from organizations where organization_id = $1 for no key update"#,
             id.as_bytes()
         )
@@ -194,7 +197,7 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select organization_id, slug, name, billing_address, tenants_max, members_max, plans, revision, created_at,
-                suspension_reason, tax_id, customer_id
+                suspension_reason, tax_id, customer_id, tax_note
             from organizations where slug > $1 and ($5::text is null or slug <= $5)
                 and ($3::bytea[] is null or organization_id = any($3))
                 and (strpos(slug, lower($4)) > 0 or strpos(lower(name), lower($4)) > 0)
@@ -222,7 +225,7 @@ impl Tx {
         }
         let revision = sqlx::query_scalar!(
             r#"update organizations set name = $2, billing_address = $3, tenants_max = $4::bigint, members_max = $5::bigint,
-                plans = $6, tax_id = $7, customer_id = $8, revision = nextval('resource_revisions')
+                plans = $6, tax_id = $7, customer_id = $8, tax_note = $9, revision = nextval('resource_revisions')
             where organization_id = $1 returning revision"#,
             old.id.as_bytes(),
             new.name,
@@ -231,7 +234,8 @@ impl Tx {
             new.limits.members.map(i64::from),
             &plan_names(&new.limits),
             new.tax_id,
-            new.customer_id
+            new.customer_id,
+            new.tax_note
         );
         let revision = unsigned(revision.fetch_one(&mut *self.sql).await?)?;
         Ok(OrganizationRow { revision, ..new })
@@ -283,6 +287,7 @@ impl TryFrom<Row> for OrganizationRow {
             billing_address: row.billing_address,
             tax_id: row.tax_id,
             customer_id: row.customer_id,
+            tax_note: row.tax_note,
             limits: OrganizationLimits {
                 tenants: row.tenants_max.map(i32::unsigned_abs),
                 members: row.members_max.map(i32::unsigned_abs),

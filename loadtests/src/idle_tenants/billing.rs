@@ -25,6 +25,9 @@ const SPENT: &str = "messages_in + messages_out + stored_byte_days";
 const JOB_MAX: Duration = Duration::from_mins(1);
 const TENANT_MAX: Duration = Duration::from_micros(300);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Lets the billed tenants begin with the month, so that none has a prorated base price.
+const BACKDATE: &str = "update plan_periods set began_at = least(began_at, tessera_running_month())
+    where tenant_id in (select tenant_id from usage where step = '1mo' and start = tessera_running_month())";
 
 /// One timed step. Its failure does not end the run, which would lose the other figures.
 #[derive(Debug, Serialize)]
@@ -70,6 +73,7 @@ pub(super) async fn check_all(
     plan: &str,
 ) -> anyhow::Result<Vec<Check>> {
     let billing = Billing::new(platform, population).await?;
+    sql(BACKDATE).await?;
     // This tenant belongs to the large organization. It has usage only in a small run.
     let idle = slug((population.tenants - 1) / 2 * 2);
     let is_large = format!("organization_id = decode(md5('{LARGE}'), 'hex')");

@@ -44,6 +44,7 @@ impl From<Organization> for OrganizationDetails {
             suspension_reason: None,
             tax_id: None,
             customer_id: None,
+            tax_note: None,
             revision: organization.revision,
             created_at: organization.created_at,
             config_revision: organization.config_revision,

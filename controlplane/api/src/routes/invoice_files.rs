@@ -1,8 +1,7 @@
 //! Invoices as CSV files. They are for spreadsheets, so their money is in whole units, and not in millionths.
 
 use axum::response::Response;
-use futures_util::{Stream, StreamExt as _, stream};
-use serde::Deserialize;
+use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use tessera_api_types::InvoiceLine;
 use tessera_domain::Scope;
 use tessera_domain::billing::{Money, Party};
@@ -16,7 +15,7 @@ use crate::extract::{At, Params};
 use crate::handler::routes;
 use crate::read::Read;
 use crate::resource::Resource;
-use crate::routes::invoices::{CURRENT, Invoices, lines};
+use crate::routes::invoices::{CURRENT, Invoices, MonthParams, lines};
 
 /// Tenants or payers that one transaction reads.
 const PAGE_LEN: u32 = 100;
@@ -53,6 +52,8 @@ const LINE_COLUMNS: &[&str] = &[
     "charge",
 ];
 const SUM_COLUMNS: &[&str] = &["base_charges", "usage_charges", "waived", "credit", "total"];
+/// Every row ends with it. Programs may read the other columns by their position.
+const LAST_COLUMN: &[&str] = &["tax_note"];
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -61,15 +62,6 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(get_platform_invoice_csv))
         .routes(routes!(list_platform_invoices_csv));
     Resource::new(operations)
-}
-
-/// Which invoices.
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct MonthParams {
-    /// Such as `2027-01`; the running one unless given.
-    month: Option<String>,
 }
 
 /// Gets a tenant's invoice of a month, as CSV.
@@ -148,7 +140,7 @@ async fn list_platform_invoices_csv(
         rest: InvoiceRange::ALL,
         rows: Rows::Payers,
     };
-    let columns = [HEAD_COLUMNS, SUM_COLUMNS].concat();
+    let columns = [HEAD_COLUMNS, SUM_COLUMNS, LAST_COLUMN].concat();
     export.respond(&name, &columns, table.pages()).await
 }
 
@@ -172,8 +164,15 @@ async fn send_invoice(
         rest: InvoiceRange::of(row.subject),
         rows: Rows::Lines { head },
     };
+    let tax_note = tax_note_cell(row);
     let pages = table.pages().chain(stream::iter([Ok(deductions)]));
-    let columns = [HEAD_COLUMNS, LINE_COLUMNS].concat();
+    let pages = pages.map_ok(move |mut page| {
+        for cells in &mut page {
+            cells.push(tax_note.clone());
+        }
+        page
+    });
+    let columns = [HEAD_COLUMNS, LINE_COLUMNS, LAST_COLUMN].concat();
     export.respond(&name, &columns, pages).await
 }
 
@@ -257,7 +256,13 @@ fn payer_row(invoices: &Invoices, payer: &InvoiceRow) -> Row {
         ]
         .map(Cell::number),
     );
+    cells.push(tax_note_cell(payer));
     cells
+}
+
+fn tax_note_cell(row: &InvoiceRow) -> Cell {
+    let buyer = row.head.buyer.as_ref();
+    Cell::optional_text(buyer.and_then(|buyer| buyer.tax_note.as_ref()))
 }
 
 fn line_row(head: &[Cell], line: InvoiceLine) -> Row {

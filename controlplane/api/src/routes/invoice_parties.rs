@@ -1,7 +1,9 @@
-//! What the platform puts on invoices: `/v1/platform/seller`, and `…/customer-id` of organizations.
+//! What the platform puts on invoices: `/v1/platform/seller`, and `…/customer-id` and `…/tax-note` of organizations.
 
 use axum::response::Response;
-use tessera_api_types::{CustomerIdPut, ErrorCode, OrganizationDetails, Seller, SellerPut};
+use tessera_api_types::{
+    CustomerIdPut, ErrorCode, OrganizationDetails, Seller, SellerPut, TaxNotePut,
+};
 use tessera_domain::Scope;
 use tessera_domain::billing::Party;
 use tessera_store::OrganizationRow;
@@ -21,7 +23,8 @@ use crate::write::Write;
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(get_seller, put_seller))
-        .routes(routes!(put_customer_id));
+        .routes(routes!(put_customer_id))
+        .routes(routes!(put_tax_note));
     Resource::new(operations)
 }
 
@@ -48,6 +51,7 @@ async fn put_seller(write: Write, body: Body<SellerPut>) -> Result<Response, Api
         address: given.address,
         tax_id: given.tax_id,
         customer_id: None,
+        tax_note: None,
         note: given.note,
     };
     write
@@ -81,15 +85,47 @@ async fn put_customer_id(
     At(name): At<String>,
     body: Body<CustomerIdPut>,
 ) -> Result<Response, ApiError> {
-    let (customer_id, precondition) = (body.value.customer_id, write.precondition());
+    let customer_id = body.value.customer_id;
+    change_buyer(write, &name, &body.bytes, move |old| OrganizationRow {
+        customer_id,
+        ..old
+    })
+    .await
+}
+
+/// Sets what the invoices of an organization say about tax.
+///
+/// Tessera computes no tax, so the note changes no amount. Without one, an invoice says that it includes no tax. Closed invoices
+/// keep the note that they have.
+#[utoipa::path(put, path = "/v1/platform/organizations/{organization}/tax-note", tag = "billing",
+    params(("organization" = String, Path, description = "Its id or slug"),
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
+    request_body = TaxNotePut, responses((status = 200, body = OrganizationDetails, description = "Set")))]
+async fn put_tax_note(
+    write: Write,
+    At(name): At<String>,
+    body: Body<TaxNotePut>,
+) -> Result<Response, ApiError> {
+    let tax_note = body.value.tax_note;
+    change_buyer(write, &name, &body.bytes, move |old| OrganizationRow {
+        tax_note,
+        ..old
+    })
+    .await
+}
+
+async fn change_buyer(
+    write: Write,
+    name: &str,
+    body: &[u8],
+    change: impl FnOnce(OrganizationRow) -> OrganizationRow + Send + 'static,
+) -> Result<Response, ApiError> {
+    let precondition = write.precondition();
     write
-        .in_organization(&[Scope::BillingWrite], &name, &body.bytes, |tx, old| {
+        .in_organization(&[Scope::BillingWrite], name, body, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
-                let new = OrganizationRow {
-                    customer_id,
-                    ..old.clone()
-                };
+                let new = change(old.clone());
                 let row = tx.update_organization(&old, new).await?;
                 let config = tx.config_revision().await?;
                 let audit = Audit::of("organizations", &row.slug)

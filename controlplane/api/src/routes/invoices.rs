@@ -2,9 +2,13 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
-use tessera_api_types::{ErrorCode, Invoice, InvoiceLine, InvoiceParty, InvoiceStatus, Page};
+use tessera_api_types::headers::PAGE_LIMIT_MAX;
+use tessera_api_types::{
+    ErrorCode, Invoice, InvoiceLine, InvoiceParty, InvoiceStatus, InvoiceSummary, InvoiceTenant,
+    InvoiceTotals, Page,
+};
 use tessera_domain::Scope;
-use tessera_domain::billing::{Month, Party, PeriodLine};
+use tessera_domain::billing::{Month, Party, PeriodLine, TenantSummary, TenantSums};
 use tessera_store::Tx;
 use tessera_store::billing::{
     BilledMonth, BillingSubject, InvoiceRange, InvoiceRow, Pricing, TenantInvoiceRow,
@@ -29,6 +33,7 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(list_organization_invoices))
         .routes(routes!(get_organization_invoice))
         .routes(routes!(list_platform_invoices))
+        .routes(routes!(get_platform_invoice_totals))
         .routes(routes!(get_platform_invoice));
     let pattern = format!("{}|{CURRENT}", Month::PATTERN);
     Resource::new(operations)
@@ -56,6 +61,30 @@ struct OrganizationInvoiceParams {
     limit: Option<u32>,
     /// The `next_cursor` of the response before.
     cursor: Option<String>,
+    /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    summary: Option<u32>,
+}
+
+/// Whose lines to show.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+struct NumberedInvoiceParams {
+    /// The lines of so many tenants at most: 1 to 500, 50 unless given.
+    limit: Option<u32>,
+    /// The `next_cursor` of the response before.
+    cursor: Option<String>,
+    /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    summary: Option<u32>,
+}
+
+/// Which invoices.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct MonthParams {
+    /// Such as `2027-01`; the running one unless given.
+    pub(super) month: Option<String>,
 }
 
 /// Which invoices.
@@ -111,6 +140,7 @@ async fn get_tenant_invoice(
     if let Some(row) = &found {
         // Usage may have arrived between the two reads, and the lines must add up.
         (sums.charges, sums.forecast) = (row.charges, row.forecast);
+        sums.has_forecast = row.has_forecast;
     }
     let mut invoice = invoices.sums(sums);
     invoice.lines = Some(found.as_ref().map(lines).unwrap_or_default());
@@ -164,14 +194,27 @@ async fn get_organization_invoice(
         plan,
         limit,
         cursor,
+        summary,
     } = params;
     let pricing = other_pricing(&read, plan.as_deref()).await?;
     let (mut tx, organization) = read.begin_organization(Scope::BillingRead, &name).await?;
     let invoices = Invoices::of(&mut tx, &month, pricing).await?;
     let subject = BillingSubject::Organization(organization.id);
-    let row = invoices.find(&mut tx, subject, organization.slug).await?;
+    let (row, summary) = match summary_len(summary)? {
+        Some(len) => {
+            let (found, summary) = tx
+                .summarized_invoice(&invoices.billed, subject, len)
+                .await?;
+            let row = invoices.or_empty(&mut tx, found, subject, organization.slug);
+            (row.await?, Some(summary))
+        }
+        None => (
+            invoices.find(&mut tx, subject, organization.slug).await?,
+            None,
+        ),
+    };
     invoices
-        .page(&read, tx, row, ListParams { limit, cursor })
+        .page(&read, tx, row, summary, ListParams { limit, cursor })
         .await
 }
 
@@ -179,16 +222,54 @@ async fn get_organization_invoice(
 ///
 /// Its payer may have been deleted. The lines come in pages, and `limit` counts their tenants.
 #[utoipa::path(get, path = "/v1/platform/invoices/{number}", tag = "billing",
-    params(("number" = String, Path, description = "Its number"), ListParams),
+    params(("number" = String, Path, description = "Its number"), NumberedInvoiceParams),
     responses((status = 200, body = Invoice, description = "The invoice")))]
 async fn get_platform_invoice(
     read: Read,
     At(number): At<String>,
-    Params(params): Params<ListParams>,
+    Params(params): Params<NumberedInvoiceParams>,
 ) -> Result<Response, ApiError> {
+    let NumberedInvoiceParams {
+        limit,
+        cursor,
+        summary,
+    } = params;
     let mut tx = read.begin(Scope::BillingRead).await?;
     let (invoices, row) = Invoices::numbered(&mut tx, &number).await?;
-    invoices.page(&read, tx, row, params).await
+    let summary = match summary_len(summary)? {
+        Some(len) => Some(
+            tx.summarized_invoice(&invoices.billed, row.subject, len)
+                .await?
+                .1,
+        ),
+        None => None,
+    };
+    invoices
+        .page(&read, tx, row, summary, ListParams { limit, cursor })
+        .await
+}
+
+/// Gets the sums of all payers' invoices in a month.
+#[utoipa::path(get, path = "/v1/platform/invoice-totals", tag = "billing", params(MonthParams),
+    responses((status = 200, body = InvoiceTotals, description = "The sums")))]
+async fn get_platform_invoice_totals(
+    read: Read,
+    Params(params): Params<MonthParams>,
+) -> Result<Response, ApiError> {
+    let mut tx = read.begin(Scope::BillingRead).await?;
+    let month = params.month.as_deref().unwrap_or(CURRENT);
+    let Invoices { billed, currency } = Invoices::of(&mut tx, month, None).await?;
+    let (count, sums) = tx.invoice_totals(&billed).await?;
+    tx.commit().await?;
+    let mut totals = InvoiceTotals::default();
+    (totals.month, totals.currency) = (billed.month.to_string(), currency);
+    totals.invoice_count = count;
+    totals.base_charges = sums.base.millionths();
+    totals.usage_charges = sums.usage.millionths();
+    totals.waived = sums.waived.millionths();
+    totals.credit = sums.credit.millionths();
+    totals.total = sums.total().millionths();
+    Ok(Json(totals).into_response())
 }
 
 /// Lists the invoices of all payers in a month, without their lines.
@@ -243,6 +324,18 @@ async fn other_pricing(read: &Read, plan: Option<&str>) -> Result<Option<Pricing
     Ok(Some(Pricing::Plan(plan.slug, plan.version)))
 }
 
+/// Checks the parameter `summary`.
+fn summary_len(given: Option<u32>) -> Result<Option<u32>, ApiError> {
+    match given {
+        Some(len) if !(1..=PAGE_LIMIT_MAX).contains(&len) => {
+            let detail =
+                format!("`summary` must be a whole number from 1 to {PAGE_LIMIT_MAX}; is {len}");
+            Err(ApiError::new(ErrorCode::InvalidParameter, detail))
+        }
+        Some(_) | None => Ok(given),
+    }
+}
+
 /// The part of a range that comes after the page before.
 fn rest_of(range: InvoiceRange, paging: &Paging<'_>) -> InvoiceRange {
     match BillingSubject::parse(&paging.after) {
@@ -293,6 +386,7 @@ impl Invoices {
         invoice.total = row.charges.total().millionths();
         let forecast = row.forecast.total().millionths();
         invoice.forecast = self.billed.is_running().then_some(forecast);
+        invoice.forecast_pending = self.billed.is_running() && !row.has_forecast;
         invoice
     }
 
@@ -302,7 +396,7 @@ impl Invoices {
         invoice
     }
 
-    /// The sums of a subject. The running month has a preview also before its first usage.
+    /// The sums of a subject.
     pub(super) async fn find(
         &self,
         tx: &mut Tx,
@@ -316,6 +410,18 @@ impl Invoices {
             let tenants = tx.tenant_invoices(billed, &range, 1).await?;
             tenants.first().map(TenantInvoiceRow::sums)
         };
+        self.or_empty(tx, found, subject, slug).await
+    }
+
+    /// The running month has a preview also before its first usage.
+    async fn or_empty(
+        &self,
+        tx: &mut Tx,
+        found: Option<InvoiceRow>,
+        subject: BillingSubject,
+        slug: String,
+    ) -> Result<InvoiceRow, ApiError> {
+        let billed = &self.billed;
         match found {
             Some(row) => Ok(row),
             None if billed.is_running() => Ok(tx.empty_preview(billed, subject, slug).await?),
@@ -346,6 +452,7 @@ impl Invoices {
         read: &Read,
         mut tx: Tx,
         row: InvoiceRow,
+        summary: Option<TenantSummary>,
         params: ListParams,
     ) -> Result<Response, ApiError> {
         let list = format!("lines of {} in {}", row.subject, self.billed.month);
@@ -358,6 +465,7 @@ impl Invoices {
         let page = paging.page(tenants, |row| row.subject().to_string(), |row| lines(&row));
         let mut invoice = self.sums(row);
         (invoice.lines, invoice.next_cursor) = (Some(page.data.concat()), page.next_cursor);
+        invoice.summary = summary.map(shown_summary);
         Ok(Json(invoice).into_response())
     }
 }
@@ -366,6 +474,20 @@ fn party(party: Party) -> InvoiceParty {
     let mut shown = InvoiceParty::default();
     (shown.name, shown.address, shown.tax_id) = (party.name, party.address, party.tax_id);
     (shown.customer_id, shown.note) = (party.customer_id, party.note);
+    shown.tax_note = party.tax_note;
+    shown
+}
+
+fn shown_summary(summary: TenantSummary) -> InvoiceSummary {
+    let tenant = |sums: TenantSums| {
+        let mut shown = InvoiceTenant::new(sums.tenant, sums.slug, sums.plan);
+        shown.base_charges = sums.charges.base.millionths();
+        shown.usage_charges = sums.charges.usage.millionths();
+        shown
+    };
+    let mut shown = InvoiceSummary::default();
+    shown.tenant_count = summary.tenant_count;
+    shown.tenants = summary.tenants.into_iter().map(tenant).collect();
     shown
 }
 

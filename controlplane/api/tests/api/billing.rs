@@ -1,4 +1,4 @@
-//! Prices, invoices and spend limits. These tests begin on 2100-04-11, and move that date themselves.
+//! Prices, invoices and spend limits. These tests begin on 2100-04-01, and move that date themselves.
 
 mod charged_back;
 mod closed_invoices;
@@ -11,8 +11,10 @@ mod large_organization;
 mod own_plans;
 mod plan_changes;
 mod prices;
+mod proration;
 pub(crate) mod restores;
 mod spend_limits;
+mod summaries;
 mod suspensions;
 mod turns;
 mod upgrade;

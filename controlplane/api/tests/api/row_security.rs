@@ -32,6 +32,8 @@ const SEEN_BY_ORGANIZATIONS: &[&str] = &[
     "seller",
     "spend_caps",
     "spend_limits",
+    "template_rollouts",
+    "templates",
     "tenant_invoices",
     "tenants",
     "usage",
@@ -143,7 +145,7 @@ async fn a_tenants_transaction_sees_its_rows_and_writes_no_others() {
             "{table}"
         );
     }
-    for table in ["organizations", "nodes"] {
+    for table in ["organizations", "nodes", "templates", "template_rollouts"] {
         assert_eq!(count(&mut app, table).await, 0, "{table}");
     }
     let changed = sqlx::query("update tenants set plan = 'dev'")
@@ -418,6 +420,8 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into drop_counts select tenant_id, now(), 'infinity' from tenants",
         "insert into alert_events (integration_id, alert, due_at) select integration_id, '{}', 'infinity' from integrations",
         "insert into alert_mails select organization_id, null, 'infinity' from organizations",
+        "insert into templates select organization_id, organization_id, 'standard', '', '{}' from organizations",
+        "insert into template_rollouts select organization_id, 'infinity' from organizations",
         "insert into attempts values ('kind', '', '{}', now() + interval '1 hour')",
         "insert into node_check_ins (node_id, incarnation, profile) values ('1', 1, '{}')",
         "insert into node_reports (node_id, incarnation, number) values ('1', 1, 1)",
@@ -439,7 +443,7 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into currency (code) values ('EUR')",
         "insert into plan_prices values ('free', 1)",
         "insert into invoice_runs (month, due_at, finished_at) values ('2020-01-01Z', now(), now())",
-        "insert into tenant_invoices select now(), organization_id, tenant_id, organization_id, slug, plan, 1, '[]', 0, 0, 0, 0
+        "insert into tenant_invoices select now(), organization_id, tenant_id, organization_id, slug, plan, 1, '[]', 0, 0, 0, 0, 0, 2
             from tenants",
         "insert into invoices (month, organization_id, base_charges, usage_charges, waived)
             select now(), organization_id, 0, 0, 0 from organizations",

@@ -55,10 +55,10 @@ impl BilledUsage {
         }
     }
 
-    /// The usage at the end of the month, if a tenant that was created at `created_at` goes on at its average rate.
+    /// The usage at the end of the month, if a tenant that began at `began_at` goes on at its average rate.
     #[must_use]
-    pub fn forecast(self, month: Month, created_at: OffsetDateTime, now: OffsetDateTime) -> Self {
-        let began = created_at.max(month.start());
+    pub fn forecast(self, month: Month, began_at: OffsetDateTime, now: OffsetDateTime) -> Self {
+        let began = began_at.max(month.start());
         let seconds = |from: OffsetDateTime, to: OffsetDateTime| {
             (to - from).whole_seconds().max(0).unsigned_abs()
         };

@@ -9,14 +9,18 @@ use super::{BilledUsage, Money, Month, Prices};
 
 /// A first plan that is replaced within this time, and before any usage, was only a step in setting the tenant up.
 const SET_UP_TIME: Duration = Duration::minutes(5);
+/// Usage of a shorter time tells no rate: it may be a first test, or the busy hours of a day.
+const FORECAST_BASIS_MIN: Duration = Duration::DAY;
 
 /// One month of a tenant under one payer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TenantHistory {
     /// Its slug.
     pub slug: TenantSlug,
-    /// `None` if it was deleted or has another owner now.
-    pub created_at: Option<OffsetDateTime>,
+    /// When its usage of this month began. `None` if it has none, was deleted or has another owner now.
+    pub in_use_since: Option<OffsetDateTime>,
+    /// Whether a first month is priced by its length. For a tenant that version 0.4.0 has created, it counts as a whole one.
+    pub is_prorated: bool,
     /// The cap of its spend limit.
     pub cap: Option<Money>,
     /// The oldest first. A tenant without usage has none.
@@ -48,13 +52,22 @@ pub(super) struct Part {
 }
 
 impl TenantHistory {
+    /// Whether it has been in use long enough for a forecast. Until then, only its usage so far is expected.
+    pub fn has_forecast(&self, now: OffsetDateTime) -> bool {
+        self.in_use_since
+            .is_some_and(|since| now - since >= FORECAST_BASIS_MIN)
+    }
+
     /// The same at the end of the month, if the tenant goes on at its average rate and keeps its plan.
     pub(super) fn forecast(&self, month: Month, now: OffsetDateTime) -> Self {
         let used = self.periods.iter().map(|period| period.usage);
         let used = used.fold(BilledUsage::default(), BilledUsage::plus);
         let mut expected = self.clone();
-        if let Some((created_at, last)) = self.created_at.zip(expected.periods.last_mut()) {
-            let to_come = used.forecast(month, created_at, now).minus(used);
+        let began_at = self.periods.first().map(|period| period.began_at);
+        if self.has_forecast(now)
+            && let Some((began_at, last)) = began_at.zip(expected.periods.last_mut())
+        {
+            let to_come = used.forecast(month, began_at, now).minus(used);
             last.usage = last.usage.plus(to_come);
         }
         expected
@@ -114,6 +127,14 @@ pub(super) fn divide(month: Month, lineage: &[TenantHistory]) -> Vec<Part> {
         }
     }
     parts
+}
+
+/// The time for which a plan charges its whole base price, and includes all its units.
+pub(super) fn whole_seconds(month: Month, lineage: &[TenantHistory], parts: &[Part]) -> u64 {
+    match parts.first() {
+        Some(first) if !lineage[first.tenant].is_prorated => parts.iter().map(Part::seconds).sum(),
+        Some(_) | None => month.seconds(),
+    }
 }
 
 /// Ends the last part with the next one. A change that means nothing to the bill leaves no part of its own.

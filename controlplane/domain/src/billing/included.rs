@@ -4,26 +4,41 @@
 //! rest of the month. Later parts repay that advance from what they earn. So a change to a plan that includes as much reprices
 //! nothing, and no sequence of changes makes more units free than the month has earned.
 //!
-//! Amounts here are units multiplied by the seconds of all parts, which makes them exact.
+//! Amounts here are units multiplied by the seconds of a whole month, which makes them exact.
 
 use std::collections::BTreeMap;
 
 use super::history::Part;
 use super::{Item, saturated};
 
-/// How many units of an item are free in each part.
-pub(super) fn included_units(parts: &[Part], item: Item) -> Vec<u64> {
-    divide_units(parts, item, AdvanceBound::EarnedLater)
+/// How many units of an item are free in each part. `whole_seconds` earn all that a plan includes.
+pub(super) fn included_units(parts: &[Part], whole_seconds: u64, item: Item) -> Vec<u64> {
+    divide_units(parts, whole_seconds, item, AdvanceBound::EarnedLater)
 }
 
 /// How many were free in each part while it lasted, before any later change of plan.
 ///
-/// From the tenant `first_joined` on, it is not recorded with whom an ended part shared its units. It may have had all of them.
-pub(super) fn promised_units(parts: &[Part], item: Item, first_joined: Option<usize>) -> Vec<u64> {
-    let mut promised = divide_units(parts, item, AdvanceBound::OwnPlan);
-    for (part, units) in parts.iter().zip(&mut promised).rev().skip(1) {
+/// From the tenant `first_joined` on, it is not recorded with whom an ended part shared its units. It may have had all that its
+/// plan earns from that tenant's beginning on, or from the plan's first part on if that is earlier.
+pub(super) fn promised_units(
+    parts: &[Part],
+    whole_seconds: u64,
+    item: Item,
+    first_joined: Option<usize>,
+) -> Vec<u64> {
+    let mut promised = divide_units(parts, whole_seconds, item, AdvanceBound::OwnPlan);
+    let mut seconds_left: u64 = parts.iter().map(Part::seconds).sum();
+    let mut seconds_by_plan = BTreeMap::new();
+    let ended = parts.len().saturating_sub(1);
+    for (part, units) in parts.iter().zip(&mut promised).take(ended) {
+        let seconds = *seconds_by_plan
+            .entry(&part.period.plan)
+            .or_insert(seconds_left);
         if first_joined.is_some_and(|tenant| part.tenant >= tenant) {
-            *units = part.period.prices.included(item).max(*units);
+            let earned = u128::from(part.period.prices.included(item)) * u128::from(seconds);
+            *units = saturated(earned / u128::from(whole_seconds)).max(*units);
+        } else {
+            seconds_left -= part.seconds();
         }
     }
     promised
@@ -38,10 +53,10 @@ enum AdvanceBound {
     EarnedLater,
 }
 
-fn divide_units(parts: &[Part], item: Item, bound: AdvanceBound) -> Vec<u64> {
+fn divide_units(parts: &[Part], whole_seconds: u64, item: Item, bound: AdvanceBound) -> Vec<u64> {
     let monthly = |part: &Part| u128::from(part.period.prices.included(item));
     let earned = |part: &Part| monthly(part) * u128::from(part.seconds());
-    let seconds: u128 = parts.iter().map(|part| u128::from(part.seconds())).sum();
+    let seconds = u128::from(whole_seconds);
     let last_of_plan: BTreeMap<_, _> = parts
         .iter()
         .map(|part| &part.period.plan)
@@ -49,7 +64,8 @@ fn divide_units(parts: &[Part], item: Item, bound: AdvanceBound) -> Vec<u64> {
         .collect();
 
     let mut earned_later: u128 = parts.iter().map(earned).sum();
-    let (mut seconds_left, mut advanced) = (seconds, 0);
+    let mut seconds_left: u128 = parts.iter().map(|part| u128::from(part.seconds())).sum();
+    let mut advanced = 0;
     let mut unused_by_plan = BTreeMap::new();
     let mut included = Vec::with_capacity(parts.len());
     for (position, part) in parts.iter().enumerate() {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tessera_tenancy::PlanSlug;
 use time::OffsetDateTime;
 
-use super::history::{Part, TenantHistory, divide, first_joined};
+use super::history::{Part, TenantHistory, divide, first_joined, whole_seconds};
 use super::included::{included_units, promised_units};
 use super::{Charges, Item, Line, Money, Month};
 
@@ -52,8 +52,9 @@ pub struct BilledPeriod {
 /// The bill of each tenant of a lineage. Both lists have the oldest tenant first.
 pub fn price_lineage(month: Month, lineage: &[TenantHistory]) -> Vec<TenantBill> {
     let parts = divide(month, lineage);
-    let mut lines_by_item = vec![base_lines(&parts)];
-    lines_by_item.extend(Item::METERED.map(|item| usage_lines(&parts, item)));
+    let whole = whole_seconds(month, lineage, &parts);
+    let mut lines_by_item = vec![base_lines(&parts, whole)];
+    lines_by_item.extend(Item::METERED.map(|item| usage_lines(&parts, whole, item)));
     let mut bills = vec![TenantBill::default(); lineage.len()];
     for (position, part) in parts.iter().enumerate() {
         let period = BilledPeriod {
@@ -71,7 +72,7 @@ pub fn price_lineage(month: Month, lineage: &[TenantHistory]) -> Vec<TenantBill>
             });
         }
     }
-    note_charged_back(&parts, first_joined(lineage), &mut bills);
+    note_charged_back(&parts, whole, first_joined(lineage), &mut bills);
     apply_caps(lineage, &mut bills);
     bills
 }
@@ -94,12 +95,11 @@ pub fn forecast_lineage(
 
 /// A base price that several parts in a row have stands in the first of them. So a new tenant changes no line of the one that it
 /// continues, and nothing is rounded twice.
-fn base_lines(parts: &[Part]) -> Vec<Line> {
+fn base_lines(parts: &[Part], whole_seconds: u64) -> Vec<Line> {
     let seconds_of = |parts: &[Part]| parts.iter().map(Part::seconds).sum::<u64>();
     let is_same = |a: &Part, b: &Part| {
         a.period.plan == b.period.plan && a.period.prices.base == b.period.prices.base
     };
-    let all_seconds = seconds_of(parts);
     let mut lines = Vec::with_capacity(parts.len());
     for same in parts.chunk_by(is_same) {
         let mut seconds = seconds_of(same);
@@ -107,15 +107,15 @@ fn base_lines(parts: &[Part]) -> Vec<Line> {
             lines.push(
                 part.period
                     .prices
-                    .base_line(std::mem::take(&mut seconds), all_seconds),
+                    .base_line(std::mem::take(&mut seconds), whole_seconds),
             );
         }
     }
     lines
 }
 
-fn usage_lines(parts: &[Part], item: Item) -> Vec<Line> {
-    let parts = parts.iter().zip(included_units(parts, item));
+fn usage_lines(parts: &[Part], whole_seconds: u64, item: Item) -> Vec<Line> {
+    let parts = parts.iter().zip(included_units(parts, whole_seconds, item));
     parts
         .map(|(Part { period, .. }, included)| {
             period.prices.line(item, period.usage.of(item), included)
@@ -124,10 +124,15 @@ fn usage_lines(parts: &[Part], item: Item) -> Vec<Line> {
 }
 
 /// Notes how much more each tenant's usage costs than it did at its time.
-fn note_charged_back(parts: &[Part], first_joined: Option<usize>, bills: &mut [TenantBill]) {
+fn note_charged_back(
+    parts: &[Part],
+    whole_seconds: u64,
+    first_joined: Option<usize>,
+    bills: &mut [TenantBill],
+) {
     let mut as_used = vec![Money::ZERO; bills.len()];
     for item in Item::METERED {
-        let promised = promised_units(parts, item, first_joined);
+        let promised = promised_units(parts, whole_seconds, item, first_joined);
         for (Part { tenant, period, .. }, promised) in parts.iter().zip(promised) {
             let line = period.prices.line(item, period.usage.of(item), promised);
             as_used[*tenant] = as_used[*tenant].plus(line.charge);

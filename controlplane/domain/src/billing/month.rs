@@ -38,6 +38,11 @@ impl Month {
         self.start().saturating_add(Duration::days(days.into()))
     }
 
+    /// Its length.
+    pub(super) fn seconds(self) -> u64 {
+        (self.end() - self.start()).whole_seconds().unsigned_abs()
+    }
+
     /// The month before it.
     #[must_use]
     pub fn previous(self) -> Self {

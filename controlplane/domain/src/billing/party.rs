@@ -13,6 +13,8 @@ pub struct Party {
     pub tax_id: Option<String>,
     /// Only of a buyer: its id in the operator's books.
     pub customer_id: Option<String>,
+    /// Only of a buyer: what its invoices say about tax.
+    pub tax_note: Option<String>,
     /// Only of the seller: a text below each invoice, such as how to pay.
     pub note: Option<String>,
 }

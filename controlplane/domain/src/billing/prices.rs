@@ -83,12 +83,12 @@ impl Prices {
         Line::new(item, used, included, price, item.in_units(per))
     }
 
-    /// The base price for `seconds` of the `all_seconds` that are billed in a month.
-    pub(super) fn base_line(&self, seconds: u64, all_seconds: u64) -> Line {
+    /// The base price for `seconds` of the `whole_seconds` of a month.
+    pub(super) fn base_line(&self, seconds: u64, whole_seconds: u64) -> Line {
         let (used, per) = match seconds {
             0 => (0, 1),
-            _ if seconds == all_seconds => (1, 1),
-            _ => (seconds, all_seconds),
+            _ if seconds == whole_seconds => (1, 1),
+            _ => (seconds, whole_seconds),
         };
         Line::new(Item::Base, used, 0, self.base, per)
     }

@@ -44,7 +44,8 @@ fn lines_of(prices: Prices, usage: BilledUsage) -> Vec<Line> {
     let began_at = OffsetDateTime::UNIX_EPOCH;
     let tenant = TenantHistory {
         slug: "acme".parse().unwrap(),
-        created_at: None,
+        in_use_since: None,
+        is_prorated: true,
         cap: None,
         periods: vec![PlanPeriod {
             plan: "metered".parse().unwrap(),

@@ -12,6 +12,9 @@ use super::{TENANTS_PER_STEP, charges, millionths, money};
 use crate::error::StoreError;
 use crate::store::Tx;
 
+/// Names the rules by which an invoice is priced. Version 1 did not prorate a tenant's first month.
+const PRICING_VERSION: i16 = 2;
+
 /// How far the invoices of a month are written.
 struct Run {
     billed: BilledMonth,
@@ -134,7 +137,7 @@ impl Tx {
             millionths(carried.usage)?,
             millionths(carried.waived)?,
             next.is_none(),
-millionths(carried.charged_back)?
+            millionths(carried.charged_back)?
         ))
         .await?;
         Ok(())
@@ -156,12 +159,13 @@ millionths(carried.charged_back)?
         });
         self.run(sqlx::query!(
             r#"insert into tenant_invoices (month, payer_id, tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived, organization_waived, organization_credit)
+                base_charges, usage_charges, waived, organization_waived, organization_credit, pricing_version)
             select $1, coalesce(organization_id, tenant_id), tenant_id, organization_id, slug, plan, plan_version, lines,
-                base_charges, usage_charges, waived, organization_waived, organization_credit
+                base_charges, usage_charges, waived, organization_waived, organization_credit, $3
             from jsonb_populate_recordset(null::tenant_invoices, $2)"#,
             month.start(),
-            rows.collect::<Value>()
+            rows.collect::<Value>(),
+            PRICING_VERSION
         ))
         .await?;
         Ok(())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use tessera_domain::billing::{
-    BilledUsage, Money, PlanPeriod, Prices, TenantHistory, forecast_lineage, price_lineage,
+    BilledUsage, Money, Month, PlanPeriod, Prices, TenantHistory, forecast_lineage, price_lineage,
 };
 use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
 use time::OffsetDateTime;
@@ -29,6 +29,7 @@ struct Recorded {
     /// At its last report.
     plan: PlanSlug,
     plan_version: u64,
+    /// `None` if it was deleted or has another owner now.
     #[serde(with = "time::serde::timestamp::option")]
     created_at: Option<OffsetDateTime>,
     /// Of the whole month. `None`: no node has reported the tenant.
@@ -45,6 +46,9 @@ struct RecordedPeriod {
     #[serde(with = "time::serde::timestamp")]
     began_at: OffsetDateTime,
     usage: Option<BilledUsage>,
+    #[serde(with = "time::serde::timestamp::option")]
+    first_used_at: Option<OffsetDateTime>,
+    is_prorated: bool,
 }
 
 type PriceList = BTreeMap<(PlanSlug, u64), Prices>;
@@ -57,6 +61,35 @@ impl Tx {
         tenants: &[BillingSubject],
     ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
         let lineages = self.lineages(billed, tenants).await?;
+        let rows = self.price_lineages(billed, lineages).await?.into_iter();
+        let key = |subject: BillingSubject| (subject.payer().id(), subject.id());
+        let mut rows: BTreeMap<_, _> = rows.map(|row| (key(row.subject()), row)).collect();
+        Ok(tenants
+            .iter()
+            .filter_map(|tenant| rows.remove(&key(*tenant)))
+            .collect())
+    }
+
+    /// The previews of these tenants and of all others in their lineages. `used` is priced also if it has no usage yet.
+    pub(super) async fn price_with_lineages(
+        &mut self,
+        billed: &BilledMonth,
+        tenants: &[BillingSubject],
+        used: TenantId,
+    ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
+        let mut lineages = self.lineages(billed, tenants).await?;
+        let mut members = lineages.iter_mut().flatten();
+        if let Some(member) = members.find(|member| member.tenant == used) {
+            member.recorded.usage.get_or_insert_default();
+        }
+        self.price_lineages(billed, lineages).await
+    }
+
+    async fn price_lineages(
+        &mut self,
+        billed: &BilledMonth,
+        lineages: Vec<Vec<Member>>,
+    ) -> Result<Vec<TenantInvoiceRow>, StoreError> {
         let periods = lineages
             .iter()
             .flatten()
@@ -65,14 +98,9 @@ impl Tx {
             .map(|period| (period.plan.clone(), period.plan_version))
             .collect();
         let prices = self.prices_of(&versions).await?;
-        let key = |subject: BillingSubject| (subject.payer().id(), subject.id());
-        let rows = lineages
+        Ok(lineages
             .into_iter()
-            .flat_map(|lineage| priced(billed, lineage, &prices));
-        let mut rows: BTreeMap<_, _> = rows.map(|row| (key(row.subject()), row)).collect();
-        Ok(tenants
-            .iter()
-            .filter_map(|tenant| rows.remove(&key(*tenant)))
+            .flat_map(|lineage| priced(billed, lineage, &prices))
             .collect())
     }
 
@@ -129,6 +157,8 @@ impl Recorded {
                 plan_version: self.plan_version,
                 began_at: billed.month.start(),
                 usage: None,
+                first_used_at: None,
+                is_prorated: false,
             });
         }
         if let Pricing::Plan(plan, version) = &billed.pricing {
@@ -140,7 +170,7 @@ impl Recorded {
         self
     }
 
-    fn history(&self, prices: &PriceList) -> TenantHistory {
+    fn history(&self, month: Month, prices: &PriceList) -> TenantHistory {
         let with_prices = |period: &RecordedPeriod| PlanPeriod {
             plan: period.plan.clone(),
             plan_version: period.plan_version,
@@ -163,22 +193,37 @@ impl Recorded {
         }
         TenantHistory {
             slug: self.slug.clone(),
-            created_at: self.created_at,
+            in_use_since: self.in_use_since(month),
+            is_prorated: self.periods.first().is_some_and(|first| first.is_prorated),
             cap: self.cap,
             periods,
         }
+    }
+
+    fn in_use_since(&self, month: Month) -> Option<OffsetDateTime> {
+        let recorded = self
+            .periods
+            .iter()
+            .filter_map(|period| period.first_used_at);
+        // Usage that is older than the recording of periods has no time.
+        let since = recorded.min().unwrap_or_else(|| month.start());
+        (self.created_at.is_some() && self.usage.is_some()).then_some(since)
     }
 }
 
 fn priced(billed: &BilledMonth, lineage: Vec<Member>, prices: &PriceList) -> Vec<TenantInvoiceRow> {
     let histories: Vec<_> = lineage
         .iter()
-        .map(|member| member.recorded.history(prices))
+        .map(|member| member.recorded.history(billed.month, prices))
         .collect();
     let bills = price_lineage(billed.month, &histories);
     let forecasts = forecast_lineage(billed.month, &histories, billed.now);
-    let rows = lineage.into_iter().zip(bills).zip(forecasts);
-    rows.map(|((member, bill), forecast)| TenantInvoiceRow {
+    let rows = lineage
+        .into_iter()
+        .zip(bills)
+        .zip(forecasts)
+        .zip(&histories);
+    rows.map(|(((member, bill), forecast), history)| TenantInvoiceRow {
         tenant: member.tenant,
         organization: member.organization,
         slug: member.recorded.slug,
@@ -187,6 +232,7 @@ fn priced(billed: &BilledMonth, lineage: Vec<Member>, prices: &PriceList) -> Vec
         lines: bill.lines,
         charges: bill.charges,
         forecast,
+        has_forecast: history.has_forecast(billed.now),
         counted: bill.counted,
         counted_under_cap: bill.counted_under_cap,
         organization_waived: Money::ZERO,

@@ -88,6 +88,7 @@ impl Tx {
                     lines: from_json(row.lines, "lines of an invoice")?,
                     charges,
                     forecast: charges,
+                    has_forecast: false,
                     counted: Money::ZERO,
                     counted_under_cap: Money::ZERO,
                     organization_waived: money(row.organization_waived)?,
@@ -140,6 +141,7 @@ impl Tx {
             slug: Some(slug),
             charges: Charges::default(),
             forecast: Charges::default(),
+            has_forecast: false,
             credit_left: Money::ZERO,
             head: InvoiceHead::default(),
         };
@@ -232,6 +234,7 @@ impl TryFrom<Row> for InvoiceRow {
             slug: row.slug,
             charges,
             forecast: charges,
+            has_forecast: false,
             credit_left: money(row.credit_left)?,
             head: InvoiceHead {
                 number: row.number.map(unsigned).transpose()?,

@@ -63,7 +63,7 @@ impl Tx {
             .map(|payer| payer.subject.organization_id().unwrap_or_default())
             .collect();
         let buyers = sqlx::query!(
-            r#"select coalesce((select tessera_buyer(name, billing_address, tax_id, customer_id)
+            r#"select coalesce((select tessera_buyer(name, billing_address, tax_id, customer_id, tax_note)
                     from organizations where organization_id = payer.id),
                 (select buyer from former_organizations where organization_id = payer.id)) as "buyer?"
             from unnest($1::bytea[]) with ordinality as payer (id, place) order by place"#,

@@ -50,6 +50,8 @@ pub struct TenantInvoiceRow {
     pub charges: Charges,
     /// The same at the end of the month.
     pub forecast: Charges,
+    /// Whether a day of usage supports that.
+    pub has_forecast: bool,
     /// What its own spend limit counts. Only a preview has it.
     pub(super) counted: Money,
     /// The part of that which its cap bounds.
@@ -71,6 +73,8 @@ pub struct InvoiceRow {
     pub charges: Charges,
     /// The same at the end of the month.
     pub forecast: Charges,
+    /// Whether a day of usage supports that for any of its tenants.
+    pub has_forecast: bool,
     /// The credit that goes to later invoices.
     pub credit_left: Money,
     /// Its number and its parties.
@@ -130,6 +134,7 @@ impl TenantInvoiceRow {
             slug: Some(self.slug.to_string()),
             charges: self.charges,
             forecast: self.forecast,
+            has_forecast: self.has_forecast,
             credit_left: Money::ZERO,
             head: InvoiceHead::default(),
         }
@@ -143,6 +148,7 @@ pub(super) fn add_to_payers(payers: &mut Vec<InvoiceRow>, tenants: &[TenantInvoi
         if let Some(payer) = payers.last_mut().filter(|payer| payer.subject == subject) {
             payer.charges = payer.charges.plus(tenant.charges);
             payer.forecast = payer.forecast.plus(tenant.forecast);
+            payer.has_forecast |= tenant.has_forecast;
         } else {
             payers.push(InvoiceRow {
                 subject,

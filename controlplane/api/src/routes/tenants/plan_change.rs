@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{LoweredQuota, PlanPreview, TenantQuotas};
+use tessera_api_types::{LoweredQuota, PlanChangeCharges, PlanPreview, TenantQuotas};
 use tessera_domain::Scope;
 use tessera_domain::plan_change::{PLAN_CHANGES, lowered_limits};
+use tessera_store::billing::PlanChangeQuote;
 use tessera_store::{PlanRow, QuotaRows, TenantRow, Tx, View};
 use tessera_tenancy::PlanSlug;
 use utoipa_axum::router::OpenApiRouter;
@@ -63,14 +64,30 @@ async fn preview_plan_change(
     }
     let found = tx.prices(&slug, preview.version).await?;
     let currency = tx.currency().await?;
+    if let Some(currency) = currency.as_deref().filter(|_| slug != present.plan) {
+        tx.set_view(View::Platform).await?;
+        let quote = tx.quote_plan_change(tenant.id, tenant.organization, &slug, preview.version);
+        preview.charges = Some(charges(&quote.await?, currency));
+    }
     tx.commit().await?;
     preview.plan = slug.to_string();
     preview.prices = prices::shown(found.as_ref(), currency.as_deref());
     Ok(Json(preview).into_response())
 }
 
+fn charges(quote: &PlanChangeQuote, currency: &str) -> PlanChangeCharges {
+    let (before, after) = (quote.before, quote.after);
+    let mut shown = PlanChangeCharges::default();
+    (shown.month, shown.currency) = (quote.month.to_string(), currency.to_owned());
+    shown.base_charges = quote.base.millionths();
+    shown.increase = after.total().minus(before.total()).millionths();
+    shown.decrease = before.total().minus(after.total()).millionths();
+    shown.charged_back = after.spent().minus(before.spent()).millionths();
+    shown
+}
+
 fn lowered_quotas(present: &QuotaRows, plan: &PlanRow, used: &TenantQuotas) -> Vec<LoweredQuota> {
-    let after = present.overrides.effective(&plan.limits);
+    let after = present.effective_with(&plan.limits);
     let limits = lowered_limits(&present.effective(), &after).into_iter();
     let quotas = limits.filter_map(|(code, new_limit)| {
         let quota = used.data.iter().find(|quota| quota.name == code.name())?;

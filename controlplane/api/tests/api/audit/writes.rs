@@ -72,6 +72,7 @@ async fn every_write_has_its_entries_and_none_has_a_secret() {
     orders_to_nodes(&mut trial).await;
     stored_messages_and_bans(&mut trial).await;
     integrations(&mut trial).await;
+    templates(&mut trial).await;
     backups_and_restores(&mut trial).await;
     unknown_tenants_and_deletions(&mut trial).await;
     trial.assert_complete(&EXEMPT.map(|(id, _reason)| id));
@@ -83,6 +84,7 @@ async fn organization_and_tenant(t: &mut Trial<'_>) {
     t.write("create_organization", "/v1/organizations", json!({"slug": "corp"}), &["O +organizations/corp"]).await;
     t.write("patch_organization", O, json!({"name": "Corp"}), &["O ~organizations/corp"]).await;
     t.write("put_organization_limits", &format!("{P}/organizations/corp/limits"), json!({"tenants": 5}), &["O ~limits"]).await;
+    t.write("patch_organization_limits", &format!("{P}/organizations/corp/limits"), json!({"members": 20}), &["O ~limits"]).await;
     t.write("create_tenant", "/v1/tenants", json!({"slug": "acme", "plan": "pro"}), &["T +tenants/acme"]).await;
     let owner = json!({"organization": "corp"});
     t.write("put_tenant_organization", &format!("{P}/tenants/acme/organization"), owner, &["TO ~tenants/acme"]).await;
@@ -93,6 +95,10 @@ async fn organization_and_tenant(t: &mut Trial<'_>) {
     t.write("resume_organization", &format!("{P}/organizations/corp/resume"), NONE, &["O ~organizations/corp"]).await;
     t.write("suspend_tenant", &format!("{T}/suspend"), NONE, &["TO ~tenants/acme"]).await;
     t.write("resume_tenant", &format!("{T}/resume"), NONE, &["TO ~tenants/acme"]).await;
+    t.write("put_owner_suspension", &format!("{T}/owner-suspension"), NONE, &["TO ~tenants/acme"]).await;
+    t.write("delete_owner_suspension", &format!("{T}/owner-suspension"), NONE, &["TO ~tenants/acme"]).await;
+    t.write("put_caps", &format!("{T}/caps"), json!({"caps": {"connections": 5}}), &["TO ~caps"]).await;
+    t.write("patch_caps", &format!("{T}/caps"), json!({"caps": {"connections": null}}), &["TO ~caps"]).await;
 }
 
 #[rustfmt::skip]
@@ -148,6 +154,19 @@ async fn integrations(t: &mut Trial<'_>) {
     t.write("resend_dead_letters", &format!("{path}/dead-letters/resend"), NONE, &["TO +integrations/main/dead-letters"]).await;
     t.write("delete_dead_letters", &format!("{path}/dead-letters"), NONE, &["TO =integrations/main/dead-letters"]).await;
     t.write("delete_integration", &path, NONE, &["TO -integrations/main"]).await;
+}
+
+#[rustfmt::skip]
+async fn templates(t: &mut Trial<'_>) {
+    let (rig, path) = (t.rig, format!("{O}/templates/standard"));
+    let target = json!({"url": "https://example.com", "headers": {"X-Key": t.secret("header of the template")}});
+    let template = json!({"event_webhooks": {"main": target}, "integrations": {"main": crate::integrations::body("http", target)}});
+    t.write("put_template", &path, template, &["O +templates/standard"]).await;
+    t.write("rotate_template_event_webhook", &format!("{path}/event-webhooks/main/rotate"), NONE, &["O ~templates/standard"]).await;
+    t.write("rotate_template_integration", &format!("{path}/integrations/main/rotate"), NONE, &["O ~templates/standard"]).await;
+    let (mut worker, test) = (MockWorker::join(rig, 1).await, format!("{path}/integrations/main/test"));
+    worker.serve_during(rig, "", t.write("test_template_integration", &test, NONE, &["O =templates/standard/integrations/main"])).await;
+    t.write("delete_template", &path, NONE, &["O -templates/standard"]).await;
 }
 
 #[rustfmt::skip]
@@ -209,6 +228,7 @@ async fn invoices_and_credit(t: &mut Trial<'_>) {
     let corp = format!("{P}/organizations/corp");
     t.write("put_seller", &format!("{P}/seller"), json!({"name": "Cloud"}), &["P +seller"]).await;
     t.write("put_customer_id", &format!("{corp}/customer-id"), json!({"customer_id": "C-7"}), &["O ~organizations/corp"]).await;
+    t.write("put_tax_note", &format!("{corp}/tax-note"), json!({"tax_note": "Reverse charge"}), &["O ~organizations/corp"]).await;
     t.write("put_credit_limit", &format!("{corp}/credit-limit"), json!({"amount": 5}), &["O +credit-limit"]).await;
     t.write("delete_credit_limit", &format!("{corp}/credit-limit"), NONE, &["O -credit-limit"]).await;
     let credit = json!({"amount": 5, "description": "Goodwill"});

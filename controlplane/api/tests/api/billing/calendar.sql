@@ -19,5 +19,5 @@ $$;
 create trigger move_to_billing_month before insert on usage
     for each row when (new.step = '1mo') execute function move_to_billing_month();
 
--- A third of a month has passed.
-select set_billing_time('2100-04-11Z');
+-- A tenant that is created now pays for a whole month.
+select set_billing_time('2100-04-01Z');

@@ -11,7 +11,8 @@ use super::{
 async fn a_cap_before_a_downgrade_makes_no_included_units_free() {
     for capped in [ACME, CORP] {
         let rig = priced_rig().await;
-        add_version(&rig, "pro", [2_000, 2_000, 1]).await;
+        add_version(&rig, "pro", [3_000, 3_000, 1]).await;
+        set_date(&rig, "2100-04-11").await;
         let acme = rig.tenant_of(&rig.organization("corp").await, "acme").await;
         change_plan(&rig, "pro").await;
         use_messages(&rig, &acme, 2_000).await;
@@ -21,7 +22,7 @@ async fn a_cap_before_a_downgrade_makes_no_included_units_free() {
         set_date(&rig, "2100-04-12").await;
         change_plan(&rig, "free").await;
         for _ in ["preview", "closed"] {
-            let expected = [1_907, 7, 100 + 950 + 1_900];
+            let expected = [1_907, 7, 100 + 633 + 1_900];
             assert_eq!(invoice(&rig, CORP, "2100-04").await, expected, "{capped}");
             let by_tenant = get(&rig, "/v1/platform/invoices?month=2100-04&by=tenant").await;
             assert_eq!(sums(&by_tenant["data"][0]), expected);
@@ -33,8 +34,9 @@ async fn a_cap_before_a_downgrade_makes_no_included_units_free() {
 #[tokio::test]
 async fn nor_does_a_cap_before_a_change_that_continues_a_deleted_tenant() {
     let rig = priced_rig().await;
-    add_version(&rig, "free", [2_000, 2_000, 1]).await;
-    add_version(&rig, "pro", [2_000, 2_000, 1]).await;
+    add_version(&rig, "free", [3_000, 3_000, 1]).await;
+    add_version(&rig, "pro", [3_000, 3_000, 1]).await;
+    set_date(&rig, "2100-04-11").await;
     let corp = rig.organization("corp").await;
     set_limit(&rig, CORP, 0, "stop").await;
     let first = rig.tenant_of(&corp, "first").await;
@@ -45,9 +47,9 @@ async fn nor_does_a_cap_before_a_change_that_continues_a_deleted_tenant() {
     rig.delete("/v1/tenants/first").expect(204).await;
     set_date(&rig, "2100-04-12").await;
     let acme = rig.tenant_of(&corp, "acme").await;
-    use_messages(&rig, &acme, 2_000).await;
-    assert_eq!(invoice(&rig, CORP, "current").await, [0, 0, 4_000]);
+    use_messages(&rig, &acme, 1_900).await;
+    assert_eq!(invoice(&rig, CORP, "current").await, [0, 0, 3_900]);
     change_plan(&rig, "pro").await;
     use_messages(&rig, &acme, 7).await;
-    assert_eq!(invoice(&rig, CORP, "current").await, [2_007, 7, 4_000]);
+    assert_eq!(invoice(&rig, CORP, "current").await, [1_907, 7, 3_900]);
 }

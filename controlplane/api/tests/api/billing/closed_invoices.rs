@@ -56,9 +56,13 @@ async fn an_invoice_keeps_its_parties_also_if_the_buyer_was_deleted() {
         let id = json!({"customer_id": "C-7"});
         let path = format!("{CORP_ON_PLATFORM}/customer-id");
         rig.put(&path, &id).expect(200).await;
+        let note = json!({"tax_note": "Reverse\ncharge"});
+        let tax_note = format!("{CORP_ON_PLATFORM}/tax-note");
+        rig.put(&tax_note, &note).expect(200).await;
         let owner = rig.member("corp", "owner").await.cookie;
         let patch = |body: &Value| rig.call(Method::PATCH, CORP).by(&owner).json(body);
         patch(&id).expect(422).await;
+        patch(&note).expect(422).await;
         let details = json!({"name": "Corp", "billing_address": "1 Main", "tax_id": "DE2"});
         patch(&details).expect(200).await;
         if is_deleted {
@@ -71,9 +75,16 @@ async fn an_invoice_keeps_its_parties_also_if_the_buyer_was_deleted() {
         let renamed = json!({"name": "Renamed"});
         rig.put(SELLER, &renamed).expect(200).await;
         rig.patch(CORP, &renamed).expect(200).await;
+        rig.put(&tax_note, &json!({"tax_note": null}))
+            .expect(200)
+            .await;
+        assert_eq!(
+            get(&rig, &format!("{CORP}/invoices/current")).await["buyer"]["tax_note"],
+            Value::Null
+        );
         let closed = get(&rig, "/v1/platform/invoices/1").await;
-        let buyer =
-            json!({"name": "Corp", "address": "1 Main", "tax_id": "DE2", "customer_id": "C-7"});
+        let buyer = json!({"name": "Corp", "address": "1 Main", "tax_id": "DE2", "customer_id": "C-7",
+            "tax_note": "Reverse\ncharge"});
         assert_eq!([&closed["seller"], &closed["buyer"]], [&seller, &buyer]);
         assert_eq!(closed["closed_at"], "2100-05-02T00:00:00Z");
         let own = rig.get(&format!("{CORP}/invoices/2100-04"));
@@ -90,6 +101,12 @@ async fn the_charges_of_a_csv_file_add_up_and_its_text_stays_text() {
     let rig = priced_rig().await;
     let acme = rig.tenant_of(&rig.organization("corp").await, "acme").await;
     rig.patch(CORP, &json!({"name": "=1+1"})).expect(200).await;
+    rig.put(
+        &format!("{CORP_ON_PLATFORM}/tax-note"),
+        &json!({"tax_note": "=2"}),
+    )
+    .expect(200)
+    .await;
     set_limit(&rig, CORP, 2_000_000, "stop").await;
     use_messages(&rig, &acme, 2_500_000).await;
     grant_credit(&rig, 250_000).await;
@@ -99,11 +116,13 @@ async fn the_charges_of_a_csv_file_add_up_and_its_text_stays_text() {
     for path in [own.as_str(), "/v1/platform/invoices/1/lines.csv"] {
         assert_eq!(csv_column(&rig, path, "charge").await, expected);
         assert_eq!(csv_column(&rig, path, "buyer_name").await, ["'=1+1"; 7]);
+        assert_eq!(csv_column(&rig, path, "tax_note").await, ["'=2"; 7]);
     }
     let of_tenant = format!("{ACME}/invoices/2100-04/lines.csv");
     assert_eq!(csv_column(&rig, &of_tenant, "charge").await, expected[..5]);
     let all = "/v1/platform/invoices.csv?month=2100-04";
     assert_eq!(csv_column(&rig, all, "total").await, ["1.751"]);
+    assert_eq!(csv_column(&rig, all, "tax_note").await, ["'=2"]);
 }
 
 #[tokio::test]
@@ -174,6 +193,7 @@ async fn texts_on_invoices_are_bounded_and_visible() {
     let rig = Rig::start().await;
     rig.organization("corp").await;
     let customer_id = format!("{CORP_ON_PLATFORM}/customer-id");
+    let tax_note = format!("{CORP_ON_PLATFORM}/tax-note");
     let credits = format!("{CORP_ON_PLATFORM}/credits");
     for wrong in [" ", "a\u{0}", &"a".repeat(513)] {
         for call in [
@@ -181,6 +201,7 @@ async fn texts_on_invoices_are_bounded_and_visible() {
             rig.put(SELLER, &json!({"name": "Cloud", "note": wrong})),
             rig.patch(CORP, &json!({"tax_id": wrong})),
             rig.put(&customer_id, &json!({"customer_id": wrong})),
+            rig.put(&tax_note, &json!({"tax_note": wrong})),
             rig.post(&credits, &json!({"amount": 1, "description": wrong})),
         ] {
             call.refused(422, "validation_failed").await;

@@ -75,7 +75,7 @@ async fn a_credit_is_withdrawn_only_in_its_first_month() {
         .refused(409, "credit_final")
         .await;
     let expected = json!([{"id": kept, "amount": 5, "description": "Goodwill", "month": "2100-04",
-        "created_at": "2100-04-11T00:00:00Z"}]);
+        "created_at": "2100-04-01T00:00:00Z"}]);
     assert_eq!(
         get(&rig, &format!("{CORP}/credits")).await["data"],
         expected

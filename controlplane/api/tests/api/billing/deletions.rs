@@ -16,17 +16,17 @@ async fn a_new_tenant_continues_one_that_its_payer_has_deleted() {
         rig.organization("corp").await,
         rig.organization("other").await,
     );
-    for (day, slug) in [(11, "acme"), (12, "acme"), (20, "renamed")] {
-        set_date(&rig, &format!("2100-04-{day}")).await;
+    for (day, slug) in [(1, "acme"), (12, "acme"), (28, "renamed")] {
+        set_date(&rig, &format!("2100-04-{day:02}")).await;
         use_messages(&rig, &rig.tenant_of(&corp, slug).await, 60).await;
         rig.delete(&format!("/v1/tenants/{slug}")).expect(204).await;
     }
     assert_eq!(invoice(&rig, CORP, "current").await, [80, 0, BASE + 80]);
 
     for (owner, slug, total) in [
-        (&other, "stranger", BASE),
+        (&other, "stranger", BASE / 10),
         (&corp, "fourth", 5),
-        (&corp, "beside", BASE),
+        (&corp, "beside", BASE / 10),
     ] {
         let tenant = rig.tenant_of(owner, slug).await;
         use_messages(&rig, &tenant, 5).await;
@@ -45,10 +45,16 @@ async fn a_new_tenant_continues_one_that_its_payer_has_deleted() {
     let own = rig
         .call(Method::GET, &format!("{CORP}/invoices/current?limit=1"))
         .by(&key);
-    assert_eq!(sums(&own.expect(200).await.json()), [85, 0, 2 * BASE + 85]);
+    assert_eq!(
+        sums(&own.expect(200).await.json()),
+        [85, 0, BASE + BASE / 10 + 85]
+    );
 
     close_april(&rig).await;
-    assert_eq!(invoice(&rig, CORP, "2100-04").await, [85, 0, 2 * BASE + 85]);
+    assert_eq!(
+        invoice(&rig, CORP, "2100-04").await,
+        [85, 0, BASE + BASE / 10 + 85]
+    );
 }
 
 #[tokio::test]
@@ -59,7 +65,7 @@ async fn nothing_is_continued_from_another_plan_or_month() {
     let acme = rig.tenant_of(&corp, "acme").await;
     change_plan(&rig, "pro").await;
     use_messages(&rig, &acme, 1).await;
-    for (date, total) in [("2100-04-20", 50 + BASE + 1), ("2100-05-20", BASE + 1)] {
+    for (date, total) in [("2100-04-16", 50 + BASE / 2 + 1), ("2100-05-01", BASE + 1)] {
         rig.delete(ACME).expect(204).await;
         set_date(&rig, date).await;
         use_messages(&rig, &rig.tenant_of(&corp, "acme").await, 1).await;

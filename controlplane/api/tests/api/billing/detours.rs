@@ -6,12 +6,12 @@ use super::{CORP, add_version, invoice, priced_rig, set_date, use_messages};
 use crate::rig::Tenant;
 
 /// Plays steps such as `create a free`, one a day from April 11 on. Each use is 100 messages, which is what both plans include
-/// for a base price of 2,000. Returns the charges for usage and the base charges.
+/// in those 20 days, for a base price of 2,000. Returns the charges for usage and the base charges.
 async fn charges_after(steps: &str) -> [u64; 2] {
     let rig = priced_rig().await;
     rig.organization("corp").await;
     for plan in ["free", "pro"] {
-        add_version(&rig, plan, [2_000, 100, 1]).await;
+        add_version(&rig, plan, [3_000, 150, 1]).await;
     }
     for (step, day) in steps.split(", ").zip(11..) {
         set_date(&rig, &format!("2100-04-{day}")).await;
@@ -60,12 +60,13 @@ async fn a_change_before_the_deletion_hides_no_usage_and_is_continued_once() {
     assert_eq!(charges_after(steps).await, [100, 2_000]);
     assert_eq!(
         charges_after(&format!("{steps}, create c pro, use c")).await,
-        [100, 4_000]
+        // The 14 days of the third tenant include 70 messages.
+        [100 + 30, 2_000 + 1_400]
     );
 }
 
 #[tokio::test]
 async fn tenants_that_were_used_side_by_side_each_pay() {
     let steps = "create b pro, create a free, use a, use b, delete a, change b free";
-    assert_eq!(charges_after(steps).await, [0, 4_000]);
+    assert_eq!(charges_after(steps).await, [5, 2_000 + 1_900]);
 }

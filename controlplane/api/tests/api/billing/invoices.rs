@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 use tessera_tenancy::Meters;
 
 use super::{
-    BASE, close_invoices_on, get, move_tenant, priced_rig, run, set_date, set_prices, sums,
-    use_messages, use_meters,
+    ACME, BASE, CORP, close_invoices_on, get, move_tenant, priced_rig, run, set_date, set_prices,
+    sums, use_messages, use_meters,
 };
 use crate::rig::Rig;
 
@@ -66,6 +66,7 @@ async fn a_preview_prices_each_meter_and_forecasts_the_month() {
     use_meters(&rig, &acme, meters).await;
     // The tenant keeps its version.
     set_prices(&rig, "free", 2).await;
+    set_date(&rig, "2100-04-11").await;
     let preview = get(&rig, current).await;
     let lines = preview["lines"].as_array().unwrap().iter();
     let lines: Value = lines
@@ -98,12 +99,32 @@ async fn a_preview_prices_each_meter_and_forecasts_the_month() {
 }
 
 #[tokio::test]
-async fn the_first_hour_of_a_month_forecasts_all_its_hours() {
+async fn a_forecast_waits_for_a_day_of_usage_in_each_month() {
     let rig = priced_rig().await;
-    set_date(&rig, "2100-04-01 01:00").await;
-    use_messages(&rig, &rig.tenant("acme").await, 10).await;
-    let preview = get(&rig, "/v1/tenants/acme/invoices/current").await;
-    assert_eq!(preview["forecast"], BASE + 10 * 24 * 30);
+    let corp = rig.organization("corp").await;
+    let acme = rig.tenant_of(&corp, "acme").await;
+    let forecast = async |owner: &str| {
+        let preview = get(&rig, &format!("{owner}/invoices/current")).await;
+        (
+            preview["forecast"].as_u64().unwrap(),
+            preview["forecast_pending"] == true,
+        )
+    };
+    assert_eq!(forecast(CORP).await, (0, true));
+    set_date(&rig, "2100-04-15").await;
+    use_messages(&rig, &acme, 10).await;
+    set_date(&rig, "2100-04-15 23:59").await;
+    for owner in [ACME, CORP] {
+        assert_eq!(forecast(owner).await, (BASE + 10, true));
+    }
+    set_date(&rig, "2100-04-16").await;
+    assert_eq!(forecast(ACME).await, (BASE + 20, false));
+    // A new tenant's first test neither inflates nor hides its organization's forecast.
+    use_messages(&rig, &rig.tenant_of(&corp, "new").await, 300).await;
+    assert_eq!(forecast(CORP).await, (BASE + 20 + BASE / 2 + 300, false));
+    set_date(&rig, "2100-05-01 01:00").await;
+    use_messages(&rig, &acme, 10).await;
+    assert_eq!(forecast(ACME).await, (BASE + 10, true));
 }
 
 #[tokio::test]

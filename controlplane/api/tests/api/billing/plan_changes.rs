@@ -50,8 +50,9 @@ async fn an_upgrade_divides_the_month_and_is_closed_as_it_was_previewed() {
     assert_eq!(invoice(&rig, ACME, "current?plan=pro").await, [0, 0, 3_000]);
 
     let april = format!("{ACME}/invoices/2100-04");
+    set_date(&rig, "2100-04-16").await;
     let mut expected = get(&rig, &april).await;
-    assert_eq!(expected["forecast"], 2_220 + 2 * 280);
+    assert_eq!(expected["forecast"], 2_220 + 280);
     set_date(&rig, "2100-05-01").await;
     change_plan(&rig, "free").await;
     use_messages(&rig, &acme, 31).await;

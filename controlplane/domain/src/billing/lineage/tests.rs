@@ -43,8 +43,13 @@ fn april() -> Month {
 
 impl Customer {
     fn after(plan: Plan, events: &[Event]) -> Self {
+        Self::created_at(0, plan, events)
+    }
+
+    /// Its first tenant is created so many seconds after the month has begun.
+    fn created_at(seconds: i64, plan: Plan, events: &[Event]) -> Self {
         let mut customer = Self {
-            now: april().start(),
+            now: april().start() + Duration::seconds(seconds),
             plan,
             limit: None,
             lineage: Vec::new(),
@@ -64,7 +69,8 @@ impl Customer {
                 self.limit = None;
                 self.lineage.push(TenantHistory {
                     slug: slug.parse().unwrap(),
-                    created_at: None,
+                    in_use_since: None,
+                    is_prorated: true,
                     cap: None,
                     periods: Vec::new(),
                 });
@@ -153,13 +159,13 @@ impl Customer {
             .collect()
     }
 
-    /// The average of a figure of the plans over their time, rounded down.
+    /// The average of a figure of the plans over the month, rounded down. The time before the first one counts as zero.
     fn average(&self, figure: impl Fn(&Prices) -> u64) -> u64 {
         let parts = divide(april(), &self.lineage);
         let weighted = parts
             .iter()
             .map(|part| figure(&part.period.prices) * part.seconds());
-        weighted.sum::<u64>() / parts.iter().map(Part::seconds).sum::<u64>()
+        weighted.sum::<u64>() / april().seconds()
     }
 
     fn assert_lines_add_up(&self) {
@@ -201,6 +207,60 @@ fn an_upgrade_neither_charges_what_was_free_nor_frees_what_was_charged() {
     assert_eq!(customer.charged(Item::Base), [10, 60]);
     // The month includes 100 + 2,000 messages, of which the first part has taken 300.
     assert_eq!(customer.charged(Item::Messages), [2 * 50, 200]);
+}
+
+#[test]
+fn a_first_month_is_prorated_from_the_creation_and_from_each_change() {
+    let customer = Customer::created_at(20 * DAY, SMALL, &[Use(101)]);
+    assert_eq!(customer.charged(Item::Base), [10]);
+    assert_eq!(customer.charged(Item::Messages), [2]);
+    let events = [Use(101), Wait(8 * DAY), Change(LARGE), Use(200)];
+    let customer = Customer::created_at(20 * DAY, SMALL, &events);
+    assert_eq!(customer.charged(Item::Base), [8, 6]);
+    // The month includes 80 + 200 messages, of which the first part has taken 100.
+    assert_eq!(customer.charged(Item::Messages), [2, 20]);
+}
+
+#[test]
+fn a_tenant_from_before_proration_keeps_its_whole_first_month() {
+    let mut customer =
+        Customer::created_at(20 * DAY, SMALL, &[Use(300), Replace("second"), Use(1)]);
+    customer.lineage[0].is_prorated = false;
+    assert_eq!(customer.charged(Item::Base), [30, 0]);
+    assert_eq!(customer.charged(Item::Messages), [0, 2]);
+}
+
+#[test]
+fn joining_a_deleted_tenant_charges_back_only_units_that_were_free() {
+    let mut customer = Customer::after(SMALL, &[Use(300), Wait(20 * DAY)]);
+    customer.plan = Plan("other", 30, 300, 1);
+    // On its own, the second tenant had 100 messages included, and its cap waived 50.
+    for event in [Replace("second"), Use(150), Wait(DAY), Change(SMALL)] {
+        customer.apply(event);
+    }
+    customer.tenant().cap = Some(Money::ZERO);
+    let charges = customer.charges();
+    assert_eq!(
+        [charges.charged_back, charges.waived].map(Money::millionths),
+        [100, 50]
+    );
+}
+
+#[test]
+fn a_forecast_needs_a_day_of_usage() {
+    let mut customer = Customer::created_at(20 * DAY, Plan("small", 30, 0, 1), &[Use(7)]);
+    let since = customer.now;
+    customer.tenant().in_use_since = Some(since);
+    for (seconds, has_forecast, total) in [(0, false, 17), (DAY - 1, false, 17), (DAY, true, 80)] {
+        let now = since + Duration::seconds(seconds);
+        assert_eq!(customer.lineage[0].has_forecast(now), has_forecast);
+        assert_eq!(
+            forecast_lineage(april(), &customer.lineage, now)[0]
+                .total()
+                .millionths(),
+            total
+        );
+    }
 }
 
 #[test]
@@ -268,6 +328,11 @@ fn any_plan() -> impl Strategy<Value = Plan> {
         .prop_map(|(slug, base, included, price)| Plan(slug, base, included, price))
 }
 
+/// When a first tenant is created: before the month, or in it.
+fn any_creation() -> impl Strategy<Value = i64> {
+    -10 * DAY..30 * DAY
+}
+
 fn any_event_within_a_plan() -> impl Strategy<Value = Event> {
     prop_oneof![
         2 => (-DAY..7 * DAY).prop_map(Wait),
@@ -285,8 +350,12 @@ fn any_event() -> impl Strategy<Value = Event> {
 
 proptest! {
     #[test]
-    fn lines_add_up_and_no_event_reprices_earlier_usage(plan in any_plan(), events in prop::collection::vec(any_event(), 0..40)) {
-        let mut customer = Customer::after(plan, &[]);
+    fn lines_add_up_and_no_event_reprices_earlier_usage(
+        created in any_creation(),
+        plan in any_plan(),
+        events in prop::collection::vec(any_event(), 0..40),
+    ) {
+        let mut customer = Customer::created_at(created, plan, &[]);
         // Each line as it was after its last usage.
         let mut as_used = Vec::<Line>::new();
         for event in events {
@@ -326,12 +395,13 @@ proptest! {
 
     #[test]
     fn replaced_tenants_cost_as_much_as_one_and_only_one_late_stop_is_free(
+        created in any_creation(),
         plan in any_plan(),
         events in prop::collection::vec(any_event_within_a_plan(), 0..60),
     ) {
-        let customer = Customer::after(plan, &events);
+        let customer = Customer::created_at(created, plan, &events);
         let used = customer.lines(Item::Messages).iter().map(|line| line.used).sum();
-        let (charges, of_one) = (customer.charges(), Customer::after(plan, &[Use(used)]).charges());
+        let (charges, of_one) = (customer.charges(), Customer::created_at(created, plan, &[Use(used)]).charges());
         prop_assert_eq!((charges.base, charges.usage), (of_one.base, of_one.usage));
         prop_assert!(charges.waived.millionths() <= 300 * plan.3);
     }
