@@ -95,6 +95,8 @@ async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
     let is_counted = || async { ada.invoice("current").await["total"] == 12_700_000 };
     until("the preview has all messages", is_counted).await;
 
+    expect_amounts_at_the_terminal(&operator, &ada).await;
+
     // A day after the month has ended, its invoice is closed. The operator's billing program reads it.
     close_april(sandbox.database()).await;
     let closed = json!({"status": "closed", "waived": 0, "total": 12_700_000});
@@ -112,6 +114,37 @@ async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
 
     pages::follow_in(&sandbox, &[PAGE, INVOICES_PAGE].concat()).await;
     dev.stop().await;
+}
+
+async fn expect_amounts_at_the_terminal(operator: &Person<'_>, ada: &Person<'_>) {
+    operator
+        .api("create_plan_version plan=large prices.currency=EUR prices.base=9000000 prices.messages.included=10 prices.messages.price=1")
+        .await;
+    let preview = operator.tessera("tenant plan apples large --dry-run").await;
+    let notes = text(&preview.stderr);
+    assert!(
+        notes.contains("the invoice for 2100-04 rises by 4.00 EUR"),
+        "{notes}"
+    );
+
+    let invoice = ada
+        .tessera("invoice get --organization orchard --summary")
+        .await;
+    let (table, notes) = (text(&invoice.stdout), text(&invoice.stderr));
+    let rows = table
+        .lines()
+        .skip(1)
+        .map(|row| row.split_whitespace().collect::<Vec<_>>().join(" "));
+    let expected = [
+        "apples metered 5.00 1.80 6.80",
+        "pears metered 5.00 0.90 5.90",
+        "total 12.70",
+    ];
+    assert_eq!(rows.collect::<Vec<_>>(), expected);
+    assert!(
+        notes.contains("includes no tax") && !notes.contains("forecast"),
+        "{notes}"
+    );
 }
 
 async fn expect_story_in_audit_log(ada: &Person<'_>) {

@@ -1,9 +1,11 @@
 import type { Page } from "@playwright/test";
+import { formatMoney } from "../app/parts/money/millionths";
 import { expectAccessible } from "./support/checks";
 import { expect, test, uniqueName } from "./support/fixtures";
 
 /** An installation has one currency, and the demo has chosen it. */
 const CURRENCY = "EUR";
+const euros = (millionths: number) => formatMoney(millionths, CURRENCY);
 
 /** Costs begin anew with each month in UTC. A test that ran into the next one would lose them halfway. */
 async function avoidTurnOfMonth() {
@@ -31,12 +33,14 @@ test("an administrator makes a plan with prices, and a second version of it", as
   await panel.getByLabel("Currency").fill(CURRENCY);
   await panel.getByLabel("Base price").fill("8.20");
   await panel.getByLabel("Price of messages").fill("1.005");
+  await expect(panel.getByLabel("Billing unit (messages)")).toHaveValue(/^1,?000,?000$/);
   await panel.getByLabel("Billing unit (messages)").fill("1,000");
   await panel.getByLabel("Retained message storage").fill("1.5 GiB");
   await panel.getByLabel("Name", { exact: true }).fill(plan);
   await page.keyboard.press("Enter");
   await expect(panel.getByRole("alert")).toContainText("Enter 1005, or 1.0050");
   await panel.getByLabel("Price of messages").fill("1.0050");
+  await expect(panel.getByRole("table", { name: "Example bill" })).toContainText("Total€8,691.40");
   await panel.getByRole("button", { name: "Create plan" }).click();
   await expect(panel.getByRole("table", { name: "Prices" })).toContainText("€1.005 per 1,000 messages");
   await expect(page.locator("tr", { hasText: plan })).toContainText("€8.20 per month plus usage");
@@ -65,7 +69,7 @@ test("an administrator makes a plan with prices, and a second version of it", as
 test("the invoice preview of a tenant is refreshed within a minute", async ({ page, customer }) => {
   await page.clock.install();
   await page.goto(customer.path("billing"));
-  await expect(page.getByText("the pro plan is free")).toBeVisible();
+  await expect(page.getByText("Free plan", { exact: true })).toBeVisible();
   const refreshed = page.waitForRequest(/\/tenants\/[^/]+\/invoices\/current/);
   await page.clock.fastForward("01:00");
   await refreshed;
@@ -82,7 +86,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   const plan = uniqueName("metered");
   const banner = page.getByText("This tenant is suspended");
   await page.goto(customer.path("billing"));
-  await expect(page.getByText("the pro plan is free")).toBeVisible();
+  await expect(page.getByText("Free plan", { exact: true })).toBeVisible();
 
   await platform.createPlanVersion(plan, {
     prices: { currency: CURRENCY, base: 5_000_000, messages: { price: 1_100_000 } },
@@ -105,6 +109,7 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await expect(page.getByText("€3.30 of €2.50 for usage this month")).toBeVisible();
   await expect(page.getByRole("row", { name: /^Messages/ })).toContainText(/3 messages.*€1\.10 per message€3\.30/);
   await expect(page.getByText("A further €0.80 is waived")).toBeVisible();
+  await expect(page.getByText("Available after a day of usage")).toBeVisible();
   await expectAccessible(page);
   await saveSpendLimit(page, "20", /^Notify and stop/);
   await expect(banner).toBeHidden();
@@ -127,12 +132,13 @@ test("a spend limit stops a tenant, and raising it lets devices in again", async
   await page.getByLabel("Plan to compare").selectOption("free");
   await expect(page.getByText("With free, this month would have cost €0.00")).toBeVisible();
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
-  await expect(page.getByRole("dialog")).toContainText("Total before tax€8.30");
+  const { base_charges } = (await platform.getTenantInvoice(customer.tenant, "current")).data;
+  await expect(page.getByRole("dialog")).toContainText(`Total before tax${euros(base_charges + 3_300_000)}`);
 
   await signInAs("platform-viewer");
   await page.goto("/console/platform/invoices?by=tenant");
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").first().click();
-  await expect(page.getByRole("dialog")).toContainText(/(of|on) the \S+ plan/);
+  await expect(page.getByRole("dialog")).toContainText(/on (the \S+|a free) plan/);
 
   await signInAs("viewer", customer.organization);
   await page.goto(customer.path("billing"));
@@ -171,9 +177,10 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
     await dialog.getByRole("button", { name: /^(Save|Grant)/ }).click();
     await expect(dialog).toBeHidden();
   };
-  await platform.createPlanVersion(plan, { prices: { currency: CURRENCY, base: 5_000_000 } });
+  await platform.createPlanVersion(plan, { prices: { currency: CURRENCY, messages: { price: 5_000_000 } } });
   await platform.patchTenant(customer.tenant, { plan }, { wait: "applied" });
   const device = await connect(await customer.addCredential("pump"), "pump");
+  await device.publishAsync("level", "1", { qos: 1 });
   const total = async () => (await platform.getOrganizationInvoice(customer.organization, "current")).data.total;
   await expect.poll(total).toBe(5_000_000);
 
@@ -185,6 +192,7 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
   await page.goto(`/console/organizations/${customer.organization}/billing`);
   await submit("Grant credit", { Amount: "2", Description: "Welcome credit" });
   await submit("Set customer ID", { "Customer ID": "C-1042" });
+  await submit("Set tax note", { "Tax note": "Reverse <charge>" });
   await submit("Set credit limit", { Amount: "4" });
   await expect.poll(() => device.connected).toBe(false);
 
@@ -192,12 +200,12 @@ test("an operator grants a credit and sets a credit limit, and the owner prints 
   await page.goto(customer.path("limits"));
   await page.getByRole("link", { name: "View credit limit" }).click();
   await expect(page.getByText("€5.00 of €4.00 for base prices and usage")).toBeVisible();
-  await expect(page.getByRole("button", { name: /credit|Revoke|customer ID/ })).toHaveCount(0);
+  await expect(page.getByRole("button", { name: /credit|Revoke|customer ID|tax note/ })).toHaveCount(0);
   await page.getByRole("table", { name: "Invoices" }).getByRole("link").click();
   await page.getByRole("link", { name: "Print or download" }).click();
   const invoice = page.getByRole("article");
   await expect(invoice).toContainText(
-    /C-1042.*Example Cloud Ltd.*Acme Corporation.*Credit applied−€2.00Total before tax€3.00/s,
+    /C-1042.*Example Cloud Ltd.*Acme Corporation.*Credit applied−€2.00Total before tax€3.00Reverse <charge>/s,
   );
   await expectAccessible(page);
   const [download] = await Promise.all([

@@ -71,6 +71,7 @@ test("a stranger signs up with a second factor, upgrades in mid-month, and gets 
   const panel = page.getByRole("dialog", { name: "Change plan" });
   await panel.getByRole("radio", { name: "business" }).check();
   await expect(panel).toContainText("€90.00 per month");
+  await expect(panel).toContainText("The invoice for April 2100 rises by €30.00");
   await panel.getByRole("button", { name: "Confirm change" }).click();
   await expect(panel).toBeHidden();
   for (const level of ["4", "5"]) await device.publishAsync("level", level, { qos: 1 });
@@ -90,7 +91,8 @@ test("a stranger signs up with a second factor, upgrades in mid-month, and gets 
   await expect(invoice).toContainText(/Example Cloud Ltd.*Initech/s);
   // Each plan costs half of its base price, and prices its own messages.
   await expect(invoice.getByRole("table")).toContainText([/€15\.00.*€3\.00/s, /€45\.00.*€0\.50/s]);
-  await expect(invoice).toContainText("Total before tax€63.50");
+  await expect(invoice).toContainText("Total before tax€63.50This invoice includes no tax.");
+  await expect(invoice).toContainText(/16\s*–\s*30 Apr, prorated/);
   expect((await platform.getPlatformInvoice("1")).data).toMatchObject({ month: "2100-04", total: 63.5 * EURO });
   await expectAccessible(page);
 });

@@ -3,10 +3,13 @@ import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
 import { databaseUrlOf, type Ready } from "./installation";
 
+export function billingSql(ready: Ready, text: string) {
+  return execFileSync("psql", [databaseUrlOf(ready), "-XAtqc", text], { encoding: "utf8" }).trim();
+}
+
 /** Chooses the date of billing in an installation that no other test uses. */
 export function billingCalendar(ready: Ready) {
-  const url = databaseUrlOf(ready);
-  const sql = (text: string) => execFileSync("psql", [url, "-XAtqc", text], { encoding: "utf8" }).trim();
+  const sql = (text: string) => billingSql(ready, text);
   sql(readFileSync("../api/tests/api/billing/calendar.sql", "utf8"));
 
   /** Returns when the job that closes invoices has done all that is due on this date. */

@@ -3,13 +3,13 @@
 use std::io::{self, IsTerminal as _};
 
 use anyhow::{Context as _, ensure};
-use tessera_api_types::{ErrorCode, PlanPreview};
+use tessera_api_types::{ErrorCode, PlanChangeCharges, PlanPreview};
 use tessera_sdk::rest::Client;
 
 use super::plan_prices::note_prices;
 use super::quota::{UNLIMITED, unit_of};
 use crate::output::{Format, Table, for_terminal, note, print};
-use crate::units::{amount_cell, count_text};
+use crate::units::{amount_cell, count_text, money_text};
 
 /// Prints all that the change would mean.
 pub(super) async fn show(
@@ -25,7 +25,7 @@ pub(super) async fn show(
     Ok(())
 }
 
-/// Tells the prices and the warnings. If there is a warning, a person at a terminal must agree; a script is not asked.
+/// Tells the prices, the warnings and the amount. If there is a warning or the invoice rises, a person at a terminal must agree; a script is not asked.
 pub(super) async fn confirm(
     client: &Client,
     tenant: &str,
@@ -40,7 +40,11 @@ pub(super) async fn confirm(
     note_consequences(&preview);
     let can_ask =
         io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
-    if can_ask && !is_confirmed && !warnings(&preview).is_empty() {
+    let costs_more = preview
+        .charges
+        .as_ref()
+        .is_some_and(|charges| charges.increase > 0);
+    if can_ask && !is_confirmed && (costs_more || !warnings(&preview).is_empty()) {
         note("Change the plan? [y/N]");
         let mut answer = String::new();
         io::stdin()
@@ -58,6 +62,31 @@ fn note_consequences(preview: &PlanPreview) {
     note_prices(&preview.plan, preview.version, preview.prices.as_ref());
     for warning in warnings(preview) {
         note(&format!("warning: {warning}"));
+    }
+    if let Some(charges) = &preview.charges {
+        note_charges(charges);
+    }
+}
+
+fn note_charges(charges: &PlanChangeCharges) {
+    let money = |millionths: u64| format!("{} {}", money_text(millionths), charges.currency);
+    let effect = match (charges.increase, charges.decrease) {
+        (0, 0) => "stays the same".to_owned(),
+        (0, decrease) => format!("falls by {}", money(decrease)),
+        (increase, _) => format!("rises by {}", money(increase)),
+    };
+    note(&format!("the invoice for {} {effect}", charges.month));
+    if charges.base_charges > 0 {
+        note(&format!(
+            "  base prices of the month, prorated: {}",
+            money(charges.base_charges)
+        ));
+    }
+    if charges.charged_back > 0 {
+        note(&format!(
+            "  earlier usage that is no longer included: {}",
+            money(charges.charged_back)
+        ));
     }
 }
 

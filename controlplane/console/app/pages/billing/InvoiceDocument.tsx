@@ -12,9 +12,9 @@ function invoiceTitle({ number, status, tenant, organization }: Invoice): string
   return status === "closed" ? "Invoice" : "Invoice preview";
 }
 
-/** An invoice with all its lines. Nothing else of its page is printed. */
+/** An invoice with all its lines, or with only its summary if it has further pages. Nothing else of its page is printed. */
 export function InvoiceDocument({ invoice }: { invoice: Invoice }): ReactNode {
-  const { month, status, closed_at, seller, buyer, slug, tenant, organization } = invoice;
+  const { month, status, closed_at, seller, buyer, slug, tenant, organization, next_cursor } = invoice;
   return (
     <article data-printed className="flex flex-col gap-8 rounded-lg sm:not-print:border sm:not-print:p-8">
       <div className="flex flex-col gap-4">
@@ -32,10 +32,11 @@ export function InvoiceDocument({ invoice }: { invoice: Invoice }): ReactNode {
         {seller && <Party title="From" party={seller} />}
         {buyer && <Party title="Bill to" party={buyer} />}
       </div>
-      <InvoiceLines invoice={invoice}>
+      {/* The lines of only some tenants would mislead. */}
+      <InvoiceLines invoice={next_cursor ? { ...invoice, lines: [] } : invoice} note={<TaxNote buyer={buyer} />}>
         <p className="max-w-xs text-muted text-xs">
-          {invoice.next_cursor && "The totals include further tenants. "}Amounts are added up before they are rounded.
-          The CSV file has every line with its exact amount.
+          {next_cursor && "This invoice has too many lines to print. "}Amounts are added up before they are rounded. The
+          CSV file has every line with its exact amount.
         </p>
       </InvoiceLines>
       {seller?.note && (
@@ -44,6 +45,14 @@ export function InvoiceDocument({ invoice }: { invoice: Invoice }): ReactNode {
         </p>
       )}
     </article>
+  );
+}
+
+function TaxNote({ buyer }: Pick<Invoice, "buyer">): ReactNode {
+  return (
+    <p className="ml-auto max-w-sm whitespace-pre-line text-right wrap-anywhere">
+      {buyer?.tax_note ? visibleLines(buyer.tax_note) : "This invoice includes no tax."}
+    </p>
   );
 }
 

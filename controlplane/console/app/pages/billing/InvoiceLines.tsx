@@ -4,7 +4,7 @@ import type { Invoice, InvoiceLine } from "tessera-sdk";
 import { useSearchParam } from "../../api/search";
 import { formatDateTime } from "../../format/time";
 import { Money } from "../../parts/money/Money";
-import { type Currency, formatExactMoney, formatMoney } from "../../parts/money/millionths";
+import { type Currency, formatMoney } from "../../parts/money/millionths";
 import { Button } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { None } from "../../ui/Facts";
@@ -13,11 +13,13 @@ import { Mono } from "../../ui/Mono";
 import { Card } from "../../ui/Page";
 import { type Column, Table } from "../../ui/Table";
 import type { Billed } from "./billed";
+import { hasManyTenants, InvoiceSummary } from "./InvoiceSummary";
 import {
   byPeriod,
   formatPrice,
   formatQuantity,
   formatUsed,
+  isProrated,
   itemTitle,
   type PeriodLines,
   pricedQuantity,
@@ -60,22 +62,50 @@ export function PagedInvoice({ billed, month }: { billed: Billed; month: string 
   );
 }
 
-/** The lines of each tenant and period, and the sums of the whole invoice. `children` stands beside the sums. */
-export function InvoiceLines({ invoice, children }: { invoice: Invoice; children?: ReactNode }): ReactNode {
-  const periods = byPeriod(invoice.lines ?? []);
+interface Props {
+  invoice: Invoice;
+  /** Stands below the sums. */
+  note?: ReactNode;
+  /** Stands after the lines. */
+  children?: ReactNode;
+}
+
+/** The lines of each tenant and period, and the sums of the whole invoice. With many tenants, the sums and a summary come first. */
+export function InvoiceLines({ invoice, note, children }: Props): ReactNode {
+  const ranks = new Map(invoice.summary?.tenants.map(({ tenant }, rank) => [tenant, rank]));
+  const rankOf = ([{ tenant }]: PeriodLines): number => ranks.get(tenant) ?? ranks.size;
+  const periods = byPeriod(invoice.lines ?? []).toSorted((one, other) => rankOf(one) - rankOf(other));
+  const details = periods.map((lines, index) => (
+    <Period
+      key={index}
+      lines={lines}
+      showsTime={[periods[index - 1], periods[index + 1]].some((other) => other?.[0].tenant === lines[0].tenant)}
+      currency={invoice.currency}
+    />
+  ));
+  const sums = (
+    <div className="ml-auto flex break-inside-avoid flex-col gap-3 pr-4">
+      <Sums invoice={invoice} />
+      {note}
+    </div>
+  );
+  if (hasManyTenants(invoice)) {
+    return (
+      <div className="flex flex-col gap-4 print:block print:space-y-4">
+        <div className="flex">{sums}</div>
+        <InvoiceSummary invoice={invoice} />
+        {details.length > 0 && <h3 className="break-after-avoid font-medium">Charges of each tenant</h3>}
+        {details}
+        {children}
+      </div>
+    );
+  }
   return (
     <div className="flex flex-col gap-4">
-      {periods.map((lines, index) => (
-        <Period
-          key={index}
-          lines={lines}
-          showsTime={[periods[index - 1], periods[index + 1]].some((other) => other?.[0].tenant === lines[0].tenant)}
-          currency={invoice.currency}
-        />
-      ))}
+      {details}
       <div className="flex flex-wrap items-start gap-4">
         {children}
-        <Sums invoice={invoice} />
+        {sums}
       </div>
     </div>
   );
@@ -101,7 +131,7 @@ function Period({
         </span>{" "}
         {hasPrices
           ? `is billed on the ${plan} plan, version ${plan_version}${time && `,${time}`}.`
-          : `is free${time}: version ${plan_version} of the ${plan} plan has no prices.`}
+          : `is on a free plan${time}.`}
       </p>
       {hasPrices && (
         <Table
@@ -124,7 +154,12 @@ function columnsIn(currency: Currency): Column<InvoiceLine>[] {
       isNumber: true,
       from: "md",
       wraps: true,
-      cell: ({ included, unit }) => (included > 0 ? formatQuantity(included, unit) : <None>–</None>),
+      cell: (line) =>
+        line.included > 0 ? (
+          `${formatQuantity(line.included, line.unit)}${isProrated(line) ? ", prorated" : ""}`
+        ) : (
+          <None>–</None>
+        ),
     },
     {
       title: "Price",
@@ -146,9 +181,8 @@ function columnsIn(currency: Currency): Column<InvoiceLine>[] {
 
 function Sums({ invoice }: { invoice: Invoice }): ReactNode {
   const { base_charges, usage_charges, waived, credit = 0, credit_left = 0, total, currency } = invoice;
-  const exact = formatExactMoney(total, currency);
   return (
-    <dl className="ml-auto grid break-inside-avoid grid-cols-[auto_auto] gap-x-10 gap-y-1.5 pr-4 [&>dd]:text-right">
+    <dl className="ml-auto grid grid-cols-[auto_auto] gap-x-10 gap-y-1.5 [&>dd]:text-right">
       <dt className="text-muted">Base prices</dt>
       <dd>
         <Money amount={base_charges} currency={currency} />
@@ -174,10 +208,7 @@ function Sums({ invoice }: { invoice: Invoice }): ReactNode {
         </>
       )}
       <dt className="font-semibold">Total before tax</dt>
-      <dd>
-        <span className="font-semibold">{formatMoney(total, currency)}</span>
-        {exact !== formatMoney(total, currency) && <span className="block text-muted text-xs">exactly {exact}</span>}
-      </dd>
+      <dd className="font-semibold">{formatMoney(total, currency)}</dd>
       {credit_left > 0 && (
         <>
           <dt className="text-muted">Remaining credit</dt>

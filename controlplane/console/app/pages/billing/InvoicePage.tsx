@@ -15,13 +15,12 @@ import { Page } from "../../ui/Page";
 import { InvoiceDocument } from "./InvoiceDocument";
 import { RUNNING_MONTH } from "./useInvoice";
 
-const TENANTS_PER_REQUEST = 500;
-/** A browser cannot lay out many more tenants than these requests bring. */
-const REQUESTS_MAX = 4;
+/** The document has the lines of an invoice up to this size, and else a summary with this many. */
+const TENANTS_MAX = 500;
 
 interface PageOptions extends CallOptions {
   limit: number;
-  cursor?: string;
+  summary: number;
 }
 
 interface Props {
@@ -80,9 +79,10 @@ export function PlatformInvoicePage(): ReactNode {
 }
 
 function InvoicePage({ name, parent, get, download }: Props): ReactNode {
-  const read = useRead(["whole invoice", name], (api, signal) =>
-    unlessMissing(withAllLines((cursor) => get(api, { limit: TENANTS_PER_REQUEST, cursor, signal }))),
-  );
+  const read = useRead(["whole invoice", name], async (api, signal) => {
+    const found = await unlessMissing(get(api, { limit: TENANTS_MAX, summary: TENANTS_MAX, signal }));
+    return found?.data ?? null;
+  });
   const actions = read.data && (
     <>
       <DownloadButton fileName={`invoice-${read.data.number ?? read.data.month}.csv`} open={download}>
@@ -108,13 +108,4 @@ function InvoicePage({ name, parent, get, download }: Props): ReactNode {
       </Loaded>
     </Page>
   );
-}
-
-async function withAllLines(get: (cursor?: string) => Promise<Result<Invoice>>): Promise<Invoice> {
-  let invoice = (await get()).data;
-  for (let requests = 1; invoice.next_cursor && requests < REQUESTS_MAX; requests++) {
-    const { data } = await get(invoice.next_cursor);
-    invoice = { ...data, lines: [...(invoice.lines ?? []), ...(data.lines ?? [])] };
-  }
-  return invoice;
 }

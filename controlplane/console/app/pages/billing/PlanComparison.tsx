@@ -1,9 +1,11 @@
 import type { ReactNode } from "react";
+import type { Invoice } from "tessera-sdk";
 import { platformScopes } from "../../api/caller";
 import { useCaller, useHasScope } from "../../api/context";
 import { useRead } from "../../api/read";
 import { useFilter } from "../../api/search";
 import { usePlans } from "../../parts/limits/reads";
+import { forecastOf } from "../../parts/money/forecast";
 import { Money } from "../../parts/money/Money";
 import { Select } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
@@ -56,15 +58,23 @@ function CostAtPlan({ billed, plan }: { billed: Billed; plan: string }): ReactNo
   return (
     <Loaded read={read} skeleton={<Skeleton className="h-5" />}>
       {(invoice) =>
-        invoice ? (
-          <p>
-            With {plan}, this month would have cost <Money amount={invoice.total} currency={invoice.currency} /> so far,
-            with a forecast of <Money amount={invoice.forecast ?? invoice.total} currency={invoice.currency} />.
-          </p>
-        ) : (
-          <p className="text-muted">This plan is no longer offered.</p>
-        )
+        invoice ? <Cost plan={plan} invoice={invoice} /> : <p className="text-muted">This plan is no longer offered.</p>
       }
     </Loaded>
+  );
+}
+
+function Cost({ plan, invoice }: { plan: string; invoice: Invoice }): ReactNode {
+  const forecast = forecastOf(invoice);
+  return (
+    <p>
+      With {plan}, this month would have cost <Money amount={invoice.total} currency={invoice.currency} /> so far
+      {forecast !== undefined && (
+        <>
+          , with a forecast of <Money amount={forecast} currency={invoice.currency} />
+        </>
+      )}
+      .
+    </p>
   );
 }

@@ -9,6 +9,7 @@ import { Checkbox, SelectField, TextField } from "../../ui/fields";
 import { Loaded } from "../../ui/Loaded";
 import { Panel } from "../../ui/Modal";
 import { Section } from "../../ui/Page";
+import { ExampleBill } from "./ExampleBill";
 import { changeOf, textsOf } from "./planDraft";
 import { LimitFields, PriceFields } from "./planFields";
 
@@ -96,6 +97,7 @@ function PlanForm({ origin, currency, newName, onSaved, onClose }: FormProps): R
       <Section title="Prices">
         <Checkbox label="Charge for this plan" value={hasPrices} onChange={setHasPrices} />
         {hasPrices && <PriceFields bind={bind} />}
+        {hasPrices && <ExampleBill texts={texts} />}
       </Section>
       <Section
         title="Limits"

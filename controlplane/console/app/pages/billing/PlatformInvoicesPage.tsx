@@ -2,8 +2,12 @@ import { ChevronLeft, ChevronRight, Receipt } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Invoice } from "tessera-sdk";
 import { useList } from "../../api/list";
+import { useRead } from "../../api/read";
 import { searchLink, useChangeSearch, useFilter, useSearchParam } from "../../api/search";
 import { addMonths, formatMonth, isMonth, monthOf } from "../../format/months";
+import { formatNumber } from "../../format/numbers";
+import { visible } from "../../format/text";
+import { Money } from "../../parts/money/Money";
 import { Badge } from "../../ui/Badge";
 import { Button } from "../../ui/Button";
 import { DownloadButton } from "../../ui/DownloadButton";
@@ -14,6 +18,7 @@ import { Panel } from "../../ui/Modal";
 import { Mono } from "../../ui/Mono";
 import { Page, Toolbar } from "../../ui/Page";
 import { Segments } from "../../ui/Segments";
+import { Stat, Stats } from "../../ui/Stat";
 import { billedOrganization, billedTenant } from "./billed";
 import { InvoiceLines, PANEL_CURSOR, PagedInvoice } from "./InvoiceLines";
 import { INVOICE_COLUMNS, NUMBER_COLUMN } from "./invoiceColumns";
@@ -30,8 +35,9 @@ function keyOf({ organization, tenant }: Invoice): string {
   return [organization, tenant].filter(Boolean).join(".");
 }
 
-function nameOf({ slug, tenant, organization }: Invoice): string {
-  return slug ?? tenant ?? organization ?? "";
+/** An organization's name, or else a slug. */
+function nameOf({ buyer, slug, tenant, organization }: Invoice): string {
+  return buyer ? visible(buyer.name) : (slug ?? tenant ?? organization ?? "");
 }
 
 export function PlatformInvoicesPage(): ReactNode {
@@ -47,7 +53,13 @@ export function PlatformInvoicesPage(): ReactNode {
   const open = list.read.data?.data.find((invoice) => keyOf(invoice) === openKey);
   const name = (invoice: Invoice): ReactNode => (
     <>
-      <Mono text={nameOf(invoice)} /> {!by && invoice.tenant && <Badge>Tenant</Badge>}
+      {invoice.tenant ? <Mono text={nameOf(invoice)} /> : nameOf(invoice)}{" "}
+      {!by && invoice.tenant && <Badge>Tenant</Badge>}
+      {invoice.slug && invoice.slug !== nameOf(invoice) && (
+        <span className="block font-normal text-muted text-xs">
+          <Mono text={invoice.slug} />
+        </span>
+      )}
     </>
   );
   return (
@@ -74,6 +86,7 @@ export function PlatformInvoicesPage(): ReactNode {
         />
         <Segments label="Grouping" choices={GROUPINGS} value={by ?? ""} onChange={setGrouping} />
       </Toolbar>
+      <Totals month={month} isWanted={list.read.data !== undefined} />
       <ListTable
         label="Invoices"
         list={list}
@@ -88,6 +101,25 @@ export function PlatformInvoicesPage(): ReactNode {
       />
       {open && <PayerPanel key={openKey} invoice={open} />}
     </Page>
+  );
+}
+
+/** The sums of all pages of the list. They wait for it, because both can be long requests. */
+function Totals({ month, isWanted }: { month: string; isWanted: boolean }): ReactNode {
+  const { data, isError } = useRead(
+    ["getPlatformInvoiceTotals", month],
+    async (api, signal) => (await api.getPlatformInvoiceTotals({ month, signal })).data,
+    { enabled: isWanted },
+  );
+  return (
+    <Stats>
+      <Stat
+        name="Total before tax"
+        value={data && <Money amount={data.total} currency={data.currency} />}
+        note={isError ? "The total could not be loaded" : "After spend limits and credits"}
+      />
+      <Stat name="Payers" value={data && formatNumber(data.invoice_count)} />
+    </Stats>
   );
 }
 

@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import type { Invoice } from "tessera-sdk";
 import { useHasScope } from "../../api/context";
 import { formatMonth } from "../../format/months";
+import { forecastOf } from "../../parts/money/forecast";
 import { Money } from "../../parts/money/Money";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
@@ -22,7 +23,8 @@ interface Props {
 
 /** What the month has cost, what it will cost, and the limit on that. */
 export function RunningMonth({ billed, invoice, children }: Props): ReactNode {
-  const { month, total, forecast, usage_charges, waived, credit, currency } = invoice;
+  const { month, total, usage_charges, waived, credit, currency } = invoice;
+  const forecast = forecastOf(invoice);
   const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
   return (
     <>
@@ -40,7 +42,11 @@ export function RunningMonth({ billed, invoice, children }: Props): ReactNode {
             )
           }
         />
-        <Stat name="Forecast" value={money(forecast ?? total)} note="Based on average usage so far" />
+        {forecast === undefined ? (
+          <Stat name="Forecast" value={undefined} note="Available after a day of usage" />
+        ) : (
+          <Stat name="Forecast" value={money(forecast)} note="Based on average usage so far" />
+        )}
         <Stat
           name="Usage charges"
           value={money(usage_charges - waived)}
@@ -63,9 +69,8 @@ export function NoPrices({ plan }: { plan?: string }): ReactNode {
   );
   return (
     <Card>
-      <Empty icon={Tag} title="No charges" action={setPrices}>
-        {plan ? `This tenant's version of the ${plan} plan is free.` : "No prices are configured."} Usage is still
-        metered, and limits apply.
+      <Empty icon={Tag} title={plan ? "Free plan" : "No charges"} action={setPrices}>
+        {!plan && "No prices are configured. "}Usage is still metered, and limits apply.
       </Empty>
     </Card>
   );

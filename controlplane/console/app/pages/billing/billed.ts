@@ -18,7 +18,7 @@ interface InvoiceOptions extends CallOptions {
   cursor?: string;
 }
 
-/** An organization's invoice has the lines of so many tenants on a page. */
+/** An organization's invoice has the lines of so many tenants on a page, and as many in its summary. */
 const PAGE_TENANTS = 10;
 
 /** Nodes report usage once a minute, unless they are told to do so more often. */
@@ -48,7 +48,12 @@ export function billedOrganization(id: string): Billed {
       params: { organization: id },
       search: { month },
     }),
-    getInvoice: (api, month, options) => api.getOrganizationInvoice(id, month, { ...options, limit: PAGE_TENANTS }),
+    getInvoice: (api, month, options) =>
+      api.getOrganizationInvoice(id, month, {
+        ...options,
+        limit: PAGE_TENANTS,
+        summary: options.cursor ? undefined : PAGE_TENANTS,
+      }),
     getSpendLimit: (api, options) => api.getOrganizationSpendLimit(id, options),
     putSpendLimit: (api, limit, ifMatch) => api.putOrganizationSpendLimit(id, limit, { ifMatch }),
     deleteSpendLimit: (api, ifMatch) => api.deleteOrganizationSpendLimit(id, { ifMatch }),

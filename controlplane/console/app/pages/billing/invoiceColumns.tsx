@@ -1,4 +1,5 @@
 import type { Invoice } from "tessera-sdk";
+import { forecastOf } from "../../parts/money/forecast";
 import { Money } from "../../parts/money/Money";
 import { Status } from "../../ui/Badge";
 import { None } from "../../ui/Facts";
@@ -34,6 +35,6 @@ export const INVOICE_COLUMNS: readonly Column<Invoice>[] = [
   },
   { ...moneyColumn("Charges", (invoice) => invoice.total + (invoice.credit ?? 0)), from: "lg" },
   { ...moneyColumn("Credit applied", (invoice) => invoice.credit || null), from: "lg" },
-  { ...moneyColumn("Forecast", (invoice) => invoice.forecast), from: "md" },
+  { ...moneyColumn("Forecast", forecastOf), from: "md" },
   moneyColumn("Total", (invoice) => invoice.total),
 ];

@@ -1,9 +1,11 @@
 import type { InvoiceLine } from "tessera-sdk";
+import { monthOf } from "../../format/months";
 import { formatBytes, formatCount, formatNumber } from "../../format/numbers";
 import { titleOf } from "../../format/text";
 import { type Currency, formatExactMoney } from "../../parts/money/millionths";
 
-const GIB = 1024 ** 3;
+export const GIB = 1024 ** 3;
+const days = new Intl.DateTimeFormat("en-GB", { timeZone: "UTC", day: "numeric", month: "short" });
 
 export function itemTitle(item: string): string {
   return item === "base" ? "Base price" : titleOf(item);
@@ -22,9 +24,18 @@ export function byPeriod(lines: readonly InvoiceLine[]): PeriodLines[] {
 }
 
 /** What a line has used. A base price can be for a part of the month, or stand in an earlier period. */
-export function formatUsed({ item, used, per, unit }: Pick<InvoiceLine, "item" | "used" | "per" | "unit">): string {
-  if (item !== "base" || used === per) return formatQuantity(used, unit);
-  return used === 0 ? "Already charged" : `${formatNumber((100 * used) / per)}% of the month`;
+export function formatUsed({ item, used, per, unit, period_start }: InvoiceLine): string {
+  if (item !== "base" || used === per || !period_start) return formatQuantity(used, unit);
+  if (used === 0) return "Already charged";
+  // The line can cover later periods too, so its own end does not count.
+  const start = Date.parse(period_start);
+  return `${days.formatRange(start, start + (used - 1) * 1000)}, prorated`;
+}
+
+/** Whether a period is shorter than its month. */
+export function isProrated({ period_start: start, period_end: end }: InvoiceLine): boolean {
+  const beginsMonth = (moment: string): boolean => Date.parse(moment) === Date.parse(monthOf(moment));
+  return !!start && !!end && !(beginsMonth(start) && beginsMonth(end));
 }
 
 /** An amount in the unit of a line. Seconds become minutes, since prices are given for those. */

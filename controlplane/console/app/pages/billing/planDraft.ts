@@ -27,7 +27,7 @@ export function textsOf({ limits, prices }: Plan, currency: string): PlanTexts {
   for (const item of PRICED_ITEMS) {
     const { price, per = 1, included } = prices?.[item.name] ?? {};
     texts[pricePointer(item, "price")] = price ? moneyText(price) : "";
-    texts[pricePointer(item, "per")] = amountText(per, "units");
+    texts[pricePointer(item, "per")] = amountText(price ? per : item.usualPer, "units");
     texts[pricePointer(item, "included")] = included ? amountText(included, "units") : "";
   }
   for (const { name, limit, unit } of limits) texts[limitPointer(name)] = limit == null ? "" : amountText(limit, unit);
@@ -53,13 +53,15 @@ function amountAt(texts: PlanTexts, pointer: string, unit: string): number | und
   return text ? amountIn(text, unit, pointer) : undefined;
 }
 
-function pricesOf(texts: PlanTexts): Prices {
+/** Throws `InvalidField` for a text that is no amount. */
+export function pricesOf(texts: PlanTexts): Prices {
   const moneyAt = (pointer: string): number => moneyIn(texts[pointer]?.trim() || "0", pointer);
   const prices: Prices = { currency: texts[CURRENCY]?.trim().toUpperCase() ?? "", base: moneyAt(BASE_PRICE) };
   for (const item of PRICED_ITEMS) {
+    const price = moneyAt(pricePointer(item, "price"));
     prices[item.name] = {
-      price: moneyAt(pricePointer(item, "price")),
-      per: amountAt(texts, pricePointer(item, "per"), item.unit[1]),
+      price,
+      per: price > 0 ? amountAt(texts, pricePointer(item, "per"), item.unit[1]) : undefined,
       included: amountAt(texts, pricePointer(item, "included"), item.unit[1]),
     };
   }

@@ -19,7 +19,7 @@ export function PriceFields({ bind }: { bind: Bind }): ReactNode {
       <div className={GRID}>
         <TextField
           label="Base price"
-          hint="Charged for each month with usage."
+          hint="Charged for each month with usage. The first month is prorated."
           placeholder="Free"
           required={false}
           {...bind(BASE_PRICE)}

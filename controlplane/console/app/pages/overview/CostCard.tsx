@@ -3,6 +3,7 @@ import type { Invoice } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { formatMonth } from "../../format/months";
+import { forecastOf } from "../../parts/money/forecast";
 import { Money } from "../../parts/money/Money";
 import { Fact, Facts } from "../../ui/Facts";
 import { Loaded, Skeleton } from "../../ui/Loaded";
@@ -26,11 +27,12 @@ export function CostCard(): ReactNode {
   );
 }
 
-function Cost({ invoice: { total, forecast, base_charges, currency, month, lines } }: { invoice: Invoice }): ReactNode {
-  const { plan } = useTenant();
+function Cost({ invoice }: { invoice: Invoice }): ReactNode {
+  const { total, base_charges, currency, month, lines } = invoice;
+  const forecast = forecastOf(invoice);
   // A tenant that has used nothing has no lines.
   const isFree = !currency || (!!lines?.length && lines.every(({ price }) => price === 0));
-  if (isFree) return <p className="min-h-23.5 text-muted">The {plan} plan is free.</p>;
+  if (isFree) return <p className="min-h-23.5 text-muted">Free plan</p>;
   const money = (amount: number): ReactNode => <Money amount={amount} currency={currency} />;
   return (
     <>
@@ -38,7 +40,13 @@ function Cost({ invoice: { total, forecast, base_charges, currency, month, lines
       <Facts>
         <Fact name="Usage charges">{money(total - base_charges)}</Fact>
         <Fact name="Forecast">
-          {money(forecast ?? total)} for {formatMonth(month)}
+          {forecast === undefined ? (
+            <span className="text-muted">After a day of usage</span>
+          ) : (
+            <>
+              {money(forecast)} for {formatMonth(month)}
+            </>
+          )}
         </Fact>
       </Facts>
     </>

@@ -5,7 +5,7 @@ import { APPLIED } from "../../api/client";
 import { useCaller } from "../../api/context";
 import { useRead } from "../../api/read";
 import { visible } from "../../format/text";
-import { PlanField } from "../../parts/tenants/fields";
+import { FirstPlanField } from "../../parts/tenants/fields";
 import { withFreeSlug } from "../../parts/tenants/slug";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
@@ -91,7 +91,7 @@ function TenantForm(props: { membership: Membership; offers: readonly Plan[]; pr
         autoFocus
         {...bind("slug")}
       />
-      <PlanField plans={offers} {...bind("plan")} />
+      <FirstPlanField plans={offers} {...bind("plan")} />
     </Form>
   );
 }

@@ -17,6 +17,8 @@ import { PlanConsequences } from "./PlanConsequences";
 import { monthlyPriceOf, usagePricesOf } from "./plans";
 
 const SCOPE = "plans:assign";
+/** A prorated amount changes with time. */
+const PREVIEW_REFRESH_MS = 60_000;
 
 interface Props {
   onChanged?: (written: Versioned<Tenant>) => void;
@@ -100,7 +102,7 @@ function ChangePlanForm({ tenant, plans, onChanged, onClose }: PanelProps & Offe
   const preview = useRead(
     ["previewPlanChange", id, plan],
     async (api, signal) => (await api.previewPlanChange(id, plan, { signal })).data,
-    { enabled: plan !== "", isKept: false },
+    { enabled: plan !== "", isKept: false, refreshMs: PREVIEW_REFRESH_MS },
   );
   const check = async (): Promise<void> => {
     if (plan === "") throw new InvalidField("/plan", "Choose a plan.");

@@ -2,6 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { Plan } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
+import { useSearchParam } from "../../api/search";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { Checkbox } from "../../ui/fields";
@@ -10,7 +11,8 @@ import { Panel } from "../../ui/Modal";
 import { Notice } from "../../ui/Notice";
 import { usePlans } from "../limits/reads";
 import { OrganizationField } from "../organizations/OrganizationField";
-import { PlanField, TenantNameField } from "./fields";
+import { TemplateField, useTemplateNames } from "../templates/TemplateField";
+import { FirstPlanField, TenantNameField } from "./fields";
 import { proposedPlan } from "./plans";
 import { withFreeSlug } from "./slug";
 
@@ -40,13 +42,21 @@ export function NewTenantPanel({ allowedPlans, ...props }: Props): ReactNode {
 
 function TenantForm({ organization, plans, onClose }: Props & { plans: readonly Plan[] }): ReactNode {
   const navigate = useNavigate();
+  const templates = useTemplateNames(organization).data ?? [];
+  const [template = ""] = useSearchParam("template");
   const [draft, bind] = useDraft({
     slug: "",
     plan: proposedPlan(plans),
     organization: organization ?? "",
     spread: false,
+    template,
   });
-  const body = { ...draft, organization: draft.organization.trim() || undefined, spread: draft.spread || undefined };
+  const body = {
+    ...draft,
+    organization: draft.organization.trim() || undefined,
+    spread: draft.spread || undefined,
+    template: draft.template || undefined,
+  };
   return (
     <Form
       submit="Create tenant"
@@ -57,7 +67,8 @@ function TenantForm({ organization, plans, onClose }: Props & { plans: readonly 
       onCancel={onClose}
     >
       <TenantNameField autoFocus {...bind("slug")} />
-      <PlanField plans={plans} {...bind("plan")} />
+      {templates.length > 0 && <TemplateField names={templates} {...bind("template")} />}
+      <FirstPlanField plans={plans} {...bind("plan")} />
       {organization === undefined && (
         <OrganizationField
           label="Organization"

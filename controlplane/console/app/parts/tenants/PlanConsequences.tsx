@@ -1,10 +1,12 @@
 import type { ReactNode } from "react";
-import type { LoweredQuota, PlanPreview } from "tessera-sdk";
+import type { LoweredQuota, PlanChangeCharges, PlanPreview } from "tessera-sdk";
+import { formatMonth } from "../../format/months";
 import { formatCount } from "../../format/numbers";
 import { Notice } from "../../ui/Notice";
 import { type Column, Table } from "../../ui/Table";
 import { formatAmount, formatLimit } from "../limits/amounts";
 import { titleOfLimit } from "../limits/titles";
+import { formatMoney } from "../money/millionths";
 
 const COLUMNS: readonly Column<LoweredQuota>[] = [
   { title: "Limit", wraps: true, cell: ({ name }) => titleOfLimit(name) },
@@ -14,7 +16,7 @@ const COLUMNS: readonly Column<LoweredQuota>[] = [
 
 /** What somebody should know before confirming a change of plan. */
 export function PlanConsequences({ preview }: { preview: PlanPreview }): ReactNode {
-  const { plan, lowered_quotas: lowered, reversible } = preview;
+  const { plan, lowered_quotas: lowered, reversible, charges } = preview;
   const exceeded = lowered.filter((quota) => quota.would_exceed);
   const peaked = lowered.filter((quota) => !quota.would_exceed && (quota.peak ?? 0) > quota.new_limit);
   return (
@@ -40,11 +42,23 @@ export function PlanConsequences({ preview }: { preview: PlanPreview }): ReactNo
           <Table label="Lower limits" columns={COLUMNS} rows={lowered} rowKey={({ name }) => name} />
         </details>
       )}
-      <p className="text-muted">
-        The change takes effect immediately, and limit overrides stay. This month's base price and included usage are
-        prorated. If the new plan includes less, earlier usage above the prorated amount is charged.
-      </p>
+      {charges && <Charges charges={charges} />}
+      <p className="text-muted">The change takes effect immediately, and limit overrides stay.</p>
     </>
+  );
+}
+
+function Charges({ charges }: { charges: PlanChangeCharges }): ReactNode {
+  const { month, currency, base_charges, increase, decrease, charged_back } = charges;
+  const money = (amount: number): string => formatMoney(amount, currency);
+  const unlessRising = decrease > 0 ? `falls by ${money(decrease)}` : "stays the same";
+  const effect = increase > 0 ? `rises by ${money(increase)}` : unlessRising;
+  return (
+    <Notice title={`The invoice for ${formatMonth(month)} ${effect}`}>
+      Base price and included usage are prorated. This tenant's base price for the month will be {money(base_charges)}
+      {base_charges > 0 && ", if it has any usage"}.
+      {charged_back > 0 && ` The new plan includes less, so ${money(charged_back)} is charged for earlier usage.`}
+    </Notice>
   );
 }
 

@@ -1,6 +1,7 @@
 import type { Plan } from "tessera-sdk";
+import { addMonths, formatMonth, monthOf } from "../../format/months";
 import { formatNumber } from "../../format/numbers";
-import { formatExactMoney } from "../money/millionths";
+import { formatExactMoney, formatMoney } from "../money/millionths";
 
 /** "For 100 connections and 50 messages a second." */
 export function sizeOfPlan({ limits }: Plan): string {
@@ -23,6 +24,15 @@ export function monthlyPriceOf({ prices }: Pick<Plan, "prices">): string {
   const isMetered = usagePricesOf({ prices }).length > 0;
   if (!prices?.base) return isMetered ? "Pay as you go" : "No charge";
   return `${formatExactMoney(prices.base, prices.currency)} per month${isMetered ? " plus usage" : ""}`;
+}
+
+/** What a tenant that is created now pays at most for its first month's base price. Less if it continues a deleted one. */
+export function firstMonthOf({ prices }: Pick<Plan, "prices">, now: number): string | undefined {
+  if (!prices?.base) return undefined;
+  const month = monthOf(now);
+  const [start, end] = [Date.parse(month), Date.parse(addMonths(month, 1))];
+  const amount = formatMoney(Math.round((prices.base * (end - now)) / (end - start)), prices.currency);
+  return `Base price and included usage are prorated: the rest of ${formatMonth(month)} has a base price of up to ${amount}.`;
 }
 
 /** "Messages: 5,000 included, then €0.80 per 1,000", for each kind of usage that has a price. */

@@ -15,6 +15,7 @@ type organization struct {
 	ID              types.String `tfsdk:"id"`
 	Slug            string       `tfsdk:"slug"`
 	Name            string       `tfsdk:"name"`
+	TaxNote         types.String `tfsdk:"tax_note"`
 	DeleteOnDestroy types.Bool   `tfsdk:"delete_on_destroy"`
 }
 
@@ -28,12 +29,16 @@ func findOrganizationID(ctx context.Context, client *api.Client, slugOrID string
 
 func (*organization) schema() schema.Schema {
 	return schema.Schema{
-		Description: "A customer that owns tenants. The provider does not change it, and deletes it only if told to.",
+		Description: "A customer that owns tenants. The provider changes only its tax note, and deletes it only if told to.",
 		Attributes: map[string]schema.Attribute{
 			"id": generated("Its id."),
 			// A change is an error, not a replacement: that would replace all of its tenants.
 			"slug": schema.StringAttribute{Description: "Its name in paths.", Required: true},
 			"name": schema.StringAttribute{Description: "Its name for people.", Required: true},
+			"tax_note": schema.StringAttribute{
+				Description: "What its invoices say about tax. It needs billing:write. Without it, a note that was set otherwise stays.",
+				Optional:    true,
+			},
 			"delete_on_destroy": schema.BoolAttribute{
 				Description: "Whether destroy deletes it, with its keys and memberships. Apply it before you destroy. Default: false.",
 				Optional:    true,
@@ -53,6 +58,10 @@ func (o *organization) read(ctx context.Context, op operation) (string, error) {
 		return "", err
 	}
 	o.ID, o.Slug, o.Name = types.StringValue(found.ID), found.Slug, found.Name
+	if !o.TaxNote.IsNull() {
+		// An empty text stands for a note that was removed. Null would end its management.
+		o.TaxNote = types.StringValue(found.TaxNote)
+	}
 	return found.ETag, nil
 }
 
@@ -62,15 +71,29 @@ func (o *organization) create(ctx context.Context, op operation) error {
 		return err
 	}
 	o.ID = types.StringValue(created.ID)
+	if !o.TaxNote.IsNull() {
+		// An error would leave the organization out of the state.
+		if err := o.putTaxNote(ctx, op, ""); err != nil {
+			op.diagnostics.AddWarning("The tax note was not set", err.Error()+". The next apply tries again.")
+		}
+	}
 	return nil
 }
 
-// update has nothing to send: delete_on_destroy is only in the state.
-func (o *organization) update(_ context.Context, _ operation, before organization, _ string) error {
+// update sends only the tax note: delete_on_destroy is only in the state.
+func (o *organization) update(ctx context.Context, op operation, before organization, etag string) error {
 	if o.Slug != before.Slug || o.Name != before.Name {
 		return fmt.Errorf("an organization cannot be changed: keep the slug %q and the name %q", before.Slug, before.Name)
 	}
-	return nil
+	if o.TaxNote.Equal(before.TaxNote) {
+		return nil
+	}
+	return o.putTaxNote(ctx, op, etag)
+}
+
+func (o *organization) putTaxNote(ctx context.Context, op operation, etag string) error {
+	body := tessera.TaxNotePut{TaxNote: o.TaxNote.ValueStringPointer()}
+	return errorOf(op.client.PutTaxNote(ctx, o.ID.ValueString(), body, op.write(etag)...))
 }
 
 func (o *organization) delete(ctx context.Context, op operation) error {

@@ -34,6 +34,18 @@ func TestAccAnOrganizationIsDeletedOnlyIfToldTo(t *testing.T) {
 	})
 }
 
+func TestAccATaxNoteIsManagedOnlyIfItIsGiven(t *testing.T) {
+	i := connect(t, "taxed")
+	path, notePath := api.Path("organizations", i.slug), api.Path("platform", "organizations", i.slug, "tax-note")
+	first := i.organization(`tax_note = "Reverse charge"`)
+	i.run([]resource.TestStep{
+		{Config: first, Check: i.has(path, "Reverse charge")},
+		{PreConfig: i.change(http.MethodPut, notePath, api.Object{"tax_note": nil}), Config: first, Check: i.has(path, "Reverse charge")},
+		{Config: i.organization(""), Check: i.has(path, `"customer_id":null,"revision"`)},
+		{PreConfig: i.change(http.MethodPut, notePath, api.Object{"tax_note": "Exempt"}), Config: i.organization(""), Check: i.has(path, "Exempt")},
+	})
+}
+
 func TestAccMembers(t *testing.T) {
 	i := connect(t, "members")
 	const address = "tessera_member.owned"
