@@ -147,8 +147,12 @@ async fn start_and_compare(release: &str) -> (Rig, Value) {
     fs::write(&dump, unpacked(&format!("{release}/database.sql.gz"))).unwrap();
     let (rig, secrets) = start_on(release, dump.path()).await;
 
-    let answers: Value =
-        serde_json::from_str(&unpacked(&format!("{release}/answers.json.gz"))).unwrap();
+    // The statement that creates an integration's table has gained two columns at its end.
+    let answers = unpacked(&format!("{release}/answers.json.gz")).replace(
+        r"properties jsonb\n);",
+        r"properties jsonb,\n  tenant text,\n  tenant_id text\n);",
+    );
+    let answers: Value = serde_json::from_str(&answers).unwrap();
     for (path, released) in answers.as_object().unwrap() {
         let now = rig.get(path).expect(200).await.json();
         assert!(
