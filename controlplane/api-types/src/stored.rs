@@ -5,6 +5,7 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::messages::UserProperty;
+use crate::queues::MessageOrigin;
 
 /// A stored message with a part of its payload.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -30,7 +31,7 @@ pub struct StoredMessage {
     pub payload_base64: Option<String>,
     /// The byte at which the rest of the payload begins; null if the payload ends here.
     pub next_offset: Option<u64>,
-    /// An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile.
+    /// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile.
     pub version: String,
     /// When it was stored.
     #[serde(with = "time::serde::rfc3339")]
@@ -187,22 +188,40 @@ pub struct PurgeResult {
     pub next_cursor: Option<String>,
 }
 
-/// A message that waits for a client, or that the client has not acknowledged.
+/// A message that waits in a queue, or that its receiver has not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct QueuedMessage {
-    /// Its number in the session. Later messages have higher ones.
+    /// Its number in the queue. Later messages have higher ones.
     pub sequence: u64,
     /// The message.
     #[serde(flatten)]
     pub message: StoredMessage,
+    /// Whether it is delivered with the RETAIN flag. Absent in the list of a client's queue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub retain: Option<bool>,
+    /// In a backlog and among dead letters: where it came from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub origin: Option<MessageOrigin>,
+    /// Among dead letters: why the target has rejected it. For people.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub error: Option<String>,
 }
 
 impl QueuedMessage {
     /// The message with this number.
     #[must_use]
     pub const fn new(sequence: u64, message: StoredMessage) -> Self {
-        Self { sequence, message }
+        Self {
+            sequence,
+            message,
+            retain: None,
+            origin: None,
+            error: None,
+        }
     }
 }
 

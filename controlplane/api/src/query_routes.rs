@@ -56,7 +56,7 @@ const KEY_ID: Name = Name {
     in_path: "key_id",
 };
 
-static ALIASES: [Alias; 10] = [
+static ALIASES: [Alias; 11] = [
     Alias {
         path: "client",
         target: "clients/{client_id}",
@@ -97,6 +97,12 @@ static ALIASES: [Alias; 10] = [
         path: "client/queue",
         target: "clients/{client_id}/queue",
         methods: MethodFilter::GET.or(MethodFilter::DELETE),
+        names: &[CLIENT],
+    },
+    Alias {
+        path: "client/queue/message",
+        target: "clients/{client_id}/queue/message",
+        methods: MethodFilter::GET,
         names: &[CLIENT],
     },
     Alias {

@@ -8,6 +8,7 @@ pub(crate) mod audit_log;
 pub(crate) mod backups;
 pub(crate) mod branding;
 pub(crate) mod browser_sign_ins;
+pub(crate) mod caps;
 pub(crate) mod check_ins;
 pub(crate) mod client_activity;
 pub(crate) mod client_subscriptions;
@@ -65,6 +66,8 @@ pub(crate) mod sign_in;
 pub(crate) mod sign_up;
 pub(crate) mod single_sign_on;
 pub(crate) mod spend_limits;
+pub(crate) mod templates;
+pub(crate) mod tenant_health;
 pub(crate) mod tenants;
 pub(crate) mod tokens;
 pub(crate) mod traces;
@@ -93,6 +96,8 @@ pub(crate) fn resources() -> Vec<Resource> {
         plans::resource(),
         prices::resource(),
         tenants::resource(),
+        templates::resource(),
+        tenant_health::resource(),
         endpoints::resource(),
         credentials::resource(),
         credential_lists::resource(),
@@ -117,6 +122,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         client_activity::resource(),
         client_subscriptions::resource(),
         queues::resource(),
+        queues::all::resource(),
         receivers::resource(),
         objects::bans::resource(),
         objects::custom_domains::resource(),
@@ -127,6 +133,7 @@ pub(crate) fn resources() -> Vec<Resource> {
         policy_previews::resource(),
         api_keys::resource(),
         quotas::resource(),
+        caps::resource(),
         audit_log::resource(),
         invoices::resource(),
         invoice_files::resource(),

@@ -4,8 +4,8 @@ use tessera_tenancy::{SecretDigest, ServerKey, decode_hex, encode_hex};
 
 /// How long a cursor is good, in seconds.
 pub const CURSOR_SECONDS_MAX: u64 = 24 * 60 * 60;
-/// Longest cursor that is looked at, in characters.
-pub const CURSOR_LEN_MAX: usize = 4096;
+/// Longest cursor that is looked at, in characters. The longest key is the filter of a shared subscription, with its share name.
+pub const CURSOR_LEN_MAX: usize = 4_608;
 
 const FORM: u8 = 1;
 const TIME_LEN: usize = 8;

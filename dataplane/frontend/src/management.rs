@@ -16,6 +16,7 @@ pub(crate) mod error;
 pub(crate) mod event_log;
 mod excerpt;
 mod integrations;
+mod queue_entries;
 mod queues;
 mod receivers;
 mod requests;

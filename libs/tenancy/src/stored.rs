@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 
 use crate::client_state::client_order;
+use crate::queues::{QueueName, QueueSummary};
 
 /// Bytes of each payload in a list.
 pub const LISTED_PAYLOAD_BYTES_MAX: usize = 1_024;
@@ -67,6 +68,26 @@ pub enum StoredRequest {
         /// How many at most.
         limit: u32,
     },
+    /// Tell the next queues that are not empty: [`StoredResponse::Queues`] or [`StoredResponse::UpgradeNeeded`].
+    ListQueues {
+        /// The `next` of the page before.
+        after: Option<String>,
+        /// How many at most.
+        limit: u32,
+    },
+    /// Tell the next messages in any queue, each with up to [`PAYLOAD_PART_BYTES_MAX`] of its payload:
+    /// [`StoredResponse::QueueEntries`], [`StoredResponse::NoSession`] or [`StoredResponse::UpgradeNeeded`]. It is a kind of its
+    /// own, because a node below level 6 would ignore an offset in [`Self::ListQueue`], and respond with other bytes.
+    ReadQueue {
+        /// Which one.
+        queue: QueueName,
+        /// The first sequence number that is wanted.
+        from: u64,
+        /// How many at most.
+        limit: u32,
+        /// The first byte of each payload that is wanted.
+        offset: u32,
+    },
     /// Drop up to [`REMOVED_MAX`] of the oldest messages in a client's queue: [`StoredResponse::Dropped`],
     /// [`StoredResponse::NoSession`] or [`StoredResponse::UpgradeNeeded`].
     DropQueued {
@@ -116,6 +137,20 @@ pub enum StoredResponse {
     Queue {
         /// Each with its sequence number. There may be none, although there is a next page.
         messages: Vec<(u64, MessageExcerpt)>,
+        /// The sequence number at which the next page begins.
+        next: Option<u64>,
+    },
+    /// Queues that are not empty.
+    Queues {
+        /// There may be none, although there is a next page.
+        queues: Vec<QueueSummary>,
+        /// The position after which the next page begins. Only nodes can read it.
+        next: Option<String>,
+    },
+    /// The response to [`StoredRequest::ReadQueue`], the oldest message first.
+    QueueEntries {
+        /// There may be none, although there is a next page.
+        entries: Vec<QueueEntry>,
         /// The sequence number at which the next page begins.
         next: Option<u64>,
     },
@@ -171,6 +206,20 @@ pub struct MessageExcerpt {
     pub expires_at_ms: Option<u64>,
     /// `None`: they have more than [`PROPERTIES_BYTES_MAX`] bytes.
     pub properties: Option<ShownProperties>,
+}
+
+/// A message in a queue, with a part of its payload.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueueEntry {
+    /// Its number in the queue.
+    pub sequence: u64,
+    /// The message.
+    pub message: MessageExcerpt,
+    /// The RETAIN flag of its delivery.
+    pub retain: bool,
+    /// In a backlog: the text of its [stamp](crate::integration::Stamp). Among dead letters: the value of its last user
+    /// property, which says what the letter was. It is here also if the properties are too large to be shown.
+    pub note: Option<String>,
 }
 
 /// The properties of MQTT 5 that a message has.
@@ -344,6 +393,30 @@ mod tests {
         ] {
             let text = format!(r#"{{"kind":"stored","response":{response}}}"#);
             let read: NodeResponse = serde_json::from_str(&text).unwrap();
+            assert_eq!(serde_json::to_string(&read).unwrap(), text);
+        }
+    }
+
+    #[test]
+    fn the_wire_forms_about_queues_are_golden() {
+        let share = r#"{"of":"share","filter":"$share/g/t","partition":3}"#;
+        for text in [
+            r#"{"kind":"list_queues","after":"0/c","limit":5}"#,
+            r#"{"kind":"read_queue","queue":{"of":"session","client_id":"c"},"from":3,"limit":5,"offset":7}"#,
+        ] {
+            let read: StoredRequest = serde_json::from_str(text).unwrap();
+            assert_eq!(serde_json::to_string(&read).unwrap(), text);
+        }
+        let message = r#"{"topic":"t","qos":1,"size":1,"payload":{"text":"p"},"next_offset":null,"version":2,"stored_at_ms":3,"expires_at_ms":null,"properties":null}"#;
+        for text in [
+            format!(
+                r#"{{"kind":"queues","queues":[{{"name":{share},"messages":1,"bytes":2,"last_sequence":3}}],"next":"0/c"}}"#
+            ),
+            format!(
+                r#"{{"kind":"queue_entries","entries":[{{"sequence":7,"message":{message},"retain":true,"note":"n"}}],"next":8}}"#
+            ),
+        ] {
+            let read: StoredResponse = serde_json::from_str(&text).unwrap();
             assert_eq!(serde_json::to_string(&read).unwrap(), text);
         }
     }

@@ -164,6 +164,7 @@ fn schema_of(name: &str) -> Option<Value> {
         "client_id" => {
             json!({"type": "string", "minLength": 1, "maxLength": CLIENT_ID_LEN_MAX, "examples": ["sensor-7"]})
         }
+        "sequence" => json!({"type": "integer", "format": "int64", "minimum": 0, "examples": [41]}),
         "type" => json!({"type": "string", "enum": LOG_EVENT_TYPES}),
         "order" => json!({"type": "string", "enum": ["oldest", "newest"]}),
         "topic" => text_schema(r"[^+#\x00]+", TOPIC_LEN_MAX, "v1/sensor-7/state"),

@@ -1,13 +1,19 @@
 //! `/v1/tenants/{tenant}/clients/{client_id}/queue`
 
+pub(crate) mod all;
+mod name;
+pub(crate) mod reader;
+
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{DroppedMessages, ErrorCode, Page, QueuedMessage};
 use tessera_domain::Scope;
 use tessera_tenancy::NodeRequestKind;
+use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 use utoipa_axum::router::OpenApiRouter;
 
+use self::reader::{QueueReader, QueuedPartParams};
 use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::extract::{At, Params};
@@ -19,7 +25,10 @@ use crate::routes::clients::{check_client_id, find_client};
 use crate::stored::{no_response, shape, stored_response};
 
 pub(crate) fn resource() -> Resource {
-    Resource::new(OpenApiRouter::new().routes(routes!(list_queued_messages, drop_queued_messages)))
+    let operations = OpenApiRouter::new()
+        .routes(routes!(list_queued_messages, drop_queued_messages))
+        .routes(routes!(get_queued_message));
+    Resource::new(operations)
 }
 
 /// Which messages are dropped.
@@ -35,6 +44,7 @@ pub(super) struct DropParams {
 ///
 /// These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A page ends
 /// early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored session.
+/// `get_queued_message` has the rest of a longer payload.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients/{client_id}/queue", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("client_id" = String, Path, description = "Its client identifier"), ListParams),
@@ -65,6 +75,30 @@ async fn list_queued_messages(
         .map(|(sequence, message)| QueuedMessage::new(sequence, shape(message)));
     let page = paging.page_with_next(data.collect(), next.map(|sequence| sequence.to_string()));
     Ok(Json(page).into_response())
+}
+
+/// Gets a message in a client's queue, with up to 256 KiB of its payload.
+///
+/// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the cluster's
+/// level is below 6.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/clients/{client_id}/queue/message", tag = "clients",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("client_id" = String, Path, description = "Its client identifier"), QueuedPartParams),
+    responses((status = 200, body = QueuedMessage, description = "The message")))]
+async fn get_queued_message(
+    read: Read,
+    At((tenant, client_id)): At<(String, String)>,
+    Params(params): Params<QueuedPartParams>,
+) -> Result<Response, ApiError> {
+    let tenant = read.begin_reading_payloads(&tenant).await?;
+    check_client_id(&client_id)?;
+    let reader = QueueReader {
+        app: &read.app,
+        tenant,
+        queue: QueueName::Session { client_id },
+        integration: None,
+    };
+    Ok(Json(reader.part(params).await?).into_response())
 }
 
 /// Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
@@ -119,6 +153,8 @@ fn refusal(response: &StoredResponse, client_id: &str) -> ApiError {
         | StoredResponse::RetainedLevels { .. }
         | StoredResponse::Purged { .. }
         | StoredResponse::Queue { .. }
+        | StoredResponse::Queues { .. }
+        | StoredResponse::QueueEntries { .. }
         | StoredResponse::Dropped { .. }
         | StoredResponse::Receivers(_)
         | StoredResponse::Unknown => no_response(),

@@ -93,11 +93,10 @@ impl Operation {
             .filter(|parameter| parameter["in"] == "query" && parameter["required"] == true);
         let pair = |parameter: &Value| {
             let example = example_of(&parameter["schema"]);
-            format!(
-                "{}={}",
-                parameter["name"].as_str().unwrap(),
-                example.as_str().unwrap()
-            )
+            let value = example
+                .as_str()
+                .map_or_else(|| example.to_string(), str::to_owned);
+            format!("{}={value}", parameter["name"].as_str().unwrap())
         };
         needed.map(pair).collect::<Vec<_>>().join("&")
     }

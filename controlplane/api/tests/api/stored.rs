@@ -16,7 +16,7 @@ const T: &str = "/v1/tenants/acme";
 /// The topic `a/ ?&%水` in a query.
 const ODD: &str = "a/+%3F%26%25%E6%B0%B4";
 
-fn excerpt(topic: &str) -> MessageExcerpt {
+pub(crate) fn excerpt(topic: &str) -> MessageExcerpt {
     MessageExcerpt {
         topic: topic.to_owned(),
         qos: 1,
@@ -82,6 +82,9 @@ pub(crate) fn respond(request: &StoredRequest) -> NodeResponse {
             remaining: 2,
             more: true,
         },
+        StoredRequest::ListQueues { .. } | StoredRequest::ReadQueue { .. } => {
+            StoredResponse::NoSession
+        }
         StoredRequest::Receivers { .. } | StoredRequest::Unknown => {
             return NodeResponse::Unavailable;
         }

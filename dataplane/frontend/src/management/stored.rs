@@ -58,6 +58,19 @@ impl Frontend {
                 self.list_queue(tenant, &client, from, messages(limit))
                     .await
             }
+            StoredRequest::ListQueues { after, limit } => {
+                self.list_queues(tenant, after.as_deref(), messages(limit))
+                    .await
+            }
+            StoredRequest::ReadQueue {
+                queue,
+                from,
+                limit,
+                offset,
+            } => {
+                self.read_queue(tenant, &queue, (from, messages(limit)), offset as usize)
+                    .await
+            }
             StoredRequest::DropQueued { client_id, through } => {
                 let client = ClientId::try_from(client_id.as_str())?;
                 self.drop_queued(tenant, client, through).await

@@ -84,7 +84,8 @@ impl ClientWalk {
             if !budget.take_row() {
                 return Ok(ControlFlow::Continue(()));
             }
-            let Some(name) = self.next_name(rows)? else {
+            let after = self.after.as_deref();
+            let Some(name) = next_name(rows, self.tenant, after, self.id_len_max)? else {
                 break;
             };
             if !is_shared_queue_name(&name) {
@@ -103,17 +104,23 @@ impl ClientWalk {
             self.clients_max - self.found.len(),
         )
     }
+}
 
-    /// Seeks, because an old session may have a million rows between two clients.
-    fn next_name(&self, rows: &dyn Rows) -> Result<Option<Vec<u8>>, RowError> {
-        let (from, until) = clients_after(self.tenant, self.after.as_deref(), self.id_len_max);
-        let mut name = None;
-        rows.scan(&from, &until, &mut |key, _| {
-            name = client_of(key).map(<[u8]>::to_vec);
-            ControlFlow::Break(())
-        })?;
-        Ok(name)
-    }
+/// The client identifier or the name of a shared queue that follows `after`. It seeks, because an old session may have a
+/// million rows between two clients.
+pub(crate) fn next_name(
+    rows: &dyn Rows,
+    tenant: TenantId,
+    after: Option<&[u8]>,
+    len_max: u16,
+) -> Result<Option<Vec<u8>>, RowError> {
+    let (from, until) = clients_after(tenant, after, len_max);
+    let mut name = None;
+    rows.scan(&from, &until, &mut |key, _| {
+        name = client_of(key).map(<[u8]>::to_vec);
+        ControlFlow::Break(())
+    })?;
+    Ok(name)
 }
 
 /// The stored session of a client, if it has one.

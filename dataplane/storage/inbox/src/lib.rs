@@ -26,7 +26,7 @@
 //!   does.
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
 //!   limits.
-//! - `query`, `scan`, `full_scan`, `clients`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
+//! - `query`, `scan`, `full_scan`, `clients`, `queue_search`, `queue_walk`: reads. `owners`, `shared_members`, `client_lock`, `progress`, `handoff`: what is only
 //!   in memory. `wake`: tells connections of changed queues.
 //! - `lookup`, `notice`, `service/remote.rs`: how a node without a replica reads rows and learns of commits.
 //! - [`ClientLocator`], `directories`, `directory`: how it knows where clients are connected.
@@ -136,6 +136,7 @@ mod partition;
 mod progress;
 mod query;
 mod queue;
+mod queue_search;
 mod queue_walk;
 mod registration;
 mod reply;
@@ -170,6 +171,7 @@ pub use queue::{
     Fetched, InsertOutcome, InsertRequest, InsertTargets, OverflowPolicy, QueueBound, QueueBounds,
     QueueUse, Queued, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
+pub use queue_search::FoundQueues;
 pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
 pub use reservation::Reservation;

@@ -1,6 +1,6 @@
 //! The queries of a node that has no replica. Each names the rows of one read whose keys depend on other rows.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use tessera_shard::{Query, RowError, Rows, StepBudget, SteppedRead};
 use tessera_store_base::{NodeSession, Reader, Writer};
@@ -10,7 +10,8 @@ use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::integration::StoredIntegration;
 use crate::keys::{Row, registrations_of};
 use crate::query::{self, FetchBounds};
-use crate::queue_walk::{QueuePage, QueueWalk};
+use crate::queue_search::{QueueSearch, SearchEnd};
+use crate::queue_walk::{LISTED, QueuePage, QueueWalk};
 use crate::registration::RegistrationRow;
 use crate::routes_walk::{RoutesCursor, RoutesStep, SessionRoutes, read_routes};
 use crate::scan::earlier_wills;
@@ -30,6 +31,8 @@ const CLIENT_WALK: u8 = 7;
 const QUEUE_WALK: u8 = 8;
 const ROUTES: u8 = 9;
 const INTEGRATION: u8 = 20;
+const QUEUE_PARTS: u8 = 21;
+const QUEUE_SEARCH: u8 = 22;
 
 /// Which rows a node needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,11 +63,17 @@ pub(crate) enum Lookup<'a> {
         id_len_max: u16,
         clients_max: usize,
     },
-    /// The first step of a [`QueueWalk`].
+    /// The first step of a [`QueueWalk`]. It needs level 6, unless `payload` is [`LISTED`].
     QueueWalk {
         client: &'a [u8],
         page: (u64, usize),
         now_ms: u64,
+        payload: Range<usize>,
+    },
+    /// The first step of a [`QueueSearch`]. It needs level 6.
+    QueueSearch {
+        after: Option<&'a [u8]>,
+        left: (usize, usize),
     },
     /// A [`RoutesStep`].
     Routes(RoutesCursor),
@@ -108,9 +117,17 @@ impl<'a> Lookup<'a> {
                 client,
                 page: (from, limit),
                 now_ms,
+                payload,
             } => {
-                out.u8(QUEUE_WALK).blob(client).varint(*from);
+                match *payload == LISTED {
+                    true => out.u8(QUEUE_WALK),
+                    false => write_pair(out.u8(QUEUE_PARTS), (payload.start, payload.end)),
+                };
+                out.blob(client).varint(*from);
                 out.varint(*limit as u64).varint(*now_ms)
+            }
+            Self::QueueSearch { after, left } => {
+                write_pair(write_optional(out.u8(QUEUE_SEARCH), *after), *left)
             }
             Self::Integration(id) => out.u8(INTEGRATION).raw(id.as_bytes()),
             Self::Routes(from) => out.u8(ROUTES).blob(&from.session).blob(&from.subscription),
@@ -152,10 +169,18 @@ impl<'a> Lookup<'a> {
                 id_len_max: reader.u16()?,
                 clients_max: reader.varint()?.try_into().ok()?,
             },
-            QUEUE_WALK => Self::QueueWalk {
+            kind @ (QUEUE_WALK | QUEUE_PARTS) => Self::QueueWalk {
+                payload: match kind {
+                    QUEUE_PARTS => read_pair(&mut reader).map(|(start, end)| start..end)?,
+                    _ => LISTED,
+                },
                 client: reader.blob()?,
                 page: (reader.varint()?, reader.varint()?.try_into().ok()?),
                 now_ms: reader.varint()?,
+            },
+            QUEUE_SEARCH => Self::QueueSearch {
+                after: read_optional(&mut reader)?,
+                left: read_pair(&mut reader)?,
             },
             INTEGRATION => Self::Integration(ObjectId::from_bytes(reader.id()?)),
             ROUTES => Self::Routes(RoutesCursor {
@@ -205,7 +230,14 @@ impl<'a> Lookup<'a> {
                 client,
                 page,
                 now_ms,
-            } => first_step(QueueWalk::new(tenant, client, page, now_ms), rows),
+                ref payload,
+            } => first_step(
+                QueueWalk::new(tenant, client, page, payload.clone(), now_ms),
+                rows,
+            ),
+            Self::QueueSearch { after, left } => {
+                first_step(QueueSearch::new(tenant, after, left), rows)
+            }
             Self::Integration(id) => StoredIntegration::read(rows, tenant, id).map(drop),
             Self::Routes(ref from) => first_step(
                 RoutesStep {
@@ -253,6 +285,7 @@ impl SteppedRead for QueueWalk {
             client,
             page,
             now_ms,
+            payload: self.payload.clone(),
         }
         .encode()
     }
@@ -263,6 +296,23 @@ impl SteppedRead for QueueWalk {
         _: &mut StepBudget,
     ) -> Result<ControlFlow<Self::Output>, RowError> {
         Self::step(self, rows)
+    }
+}
+
+impl SteppedRead for QueueSearch {
+    type Output = SearchEnd;
+
+    fn query(&self) -> Query {
+        let (after, left) = self.rest();
+        Lookup::QueueSearch { after, left }.encode()
+    }
+
+    fn step(
+        &mut self,
+        rows: &dyn Rows,
+        budget: &mut StepBudget,
+    ) -> Result<ControlFlow<Self::Output>, RowError> {
+        Self::step(self, rows, budget)
     }
 }
 
@@ -319,6 +369,15 @@ pub(crate) fn registrations(
     }
 }
 
+fn write_pair(out: &mut Writer, (first, second): (usize, usize)) -> &mut Writer {
+    out.varint(first as u64).varint(second as u64)
+}
+
+fn read_pair(reader: &mut Reader<'_>) -> Option<(usize, usize)> {
+    let first = reader.varint()?.try_into().ok()?;
+    Some((first, reader.varint()?.try_into().ok()?))
+}
+
 fn write_optional<'w>(out: &'w mut Writer, bytes: Option<&[u8]>) -> &'w mut Writer {
     match bytes {
         Some(bytes) => out.flag(true).blob(bytes),
@@ -353,7 +412,17 @@ mod tests {
             bounds,
             now_ms: 5,
         };
+        let walk = |payload| Lookup::QueueWalk {
+            client,
+            page: (2, 3),
+            now_ms: 5,
+            payload,
+        };
+        let left = (2, 3);
         for (lookup, expected) in [
+            (walk(LISTED), "080163020305"),
+            (walk(6..7), "1506070163020305"),
+            (Lookup::QueueSearch { after, left }, "160101610203"),
             (Lookup::Resumed { client }, "010163"),
             (Lookup::Wills { client }, "020163"),
             (fetch, "03016302030405"),

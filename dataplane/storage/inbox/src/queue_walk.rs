@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 use tessera_shard::{RowError, Rows};
 use tessera_store_base::payloads::Excerpt;
 use tessera_tenancy::TenantId;
-use tessera_tenancy::stored::LISTED_PAYLOAD_BYTES_MAX;
+use tessera_tenancy::stored::{LISTED_PAYLOAD_BYTES_MAX, PAGE_BYTES_MAX};
 
 use crate::query::{self, FetchBounds};
 use crate::queue::Queued;
@@ -18,13 +18,13 @@ const STEP: FetchBounds = FetchBounds {
 };
 /// Steps for one page. Large and expired messages can use them up before the page is full.
 const STEPS_MAX: usize = 32;
-/// The bytes of each payload that a page has.
-const LISTED: Range<usize> = 0..LISTED_PAYLOAD_BYTES_MAX;
+/// The bytes of each payload that a list has. Nodes below level 6 read no others.
+pub(crate) const LISTED: Range<usize> = 0..LISTED_PAYLOAD_BYTES_MAX;
 
 /// Some messages of a queue.
 #[derive(Debug, Default)]
 pub struct QueuePage {
-    /// The oldest first. Each has an empty payload, and beside it the beginning of its own.
+    /// The oldest first. Each has an empty payload, and beside it the wanted bytes of its own.
     pub messages: Vec<(Queued, Excerpt)>,
     /// The sequence number at which the next page begins. A page can be empty and still have it.
     pub next: Option<u64>,
@@ -38,8 +38,11 @@ pub(crate) struct QueueWalk {
     incarnation: Option<u64>,
     from: u64,
     limit: usize,
+    /// The bytes of each payload that are wanted.
+    pub(crate) payload: Range<usize>,
     now_ms: u64,
     steps: usize,
+    payload_bytes: usize,
     messages: Vec<(Queued, Excerpt)>,
 }
 
@@ -48,6 +51,7 @@ impl QueueWalk {
         tenant: TenantId,
         client: &[u8],
         (from, limit): (u64, usize),
+        payload: Range<usize>,
         now_ms: u64,
     ) -> Self {
         Self {
@@ -56,8 +60,10 @@ impl QueueWalk {
             incarnation: None,
             from,
             limit,
+            payload,
             now_ms,
             steps: 0,
+            payload_bytes: 0,
             messages: Vec::new(),
         }
     }
@@ -95,15 +101,17 @@ impl QueueWalk {
         for (at, mut queued) in fetched.messages.into_iter().enumerate() {
             let inline = std::mem::take(&mut queued.message.payload);
             let large = fetched.to_load.filter(|_| at + 1 == count);
-            let excerpt = Excerpt::read(rows, tenant, (&inline, large), &LISTED)?;
+            let excerpt = Excerpt::read(rows, tenant, (&inline, large), &self.payload)?;
             let excerpt = excerpt.ok_or(RowError::undecodable("large payload"))?;
             // Otherwise the page would keep the message's whole block in memory.
             queued.message = queued.message.detached();
+            self.payload_bytes += excerpt.bytes.len();
             self.messages.push((queued, excerpt));
         }
         (self.from, self.steps) = (fetched.next, self.steps + 1);
         let next = Some(fetched.next).filter(|next| *next < row.next);
-        if next.is_some() && self.messages.len() < self.limit && self.steps < STEPS_MAX {
+        let has_room = self.messages.len() < self.limit && self.payload_bytes < PAGE_BYTES_MAX;
+        if next.is_some() && has_room && self.steps < STEPS_MAX {
             return Ok(ControlFlow::Continue(()));
         }
         let messages = std::mem::take(&mut self.messages);

@@ -5,9 +5,12 @@ use std::sync::Arc;
 use axum::response::{IntoResponse, Json, Response};
 use serde_json::json;
 use tessera_api_types::worker::DeadLetterNote;
-use tessera_api_types::{DeadLetter, DeadLetterResend, DroppedMessages, Page, StoredMessage};
+use tessera_api_types::{
+    DeadLetter, DeadLetterResend, DroppedMessages, Page, QueuedMessage, StoredMessage,
+};
 use tessera_domain::Scope;
 use tessera_tenancy::integration::dead_letter_client_id;
+use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 use utoipa_axum::router::OpenApiRouter;
 
@@ -19,24 +22,29 @@ use crate::event_requests::time_of;
 use crate::extract::{At, NoBody, Params};
 use crate::handler::routes;
 use crate::integrations::opened::Opened;
+use crate::integrations::quotes::WITHHELD_DETAILS;
 use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::Read;
 use crate::resource::Resource;
 use crate::routes::queues::DropParams;
+use crate::routes::queues::reader::{QueueReader, QueuedPartParams};
 use crate::stored::{no_response, shape};
+use crate::templates::managed::refuse_order_of_tenant;
 use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
         .routes(routes!(list_dead_letters, delete_dead_letters))
+        .routes(routes!(get_dead_letter))
         .routes(routes!(resend_dead_letters));
     Resource::new(operations)
 }
 
 /// Lists the messages that the target of an integration has rejected, the oldest first.
 ///
-/// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+/// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. Each letter has the first 1 KiB of its
+/// payload, and `get_dead_letter` has all of it.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters", tag = "integrations",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("integration" = String, Path, description = "Its name"), ListParams),
@@ -62,11 +70,39 @@ async fn list_dead_letters(
         expect_no_session(&response)?;
         return Ok(Json(paging.page_with_next(Vec::<DeadLetter>::new(), None)).into_response());
     };
-    let data = messages
-        .into_iter()
-        .map(|(sequence, message)| dead_letter(&integration, sequence, shape(message)));
+    let data = messages.into_iter().map(|(sequence, message)| {
+        let mut letter = dead_letter(&integration, sequence, shape(message));
+        if integration.is_withheld_from(&read.caller) {
+            WITHHELD_DETAILS.clone_into(&mut letter.error);
+        }
+        letter
+    });
     let page = paging.page_with_next(data.collect(), next.map(|sequence| sequence.to_string()));
     Ok(Json(page).into_response())
+}
+
+/// Gets a dead letter with its properties, and up to 256 KiB of its payload.
+///
+/// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters/message", tag = "integrations",
+    params(("tenant" = String, Path, description = "Its id or slug"),
+        ("integration" = String, Path, description = "Its name"), QueuedPartParams),
+    responses((status = 200, body = QueuedMessage, description = "The message")))]
+async fn get_dead_letter(
+    read: Read,
+    At((tenant, name)): At<(String, String)>,
+    Params(params): Params<QueuedPartParams>,
+) -> Result<Response, ApiError> {
+    let found = find(&read, Scope::MessagesRead, &tenant, &name).await?;
+    let client_id = dead_letter_client_id(found.integration.row.id);
+    read.begin_reading_payloads(&tenant).await?;
+    let reader = QueueReader {
+        app: &read.app,
+        tenant: found.tenant.id,
+        queue: QueueName::Session { client_id },
+        integration: Some(found.integration).filter(|one| !one.is_withheld_from(&read.caller)),
+    };
+    Ok(Json(reader.part(params).await?).into_response())
 }
 
 /// Deletes up to 1,000 of the oldest dead letters of an integration.
@@ -88,6 +124,7 @@ async fn delete_dead_letters(
     } = find(&read, Scope::MessagesRead, &tenant, &name).await?;
     read.caller
         .require_in_tenant(&tenant, Scope::MessagesWrite.into())?;
+    refuse_order_of_tenant(&read.caller, &integration.row)?;
     read.record_order(audit_of(&integration).in_tenant(&tenant))
         .await?;
     let request = StoredRequest::DropQueued {
@@ -139,7 +176,7 @@ async fn resend_dead_letters(
                     json!(integration.progress),
                 )])
                 .await?;
-                tx.renew_assignments().await?;
+                tx.renew_assignments(integration.row.tenant).await?;
             }
             Ok(Outcome::shown(&resend, integration.row.config_revision)
                 .audited(audit_of(&integration).after(&resend)))

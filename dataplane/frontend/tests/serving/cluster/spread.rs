@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use tessera_mqtt::{Message, Packet, Qos, ReasonCode};
-use tessera_tenancy::stored::{StoredRequest, StoredResponse};
+use tessera_tenancy::queues::QueueName;
+use tessera_tenancy::stored::{PAYLOAD_PART_BYTES_MAX, ShownBytes, StoredRequest, StoredResponse};
 use tessera_tenancy::{
     LimitCode, NodeRequest, NodeRequestId, NodeRequestKind, NodeResponse, Partition,
 };
@@ -190,6 +191,53 @@ async fn a_member_gets_what_waits_in_other_partitions_also_if_it_is_large() {
     assert!(receives(&mut member, &[&large]).await);
     member.subscribe("+", Qos::AtMostOnce).await;
     assert!(receives(&mut member, &[&large]).await);
+    cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_queues_of_all_partitions_are_found_and_their_large_payloads_are_read_in_parts() {
+    let cluster = Cluster::with_spread_tenant().await;
+    let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());
+    cluster.change(&set_tenant(WIDE, limits));
+    for (name, filter) in [("a", "t"), ("b", "$share/g/t"), ("c", "t"), ("idle", "u")] {
+        let mut device = cluster.connected(1, &stored(name)).await;
+        device.subscribe(filter, Qos::AtLeastOnce).await;
+        device.farewell().await;
+    }
+    let large = picture(MIB + 7);
+    let mut camera = cluster.connected(2, &Hello::new(WIDE, "camera")).await;
+    let message = with_payload("t", &large, Qos::AtLeastOnce);
+    camera.publish_message(message).await;
+
+    let (mut found, mut after) = (Vec::new(), None);
+    while found.is_empty() || after.is_some() {
+        let request = StoredRequest::ListQueues { after, limit: 1 };
+        let StoredResponse::Queues { queues, next } = ask(&cluster, request).await else {
+            panic!("it lists queues")
+        };
+        assert!(queues.len() == 1 || (next.is_none() && !found.is_empty()));
+        found.extend(queues.into_iter().map(|queue| queue.name));
+        after = next;
+    }
+    let mut names = Vec::from_iter(found.iter().map(|queue| match queue {
+        QueueName::Session { client_id: name } | QueueName::Share { filter: name, .. } => name,
+    }));
+    names.sort();
+    assert_eq!(names, ["$share/g/t", "a", "c"]);
+    for (queue, offset) in found.into_iter().zip([0, MIB - 1, 300_001]) {
+        let request = StoredRequest::ReadQueue {
+            queue,
+            from: 0,
+            limit: 1,
+            offset: offset.try_into().unwrap(),
+        };
+        let StoredResponse::QueueEntries { entries, .. } = ask(&cluster, request).await else {
+            panic!("a listed queue can be read")
+        };
+        let end = large.len().min(offset + PAYLOAD_PART_BYTES_MAX);
+        let is_equal = entries[0].message.payload == ShownBytes::of(&large[offset..end]);
+        assert!(is_equal, "at {offset}");
+    }
     cluster.stop().await;
 }
 

@@ -3,6 +3,7 @@
 use tessera_mqtt::Qos;
 use tessera_shard::KnownLevel;
 use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 
 use super::nodes::{Cluster, NODES};
@@ -82,5 +83,16 @@ async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level()
         more: false,
     };
     assert_eq!(ask(cluster.frontend(2), dropping).await, dropped);
+    let (after, limit, client_id) = (None, 5, "stored".to_owned());
+    let reading = StoredRequest::ReadQueue {
+        queue: QueueName::Session { client_id },
+        from: 0,
+        limit,
+        offset: 1,
+    };
+    for request in [reading, StoredRequest::ListQueues { after, limit }] {
+        let response = ask(cluster.frontend(2), request).await;
+        assert_eq!(response, StoredResponse::UpgradeNeeded);
+    }
     cluster.stop().await;
 }

@@ -1,9 +1,12 @@
 //! Reads and drops queued messages, for those who manage clients.
 
+use std::ops::Range;
+
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_shard::{Freshness, Query, ReadError, Rows};
 use tessera_tenancy::TenantId;
+use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::REMOVED_MAX;
 
 use super::Inbox;
@@ -12,9 +15,13 @@ use crate::attached::SessionRef;
 use crate::command::{Command, DropQueued, PausedOwner};
 use crate::error::SessionError;
 use crate::keys::Row;
-use crate::queue_walk::{QueuePage, QueueWalk, live_session};
+use crate::queue_search::{FoundQueues, QueueSearch, place_of, read_position};
+use crate::queue_walk::{LISTED, QueuePage, QueueWalk, live_session};
 use crate::reply::Reply;
 use crate::rows::SessionRow;
+
+/// Sessions and shared subscriptions that are examined for one page of queues.
+const EXAMINED_MAX: usize = 5_000;
 
 /// The result of [`Inbox::drop_queued`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,11 +54,54 @@ impl Inbox {
         now_ms: u64,
     ) -> Result<Option<QueuePage>, ReadError> {
         let partition = tenant.partition_of(client.as_bytes());
-        let walk = QueueWalk::new(partition, client.as_bytes(), (from, limit), now_ms);
+        let walk = QueueWalk::new(partition, client.as_bytes(), (from, limit), LISTED, now_ms);
         self.inner
             .store
             .read_in_steps(partition, Freshness::Committed, walk)
             .await
+    }
+
+    /// The same for any queue, with these bytes of each payload. It needs level 6.
+    pub async fn read_queue(
+        &self,
+        tenant: TenantId,
+        queue: &QueueName,
+        page: (u64, usize),
+        payload: Range<usize>,
+        now_ms: u64,
+    ) -> Result<Option<QueuePage>, ReadError> {
+        let Some((partition, name)) = place_of(tenant, queue) else {
+            return Ok(None);
+        };
+        let walk = QueueWalk::new(partition, &name, page, payload, now_ms);
+        self.inner
+            .store
+            .read_in_steps(partition, Freshness::Committed, walk)
+            .await
+    }
+
+    /// At most `limit` queues that are not empty. `after` is the [`FoundQueues::next`] of the page before. It reads in steps,
+    /// on another thread, and needs level 6.
+    pub async fn find_queues(
+        &self,
+        tenant: TenantId,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<FoundQueues, ReadError> {
+        let (first, mut after) = after.and_then(read_position).unzip();
+        let (mut all, mut left) = (FoundQueues::default(), (EXAMINED_MAX, limit));
+        for partition in tenant.partitions().skip(first.unwrap_or(0)) {
+            let search = QueueSearch::new(partition, after.take(), left);
+            let store = &self.inner.store;
+            let end = store.read_in_steps(partition, Freshness::Committed, search);
+            let end = end.await?;
+            all.queues.extend(end.found.queues);
+            (all.next, left) = (end.found.next, end.left);
+            if all.next.is_some() {
+                break;
+            }
+        }
+        Ok(all)
     }
 
     /// Drops the oldest messages of a client's queue, up to the sequence number `through`, but at most [`REMOVED_MAX`].

@@ -14,7 +14,7 @@ use crate::error::SessionError;
 use crate::eviction::{OldestBytes, Rank, Victim, VictimSearch};
 use crate::keys::{Row, is_shared_queue_name};
 use crate::query;
-use crate::queue_walk::QueueWalk;
+use crate::queue_walk::{LISTED, QueueWalk};
 use crate::reply::Reply;
 use crate::session::TenantFigures;
 
@@ -52,7 +52,7 @@ impl Inbox {
         now_ms: u64,
         dropped: impl Fn(Option<&ClientId>, u64),
     ) -> Result<u64, SessionError> {
-        let figures = self.committed_figures(tenant).await?;
+        let figures = self.figures_for_eviction(tenant).await?;
         if let Some(free) = bytes_max.checked_sub(figures.queue_bytes) {
             return Ok(free);
         }
@@ -118,7 +118,7 @@ impl Inbox {
     /// When the oldest message of a queue was stored. 0: its first messages have all expired.
     async fn oldest_stored_at(&self, victim: &Victim, now_ms: u64) -> Result<u64, ReadError> {
         let (store, partition) = (&self.inner.store, victim.partition);
-        let walk = QueueWalk::new(partition, &victim.name, (0, 1), now_ms);
+        let walk = QueueWalk::new(partition, &victim.name, (0, 1), LISTED, now_ms);
         let page = store
             .read_in_steps(partition, Freshness::Seen, walk)
             .await?;
@@ -130,7 +130,7 @@ impl Inbox {
     async fn evict_from(&self, victim: &Victim, goal: Goal) -> Result<Step, SessionError> {
         let (store, partition, client) = (&self.inner.store, victim.partition, &victim.name[..]);
         let row = self.session_row(partition, client, Freshness::Seen).await?;
-        let figures = self.committed_figures(partition.whole()).await?;
+        let figures = self.figures_for_eviction(partition.whole()).await?;
         let excess @ 1.. = figures.queue_bytes.saturating_sub(goal.total_bytes) else {
             return Ok(Step::Done);
         };
@@ -161,7 +161,7 @@ impl Inbox {
     }
 
     /// Older figures could make an eviction drop messages for room that is free again.
-    async fn committed_figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+    async fn figures_for_eviction(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
         let partitions = tenant.partitions().map(|id| {
             let query = move || Query::key(Row::Tenant.key(id));
             let read = move |rows: &dyn Rows| query::figures(rows, id);
