@@ -2,8 +2,10 @@
 
 mod bridges;
 mod endpoint;
+mod export;
 mod postgresql;
 mod rig;
+mod shared;
 
 use std::cell::Cell;
 use std::future::ready;
@@ -75,6 +77,11 @@ async fn check_dead_letters(rig: &Rig, device: &mqtt::Client, endpoint: &mut End
     let letters = rig.call("list_dead_letters", "hook").await.to_string();
     let has_response = letters.contains("status 422") && letters.contains("Response: not wanted");
     assert!(has_response, "{letters}");
+    until("its tenant is not healthy", || async {
+        let health = rig.json("tenant health --tenant demo -o json").await;
+        health["problems"].to_string().contains("dead_letters")
+    })
+    .await;
 
     endpoint.answer_poison_with(200);
     rig.call("resend_dead_letters", "hook").await;

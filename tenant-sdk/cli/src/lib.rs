@@ -10,7 +10,7 @@
 //! - `commands`: the client commands: those that call the REST API, and `pub` and `sub`. `commands::api` calls any
 //!   operation, so others exist only for what people type often.
 //! - `import`: takes over the logins of a spreadsheet or of another MQTT server.
-//! - `backup`: `backup` and `restore`.
+//! - `backup`: `backup` and `restore`. `export`: `tenant export`.
 //!
 //! The server commands are in the crate `tessera-server`.
 //!
@@ -28,6 +28,7 @@ mod commands;
 mod default_tenant;
 mod early_options;
 mod exit;
+mod export;
 mod help;
 mod import;
 mod input;

@@ -49,7 +49,7 @@ impl Endpoint {
         }
     }
 
-    /// Sets the status for batches in which a payload is [`POISON`].
+    /// Sets the status for batches in which a payload begins with [`POISON`].
     pub(super) fn answer_poison_with(&self, status: u16) {
         self.statuses.poison.store(status, Ordering::SeqCst);
     }
@@ -84,7 +84,10 @@ async fn serve(
     loop {
         let batch: IntegrationBatch =
             serde_json::from_slice(&read_body(&mut stream).await?).ok()?;
-        let is_poison = |message: &IntegrationMessage| message.payload.as_deref() == Some(POISON);
+        let is_poison = |message: &IntegrationMessage| {
+            let payload = message.payload.as_deref();
+            payload.is_some_and(|text| text.starts_with(POISON))
+        };
         let status = match batch.messages.iter().any(is_poison) {
             true => statuses.poison.load(Ordering::SeqCst),
             false => statuses.others.load(Ordering::SeqCst),

@@ -28,7 +28,7 @@ pub(super) struct Rig {
     pub(super) dev: Dev,
     pub(super) sandbox: Sandbox,
     context: Context,
-    rest: Client,
+    pub(super) rest: Client,
 }
 
 impl Rig {
@@ -69,13 +69,16 @@ impl Rig {
     }
 
     pub(super) async fn client(&self, tenant: &str, client_id: &str) -> Connected {
+        let options = self.options(tenant, client_id);
+        Box::pin(mqtt::connect(options)).await.unwrap()
+    }
+
+    pub(super) fn options(&self, tenant: &str, client_id: &str) -> ConnectOptions {
         let Login { username, password } = self.login(tenant);
-        let options = ConnectOptions::new("127.0.0.1", self.context.mqtt_port)
+        ConnectOptions::new("127.0.0.1", self.context.mqtt_port)
             .client_id(client_id)
-            .timeout(TIMEOUT);
-        Box::pin(mqtt::connect(options.login(username, password.expose())))
-            .await
-            .unwrap()
+            .timeout(TIMEOUT)
+            .login(username, password.expose())
     }
 
     /// The tenant `tiny` as another broker.
@@ -153,7 +156,11 @@ impl Rig {
 
     pub(super) async fn call(&self, operation: &str, name: &str) -> Value {
         let line = format!("api {operation} tenant=demo integration={name}");
-        let done = self.sandbox.tessera(&line).await;
+        self.json(&line).await
+    }
+
+    pub(super) async fn json(&self, line: &str) -> Value {
+        let done = self.sandbox.tessera(line).await;
         assert!(done.status.success(), "{line}: {}", text(&done.stderr));
         serde_json::from_slice(&done.stdout).unwrap_or_default()
     }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::de::DeserializeOwned;
@@ -20,6 +20,7 @@ use crate::backup::contents::{Entry, StoredFile, Summary, TenantFiles, checksum_
 use crate::backup::folder::Folder;
 use crate::backup::progress::Progress;
 use crate::backup::storage::Storage;
+use crate::exit::{Code, code_of};
 use crate::output::note;
 
 /// Bytes of one part of a tenant's data. An interrupted backup loses at most one part.
@@ -29,6 +30,8 @@ const CONFIG_READS_MAX: usize = 3;
 /// A node must miss two looks in a row before another replica is used, because that one begins the tenant again.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 const TENANT_FILE: &str = "tenant.json";
+const NOT_ALLOWED: &str =
+    "a backup needs the operator's key; customers get their data with `tessera tenant export`";
 
 /// One `tessera backup`.
 #[derive(Debug)]
@@ -81,8 +84,14 @@ impl Taking<'_> {
             tenant,
             folder: Folder::plain(self.storage),
         };
-        let stopped = || self.stopped_at(&format!("tenant {tenant}"));
-        backup.run().await.with_context(stopped)
+        backup.run().await.map_err(|error| {
+            // Trying again does not help a key that is refused.
+            let context = match code_of(&error) == Code::NotAuthorised {
+                true => NOT_ALLOWED.to_owned(),
+                false => self.stopped_at(&format!("tenant {tenant}")),
+            };
+            error.context(context)
+        })
     }
 
     /// Gives a call up if its node stops answering while another one has the tenant. A node with damaged data stops by itself.
