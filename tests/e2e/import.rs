@@ -67,6 +67,22 @@ async fn a_dry_run_of_a_sheet_tells_what_its_import_then_does() {
     )
     .unwrap();
     assert_eq!(sandbox.tessera(&line).await.status.code(), Some(1));
+
+    let id = json(&sandbox, "tenant get demo").await["id"].clone();
+    let sheet = "user_id,password\ndemo.meter-1,password 1\ndemos.x,password 2\n";
+    for (command, header) in [
+        (
+            format!("credential import {}", id.as_str().unwrap()),
+            "username",
+        ),
+        ("import emqx demo".to_owned(), "user_id"),
+    ] {
+        fs::write(&file, sheet.replace("user_id", header)).unwrap();
+        let line = format!("{command} {} --dry-run", file.display());
+        let said = text(&sandbox.tessera(&line).await.stderr);
+        let expected = "`demo.`: 1. The tenant is added to each name, so a device must connect as demo.demo.meter-1.";
+        assert!(said.contains(expected), "{said}");
+    }
     dev.stop().await;
 }
 

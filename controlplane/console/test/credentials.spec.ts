@@ -96,6 +96,14 @@ test("the copied curl command creates the credential of the form", async ({ page
   await expect(field(page, "Username")).toHaveAccessibleDescription(/taken/);
 });
 
+test("an import warns of a username that begins with its tenant", async ({ page, customer }) => {
+  const username = `${customer.tenant}.meter-1`;
+  await page.goto(customer.path("credentials?import"));
+  await field(page, "Credentials as JSON").fill(JSON.stringify([{ username, password_hash: BCRYPT_HASH }]));
+  await button(page, "Import").click();
+  await expect(page.getByRole("dialog")).toContainText(`must connect as ${customer.tenant}.${username}`);
+});
+
 test("an import names what it refuses, and the filters find the rest", async ({ page, customer, connect }) => {
   await connect(await customer.addCredential("gateway"), "gateway");
   const credentials = [

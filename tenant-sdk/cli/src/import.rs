@@ -6,7 +6,7 @@
 //! - [`credential_file`]: reads the files of `credential import`. [`credentials`]: checks or creates what they have.
 //! - [`mosquitto`], [`emqx`]: read the files of these servers. Their `read` is a pure function of bytes.
 //! - [`found`]: what they find: logins and remarks. [`sharing`]: which logins share a policy.
-//! - [`upload`]: changes the tenant. [`report`]: prints the result.
+//! - [`upload`]: changes the tenant. [`report`]: prints the result. [`doubled_tenant`]: warns of names like `acme.acme.x`.
 //!
 //! # Invariants
 //! - What cannot be taken over is named with its file and line. The rest is imported.
@@ -14,6 +14,7 @@
 
 mod credential_file;
 mod credentials;
+mod doubled_tenant;
 mod emqx;
 mod found;
 #[cfg(test)]
@@ -114,6 +115,8 @@ impl CredentialFileArgs {
         for remark in &file.remarks {
             note(&remark.text);
         }
+        let usernames = file.entries.iter().map(|one| &*one.credential.username);
+        doubled_tenant::warn(Some(client), &self.tenant, usernames).await;
         let outcome = if self.dry_run {
             format!(
                 "would be created: {}",
@@ -132,8 +135,10 @@ impl CredentialFileArgs {
 impl ImportArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (tenant, files, mut found) = self.source.read()?;
-        if !self.dry_run {
-            let client = self.api.client()?;
+        let client = (!self.dry_run).then(|| self.api.client()).transpose()?;
+        let usernames = found.devices.iter().map(|one| one.username.as_str());
+        doubled_tenant::warn(client.as_ref(), tenant, usernames).await;
+        if let Some(client) = client {
             if files.acl.is_some() {
                 upload::filter_wide_subscriptions(&client, tenant, &mut found).await?;
             }

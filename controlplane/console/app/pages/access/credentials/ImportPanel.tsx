@@ -89,12 +89,20 @@ function ImportReport({
 }): ReactNode {
   const { sent, data } = outcome;
   const refused = refusalsOf(sent, data.results);
+  const prefix = `${useTenant().slug}.`;
+  const doubled = sent.find(({ username }, index) => username.startsWith(prefix) && data.results[index]?.id)?.username;
   const title = `Imported ${formatNumber(data.created)} of ${formatCount(sent.length, "credential")}`;
   return (
     <>
       <Notice tone={refused.length > 0 ? "warn" : "good"} title={title}>
         {refused.length > 0 && "Fix the failed entries and import the list again."}
       </Notice>
+      {doubled && (
+        <Notice tone="warn" title="Some usernames begin with the tenant's name">
+          The tenant is added to each username, so a device must connect as <Mono text={prefix + doubled} wraps />. To
+          connect as <Mono text={doubled} wraps />, import the names without <Mono text={prefix} />
+        </Notice>
+      )}
       <div className="flex gap-2">
         <Button autoFocus variant="primary" onClick={onClose}>
           Done
