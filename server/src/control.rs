@@ -39,7 +39,7 @@ pub struct ControlArgs {
     /// The certificate for --tls-listen, followed by its intermediate certificates (PEM). Reloaded when the file changes.
     #[arg(long, value_name = "FILE", requires_all = ["tls_key_file", "tls_listen"])]
     tls_certificate_file: Option<PathBuf>,
-    /// Private key of the client certificate (PEM).
+    /// The private key of this server's certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     tls_key_file: Option<PathBuf>,
     /// The PostgreSQL database. The user must own it, because the control plane updates its schema. For TLS, add

@@ -73,6 +73,8 @@ async fn refusals_and_short_tables(sandbox: &Sandbox) {
     for (line, code, printed) in [
         ("api", 0, "\n  create_tenant "),
         ("api --help", 0, "--if-match"),
+        ("node --help", 0, "key of this server's certificate"),
+        ("control --help", 0, "key of this server's certificate"),
         ("api create_tenant --help", 0, "labels.NAME=TEXT"),
         ("api healthz --api-key wrong", 0, "\"status\""),
         (

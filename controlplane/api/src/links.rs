@@ -11,9 +11,6 @@ use crate::mail::Mail;
 use crate::public_url::PublicUrl;
 use crate::random::{random_bytes, random_secret};
 
-/// Where the token of a link is posted.
-const PATH: &str = "/v1/login/link";
-
 /// A new link with its token, of which only a digest is stored.
 pub(crate) struct IssuedLink {
     pub(crate) row: LinkRow,
@@ -54,25 +51,21 @@ fn url_of(public_url: &PublicUrl, link: &IssuedLink) -> String {
     format!("{public_url}/console/link#token={}", link.token.expose())
 }
 
-/// Ends a mail with the button for a link, and with the other ways to use it. The password in the command is too short on
-/// purpose: nobody gets it by copying.
+/// Ends a mail with the button for a link, and with the way to use it without a browser. The token is in the mail only once.
 pub(crate) fn add_to_mail(
     mail: Mail,
     label: &str,
     public_url: &PublicUrl,
     link: &IssuedLink,
 ) -> Mail {
-    let (token, until) = (link.token.expose(), link.row.expires_at.to_utc());
+    let until = link.row.expires_at.to_utc();
     let (date, hour, minute) = (until.date(), until.hour(), until.minute());
-    let commands = format!(
-        "Without a browser, post its token with a password of at least 12 characters in place of the dots:\n\n\
-         curl {public_url}{PATH} -H 'Origin: {public_url}' --json '{{\"token\": \"{token}\", \"password\": \"...\"}}'\n\n\
-         Or use the command line, which asks for the password:\n\n\
-         tessera sign-in --api-url {public_url} --link {token}"
+    let command = format!(
+        "Without a browser, put the link in place of LINK: tessera sign-in --api-url {public_url} --link LINK"
     );
     mail.button(label, url_of(public_url, link))
         .paragraph(format!("This link works once, and expires on {date} at {hour:02}:{minute:02} UTC. Do not share it."))
-        .text_only(commands)
+        .text_only(command)
         .keep_for(link.row.purpose.lifetime())
 }
 

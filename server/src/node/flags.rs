@@ -62,7 +62,7 @@ pub(super) struct Flags {
     /// The node's certificate and its intermediate certificates (PEM). Reloaded when the file changes.
     #[arg(long, value_name = "FILE", requires = "tls_key_file")]
     pub(super) tls_certificate_file: Option<PathBuf>,
-    /// Private key of the client certificate (PEM).
+    /// The private key of this server's certificate (PEM).
     #[arg(long, value_name = "FILE", requires = "tls_certificate_file")]
     pub(super) tls_key_file: Option<PathBuf>,
     /// A directory with further certificates, such as those of custom domains, selected by server name (SNI). New and

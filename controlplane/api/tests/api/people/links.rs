@@ -297,8 +297,7 @@ async fn a_mailed_link_is_never_shown_and_verifies_the_address() {
     let beginning = format!("Hello,\n\n{} has invited you to join corp", owner.email);
     assert!(mail.text.starts_with(&beginning), "{}", mail.text);
     assert!(
-        mail.text
-            .contains("curl https://cloud.example.com/v1/login/link"),
+        mail.text.matches("tsl_").count() == 1 && mail.text.contains("tessera sign-in"),
         "{}",
         mail.text
     );
