@@ -1,3 +1,4 @@
+import { text } from "node:stream/consumers";
 import type { Locator, Page } from "@playwright/test";
 import type { MqttClient } from "mqtt";
 import { isInnerConnection } from "../app/parts/mqtt/clients";
@@ -33,6 +34,24 @@ function inboxOf(device: MqttClient) {
   device.on("message", (topic, payload) => inbox.push(`${topic} ${payload}`));
   return inbox;
 }
+
+test("a long queued payload is shown beyond the start that its list has, and is downloaded whole", async ({
+  page,
+  customer,
+  connect,
+}) => {
+  const login = await customer.addCredential("cameras");
+  const camera = await connect(login, "../camera", STORED_SESSION);
+  await camera.subscribeAsync("firmware", { qos: 1 });
+  await camera.endAsync();
+  const payload = `${"start ".repeat(400)}middle ${"水".repeat(100_000)}`;
+  await (await connect(login, "backend")).publishAsync("firmware", payload, { qos: 1 });
+  await page.goto(customer.path("client?id=../camera&tab=queue&message=0"));
+  await expect(page.getByRole("dialog")).toContainText("middle");
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Download" }).click();
+  expect((await text(await (await download).createReadStream())) === payload).toBe(true);
+});
 
 test("a sleeping device: its subscriptions, its queue, and why it gets nothing", async ({
   page,
@@ -113,12 +132,12 @@ test("a trace goes on during a pause, and says why it has ended", async ({ page,
   const records = rowsOf(page, "Trace");
   const fromClient = records.filter({ hasText: "From client PUBLISH" });
   await publishUntilShown(() => publish("first"), fromClient);
-  await page.getByRole("button", { name: "Pause updates" }).click();
-  await expect(page.getByRole("button", { name: "Resume updates" })).toBeVisible();
+  await page.getByRole("button", { name: "Auto-refresh on" }).click();
+  await expect(page.getByRole("button", { name: "Auto-refresh off" })).toBeVisible();
   const countAtPause = await records.count();
   await publishUntilShown(() => publish("second"), page.getByText("Paused, with new records waiting"));
   expect(await records.count()).toBe(countAtPause);
-  await page.getByRole("button", { name: "Resume updates" }).click();
+  await page.getByRole("button", { name: "Auto-refresh off" }).click();
   await expect.poll(() => records.count()).toBeGreaterThan(countAtPause);
 
   await fromClient.last().getByRole("link").click();

@@ -55,7 +55,7 @@ test("live events follow the history without a gap or a duplicate", async ({ pag
   const first = await connect(login, MARKUP);
   await expect(events).toContainText([`${MARKUP} connected from 127.0.0.1 with MQTT 5.`]);
 
-  await page.getByRole("button", { name: "Pause updates" }).click();
+  await page.getByRole("button", { name: "Auto-refresh on" }).click();
   await expect.poll(() => streams.size).toBe(0);
   await first.endAsync();
   await expect.poll(logged).toBe(2);
@@ -69,7 +69,7 @@ test("live events follow the history without a gap or a duplicate", async ({ pag
   await page.route(/\/events\?.*order=newest/, (route) => connectMeanwhile().then(() => route.continue()), {
     times: 1,
   });
-  await page.getByRole("button", { name: "Resume updates" }).click();
+  await page.getByRole("button", { name: "Auto-refresh off" }).click();
   await expect(events).toHaveCount(3);
   await connect(login, "third");
   const all = [/third connected/, /second connected/, /went offline: the device closed/, /> connected/];

@@ -57,10 +57,10 @@ test("on the plan free, the explorer shows values, changes, history and a chart"
   await expect(details.locator("pre")).toContainText("-18.25");
   await click("Show latest");
   await expect(details.locator("pre")).toContainText('"celsius": 4');
-  await click("Pause updates");
+  await click("Auto-refresh on");
   await expect(status).toContainText("Display paused");
   await send(5);
-  await click("Resume updates");
+  await click("Auto-refresh off");
   await expect(details.locator("pre")).toContainText('"celsius": 5');
   await page.getByRole("searchbox").fill("KEPT");
   await expect(rows).toHaveText([/tags/, /kept/]);

@@ -1,4 +1,4 @@
-import { Pause, Play } from "lucide-react";
+import { RefreshCw, RefreshCwOff } from "lucide-react";
 import { type ReactNode, useEffect } from "react";
 import { paused, useIsPaused } from "../api/pause";
 import { Button } from "./Button";
@@ -10,11 +10,11 @@ export function PauseButton({ className }: { className?: string }): ReactNode {
   return (
     <Button
       variant={isPaused ? "secondary" : "quiet"}
-      icon={isPaused ? Play : Pause}
+      icon={isPaused ? RefreshCwOff : RefreshCw}
       className={className}
       onClick={() => paused.set(!isPaused)}
     >
-      <span className="max-sm:sr-only">{isPaused ? "Resume updates" : "Pause updates"}</span>
+      <span className="max-sm:sr-only">{isPaused ? "Auto-refresh off" : "Auto-refresh on"}</span>
     </Button>
   );
 }

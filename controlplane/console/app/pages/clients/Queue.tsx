@@ -11,7 +11,8 @@ import { dropInSteps } from "../../parts/message/dropQueued";
 import { PropertyFacts } from "../../parts/message/PropertyFacts";
 import { propertiesOfStored } from "../../parts/message/stored";
 import { bytesOf } from "../../parts/payload/bytes";
-import { Payload, PayloadLine } from "../../parts/payload/Payload";
+import { PayloadLine } from "../../parts/payload/Payload";
+import { StoredPayload } from "../../parts/payload/StoredPayload";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { Empty } from "../../ui/Empty";
 import { Fact, Facts } from "../../ui/Facts";
@@ -76,7 +77,11 @@ function QueuedMessages({ client: { client_id: clientId } }: { client: Client })
         <Panel kind="Queued message" title={message.topic} onClose={close}>
           <QueuedFacts message={message} />
           <Section title="Payload">
-            <Payload bytes={bytesOf(message)} size={message.size} contentType={message.content_type} />
+            <StoredPayload
+              readKey={["getQueuedMessageByQuery", tenant.id, clientId, message.sequence, message.version]}
+              listed={message}
+              readPart={(api, offset) => api.getQueuedMessageByQuery(tenant.id, clientId, message.sequence, { offset })}
+            />
           </Section>
           <div>
             <DropButton clientId={clientId} through={message.sequence} onDone={close} />

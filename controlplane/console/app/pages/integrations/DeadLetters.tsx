@@ -11,7 +11,8 @@ import { sentence, visible } from "../../format/text";
 import { formatDateTime } from "../../format/time";
 import { dropInSteps } from "../../parts/message/dropQueued";
 import { bytesOf } from "../../parts/payload/bytes";
-import { Payload, PayloadLine } from "../../parts/payload/Payload";
+import { PayloadLine } from "../../parts/payload/Payload";
+import { StoredPayload } from "../../parts/payload/StoredPayload";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { Copyable } from "../../ui/Copy";
 import { Empty } from "../../ui/Empty";
@@ -56,7 +57,7 @@ export function DeadLetters({ name }: { name: string }): ReactNode {
           </Empty>
         }
       />
-      {letter && <LetterPanel letter={letter} onClose={close} />}
+      {letter && <LetterPanel name={name} letter={letter} onClose={close} />}
     </Section>
   );
 }
@@ -88,7 +89,8 @@ function Actions({ name }: { name: string }): ReactNode {
   );
 }
 
-function LetterPanel({ letter, onClose }: { letter: DeadLetter; onClose: () => void }): ReactNode {
+function LetterPanel({ name, letter, onClose }: { name: string; letter: DeadLetter; onClose: () => void }): ReactNode {
+  const { id } = useTenant();
   return (
     <Panel kind="Dead letter" title={letter.topic} onClose={onClose}>
       <Facts>
@@ -103,7 +105,11 @@ function LetterPanel({ letter, onClose }: { letter: DeadLetter; onClose: () => v
         </Fact>
       </Facts>
       <Section title="Payload">
-        <Payload bytes={bytesOf(letter)} size={letter.size} />
+        <StoredPayload
+          readKey={["getDeadLetter", id, name, letter.sequence, letter.id]}
+          listed={letter}
+          readPart={(api, offset) => api.getDeadLetter(id, name, letter.sequence, { offset })}
+        />
       </Section>
     </Panel>
   );

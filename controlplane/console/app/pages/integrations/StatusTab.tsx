@@ -134,9 +134,7 @@ function StatusFacts({ integration: { filters, target }, status, readAt }: Props
       <Fact name="Last delivery">
         <Time at={status.last_delivered_at} />
       </Fact>
-      <Fact name={state === "failing" || !error ? "Last error" : "Earlier error"}>
-        {error && <Occurrence {...error} />}
-      </Fact>
+      <Fact name="Last error">{error && <Occurrence {...error} />}</Fact>
       {loss && (
         <Fact name="Possible loss">
           <Occurrence {...loss} />

@@ -3,13 +3,15 @@ import { useRegistry } from "../../parts/limits/registry";
 import { Copyable } from "../../ui/Copy";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Page, Section } from "../../ui/Page";
+import { DeletionRow } from "./DeletionRow";
 import { DomainsRow } from "./DomainsRow";
 import { LabelsRow } from "./LabelsRow";
-import { DeletionRow, ProtectionRow, SuspensionRow } from "./lifecycleRows";
+import { OwnerSuspensionRow, ProtectionRow, SuspensionRow } from "./lifecycleRows";
 import { MqttSettingsForm } from "./MqttSettingsForm";
 import { OrganizationRow } from "./OrganizationRow";
 import { PlanRow } from "./PlanRow";
 import { SettingRow, SettingRows } from "./SettingRows";
+import { TemplateRow } from "./TemplateRow";
 import { useVersionedTenant } from "./versionedTenant";
 
 export function TenantSettingsPage(): ReactNode {
@@ -30,7 +32,12 @@ export function TenantSettingsPage(): ReactNode {
               <LabelsRow tenant={tenant} etag={etag} />
               <PlanRow tenant={tenant} />
               <OrganizationRow tenant={tenant} etag={etag} />
+              <TemplateRow tenant={tenant} etag={etag} />
               <DomainsRow />
+              <SettingRow title="Export">
+                <p>Save the configuration without secrets, and all stored messages, to a folder.</p>
+                <Copyable text={`tessera tenant export ${tenant.slug} --to ${tenant.slug}`} wraps />
+              </SettingRow>
             </SettingRows>
             <Section
               title="MQTT"
@@ -43,6 +50,7 @@ export function TenantSettingsPage(): ReactNode {
             <Section title="Danger zone">
               <SettingRows>
                 <SuspensionRow tenant={tenant} etag={etag} />
+                <OwnerSuspensionRow tenant={tenant} etag={etag} />
                 <ProtectionRow tenant={tenant} etag={etag} />
                 <DeletionRow tenant={tenant} />
               </SettingRows>

@@ -1,35 +1,25 @@
-import { Download, Pencil } from "lucide-react";
+import { Pencil } from "lucide-react";
 import { type ReactNode, useMemo } from "react";
 import type { StoredMessage } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { searchLink } from "../../api/search";
 import { visible } from "../../format/text";
 import { PropertyFacts } from "../../parts/message/PropertyFacts";
-import { payloadFileName } from "../../parts/payload/fileName";
 import { Payload } from "../../parts/payload/Payload";
+import { DownloadPayload } from "../../parts/payload/StoredPayload";
 import { ButtonLink } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
-import { saveFile } from "../../ui/DownloadButton";
 import { Fact, Facts } from "../../ui/Facts";
 import { Toolbar } from "../../ui/Page";
 import { Time } from "../../ui/Time";
-import { WriteButton } from "../../ui/WriteButton";
-import { messageOfStored, readPayload } from "./retained";
+import { messageOfStored } from "./retained";
 
 export function RetainedDetails({ stored, onRemoved }: { stored: StoredMessage; onRemoved?: () => void }): ReactNode {
   const { id, slug } = useTenant();
   const { topic, payload, properties } = useMemo(() => messageOfStored(stored, Date.now()), [stored]);
   const target = { params: { tenant: slug }, search: { topic } };
   const download = (
-    <WriteButton
-      isSmall
-      icon={Download}
-      changesNothing
-      send={(api) => readPayload(api, id, topic)}
-      onDone={(whole) => saveFile(payloadFileName(topic), whole)}
-    >
-      Download
-    </WriteButton>
+    <DownloadPayload topic={topic} readPart={(api, offset) => api.getRetainedMessage(id, topic, { offset })} />
   );
   return (
     <>

@@ -1,4 +1,4 @@
-import type { RetainedMessagePut, StoredMessage, Tessera } from "tessera-sdk";
+import type { RetainedMessagePut, StoredMessage } from "tessera-sdk";
 import { InvalidField, unlessMissing } from "../../api/failure";
 import { type Read, useRead } from "../../api/read";
 import { type Message, qosOf } from "../../parts/message/message";
@@ -12,19 +12,6 @@ export function useRetainedMessage(tenant: string, topic: string): Read<StoredMe
     if (topic === "") return null;
     return (await unlessMissing(api.getRetainedMessage(tenant, topic, { signal })))?.data ?? null;
   });
-}
-
-/** Reads a whole payload, part by part. */
-export async function readPayload(api: Tessera, tenant: string, topic: string): Promise<Blob> {
-  let { data: part } = await api.getRetainedMessage(tenant, topic);
-  const { version } = part;
-  const parts = [new Uint8Array(bytesOf(part))];
-  while (part.next_offset) {
-    part = (await api.getRetainedMessage(tenant, topic, { offset: part.next_offset })).data;
-    if (part.version !== version) throw new Error("The message was replaced during the download. Try again.");
-    parts.push(new Uint8Array(bytesOf(part)));
-  }
-  return new Blob(parts);
 }
 
 /** Its expiry is the time that is left at `now`, so that an edit does not prolong it. */
