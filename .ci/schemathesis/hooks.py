@@ -73,6 +73,7 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
         make_grantable(case.operation.path, case.body)
     if isinstance(case.body, dict) and case.operation.path.startswith("/v1/tenants"):
         case.body.pop("organization", None)
+        case.body.pop("template", None)
         if "plan" in case.body:
             case.body["plan"] = "free"
         make_real(case.operation.path, case.body)
@@ -100,6 +101,10 @@ def make_grantable(path: str, body: dict[str, Any]) -> None:
     elif "/identity-providers/" in path:
         # No request goes there: that would take a sign-in, and none has the header `Origin`.
         body.update(issuer="https://sso.example.com", organization=None)
+    elif "/templates/" in path:
+        # The entries are tried at a tenant's own paths.
+        for entries in ["policies", "token_issuers", "event_webhooks", "integrations"]:
+            body.pop(entries, None)
     elif path.endswith("/organization"):
         body["organization"] = None
 

@@ -8,6 +8,29 @@ use utoipa::ToSchema;
 use crate::named::DisplayName;
 use crate::secret::Secret;
 
+/// The scopes of the role `backend`: those of a `tenant-admin` in all tenants of an organization, and creating, deleting,
+/// suspending and capping tenants.
+pub const BACKEND_SCOPES: &[&str] = &[
+    "organizations:read",
+    "plans:read",
+    "tenants:read",
+    "tenants:write",
+    "tenants:create",
+    "tenants:delete",
+    "tenants:control",
+    "credentials:read",
+    "credentials:write",
+    "api_keys:read",
+    "api_keys:write",
+    "quotas:read",
+    "usage:read",
+    "audit:read",
+    "tokens:write",
+    "events:read",
+    "messages:read",
+    "messages:write",
+];
+
 /// An API key without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ApiKey)]
@@ -76,7 +99,8 @@ pub struct NewApiKey {
     #[schema(value_type = DisplayName)]
     pub name: String,
     /// `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer` under
-    /// the platform.
+    /// the platform. Under an organization also `backend`, for a program that creates and manages its tenants and templates.
+    /// That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`, `tenants:delete` and `tenants:control`.
     pub role: Role,
     /// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
     /// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
@@ -159,6 +183,14 @@ impl CreatedApiKey {
 }
 
 impl NewApiKey {
+    /// A key of an organization with the role `backend`.
+    pub fn backend(name: impl Into<String>) -> Self {
+        Self {
+            scopes: Some(BACKEND_SCOPES.iter().map(ToString::to_string).collect()),
+            ..Self::new(name, Role::TenantAdmin)
+        }
+    }
+
     /// With all scopes of the role, for ever.
     pub fn new(name: impl Into<String>, role: Role) -> Self {
         Self {

@@ -132,6 +132,8 @@ error_codes! {
         "Give the credentials that use it another policy first.";
     DeletionProtected = "deletion_protected", 409, "Deletion protected",
         "To delete this tenant, set its `deletion_protection` to false first.";
+    NotDrained = "not_drained", 409, "Not drained",
+        "The tenant has undelivered messages. Let them be delivered, or export them and delete it without `if_drained`.";
     OrganizationNotEmpty = "organization_not_empty", 409, "Organization not empty",
         "Delete the organization's tenants first, or have them moved to another one.";
     LastPlatformKey = "last_platform_key", 409, "Last platform key",
@@ -181,6 +183,10 @@ error_codes! {
         "This feature is not available until the operator has upgraded all nodes.";
     IntegrationConflict = "integration_conflict", 409, "Integration conflict",
         "The integration does not allow this in its current state. `detail` says what to do.";
+    ManagedByTemplate = "managed_by_template", 409, "Managed by a template",
+        "This is a copy from the tenant's template. The organization changes it there.";
+    TemplateConflict = "template_conflict", 409, "Template conflict",
+        "The template or one of its tenants does not allow this in its current state. `detail` says what to do.";
     EventLogOff = "event_log_off", 409, "Event log off",
         "Set the tenant's setting `event_log` to `on`. The log has the events from then on.";
     EventsGone = "events_gone", 410, "Events gone",

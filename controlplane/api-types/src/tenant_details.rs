@@ -7,9 +7,12 @@ use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSettings, Tenant
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{Labels, LabelsPatch, OrganizationName, PlanName, Slug, TenantSettingsPatch};
-use crate::nulls::{not_null, null_is_default};
+use crate::named::{
+    Labels, LabelsPatch, OrganizationName, PlanName, SettingChoices, Slug, TenantSettingsPatch,
+};
+use crate::nulls::{not_null, null_is_default, present};
 use crate::page::Applied;
+use crate::tenant_health::TenantHealth;
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -33,6 +36,13 @@ pub struct TenantDetails {
     /// Why it is suspended; absent while it is active. If there are several causes, this is the first that its type lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suspended_for: Option<SuspensionCause>,
+    /// Whether its own organization has suspended it, whatever else has.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspended_by_owner: bool,
+    /// In a list with `?health=true`, for callers with the scope `quotas:read`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub health: Option<TenantHealth>,
     /// The plan that grants its quotas.
     #[schema(value_type = String)]
     pub plan: PlanSlug,
@@ -45,6 +55,13 @@ pub struct TenantDetails {
     #[serde(default)]
     #[schema(value_type = crate::named::TenantSettings)]
     pub settings: TenantSettings,
+    /// The name of its template, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub template: Option<String>,
+    /// The names of the settings that it has from its template, and that can be changed only there.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub managed_settings: Vec<String>,
     /// While it is true, a request to delete the tenant is refused.
     #[serde(default)]
     pub deletion_protection: bool,
@@ -75,6 +92,8 @@ pub enum SuspensionCause {
     Operator,
     /// An operator has suspended its organization, whose `suspension_reason` says why.
     OrganizationSuspended,
+    /// Its own organization has suspended it.
+    Owner,
     /// It has reached its own spend limit.
     SpendLimit,
     /// Its organization has reached its spend limit.
@@ -99,7 +118,8 @@ pub struct NewTenant {
     /// The slug of a plan.
     #[schema(value_type = PlanName)]
     pub plan: String,
-    /// The id or slug of the organization that owns it. Only the platform may leave it out.
+    /// The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the platform
+    /// does, the tenant has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
@@ -112,6 +132,13 @@ pub struct NewTenant {
     )]
     #[schema(value_type = Option<Labels>)]
     pub labels: BTreeMap<String, String>,
+    /// The name of a template of its organization. The tenant has its copies from the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub template: Option<String>,
+    /// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = SettingChoices, required = false)]
+    pub settings: BTreeMap<String, String>,
     /// Refuses requests to delete the tenant until it is set to false again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
@@ -131,7 +158,8 @@ pub struct TenantDefinition {
     /// The slug of a plan.
     #[schema(value_type = PlanName)]
     pub plan: String,
-    /// The id or slug of the organization that owns it. Only the platform may leave it out.
+    /// The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the platform
+    /// does, the tenant has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
@@ -143,6 +171,13 @@ pub struct TenantDefinition {
     )]
     #[schema(value_type = Option<Labels>)]
     pub labels: BTreeMap<String, String>,
+    /// The name of a template of its organization. The tenant has its copies from the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub template: Option<String>,
+    /// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = SettingChoices, required = false)]
+    pub settings: BTreeMap<String, String>,
     /// Refuses requests to delete the tenant until it is set to false again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
@@ -183,6 +218,14 @@ pub struct TenantChange {
     )]
     #[schema(value_type = TenantSettingsPatch, required = false)]
     pub settings: Option<BTreeMap<String, Option<String>>>,
+    /// The name of a template of its organization, or null to leave the one that it has. A key of the tenant cannot set it.
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "present"
+    )]
+    #[schema(value_type = Option<String>)]
+    pub template: Option<Option<String>>,
     /// Whether requests to delete the tenant are refused. Needs the scope `tenants:delete`, as deleting does.
     #[serde(
         default,
@@ -222,6 +265,8 @@ impl NewTenant {
             plan: plan.into(),
             organization: None,
             labels: BTreeMap::new(),
+            template: None,
+            settings: BTreeMap::new(),
             deletion_protection: false,
             spread: false,
         }
@@ -233,6 +278,8 @@ impl NewTenant {
             plan: self.plan,
             organization: self.organization,
             labels: self.labels,
+            template: self.template,
+            settings: self.settings,
             deletion_protection: self.deletion_protection,
             spread: self.spread,
         };

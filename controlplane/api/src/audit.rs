@@ -86,6 +86,11 @@ impl Audit {
         Some(self.logs.as_ref()?.tenant.as_ref()?.0)
     }
 
+    /// The organization whose log gets the entry.
+    pub(crate) fn organization(&self) -> Option<OrganizationId> {
+        self.logs.as_ref()?.organization
+    }
+
     /// Whether a write has left a resource of a tenant as it was. Their states have a revision, so a new secret shows too.
     pub(crate) fn is_unchanged(&self) -> bool {
         self.tenant().is_some() && self.before.is_some() && self.before == self.after
@@ -228,7 +233,12 @@ fn overrides_of(rows: &QuotaRows) -> Value {
     let overridden = overridden.filter(|quota| quota.source == QuotaSource::Override);
     let data = overridden.map(|quota| {
         let shown = json!(quota);
-        json!({"name": quota.name, "limit": quota.limit, "reason": quota.reason, "observe": quota.observe,
+        let limit = if quota.capped {
+            quota.uncapped_limit
+        } else {
+            quota.limit
+        };
+        json!({"name": quota.name, "limit": limit, "reason": quota.reason, "observe": quota.observe,
             "ends_at": shown["ends_at"]})
     });
     json!({"plan": rows.plan, "plan_version": rows.plan_version, "revision": rows.revision,

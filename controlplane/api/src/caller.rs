@@ -117,6 +117,18 @@ impl Caller {
             .map_err(|error| self.unmet_in(Some(organization)).unwrap_or(error))
     }
 
+    /// Whether it is a key of one tenant. Such a key may be in the hands of the organization's customer.
+    pub(crate) const fn is_tenant_key(&self) -> bool {
+        matches!(self.reach, Reach::Tenant(..))
+    }
+
+    /// Its organization, if it is a customer with exactly one.
+    pub(crate) fn only_organization(&self) -> Option<OrganizationId> {
+        let all = self.reach.organizations()?;
+        let is_only = all.len() == 1 && self.unmet.is_empty();
+        all.first().copied().filter(|_| is_only)
+    }
+
     /// Refuses a key of a tenant, which has no scope in any organization.
     pub(crate) fn refuse_key_of_tenant(&self, wanted: Scopes) -> Result<(), ApiError> {
         match self.reach {

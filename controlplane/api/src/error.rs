@@ -109,21 +109,23 @@ impl ApiError {
         Self::about_members(code, vec![Violation::new(pointer, "taken", detail)])
     }
 
-    /// Each wrong member by its name, with the cause.
-    fn about_members(code: ErrorCode, violations: Vec<Violation>) -> Self {
-        let mut told: Vec<_> = violations
-            .iter()
-            .take(MEMBERS_TOLD_MAX)
-            .map(|violation| format!("{}: {}", name_of(&violation.pointer), violation.detail))
-            .collect();
-        if violations.len() > MEMBERS_TOLD_MAX {
-            told.push(format!(
-                "{} more in `errors`",
-                violations.len() - MEMBERS_TOLD_MAX
-            ));
+    /// The refusal of a part of something larger, which has that part at `pointer`.
+    pub(crate) fn within(mut self, pointer: &str) -> Self {
+        let refusal = &mut *self.0;
+        for error in &mut refusal.errors {
+            error.pointer.insert_str(0, pointer);
         }
-        let mut error = Self::new(code, told.join("; "));
-        error.0.errors = violations.into_iter().map(field_error).collect();
+        refusal.detail = match refusal.errors.is_empty() {
+            true => format!("{}: {}", name_of(pointer), refusal.detail),
+            false => detail_of(&refusal.errors),
+        };
+        self
+    }
+
+    fn about_members(code: ErrorCode, violations: Vec<Violation>) -> Self {
+        let errors: Vec<_> = violations.into_iter().map(field_error).collect();
+        let mut error = Self::new(code, detail_of(&errors));
+        error.0.errors = errors;
         error
     }
 
@@ -226,6 +228,22 @@ impl From<Violation> for ApiError {
     fn from(violation: Violation) -> Self {
         Self::invalid(vec![violation])
     }
+}
+
+/// Each wrong member by its name, with the cause.
+fn detail_of(errors: &[FieldError]) -> String {
+    let mut told: Vec<_> = errors
+        .iter()
+        .take(MEMBERS_TOLD_MAX)
+        .map(|error| format!("{}: {}", name_of(&error.pointer), error.detail))
+        .collect();
+    if errors.len() > MEMBERS_TOLD_MAX {
+        told.push(format!(
+            "{} more in `errors`",
+            errors.len() - MEMBERS_TOLD_MAX
+        ));
+    }
+    told.join("; ")
 }
 
 /// `/quotas/connections/limit` as people write it: `quotas.connections.limit`.

@@ -2,7 +2,7 @@
 //!
 //! All state is in the database, so a worker may send each poll to another control plane.
 //!
-//! - `target`: checks the target of a request. `secrets`: takes its secrets out, and seals them.
+//! - `target`: checks the target of a request. `secrets`: takes its secrets out, and seals them. `wanted`: writes both.
 //! - `opened`: a stored integration with its secrets, as REST and workers get it.
 //! - `progress`: what its consumers have reported. `reports` stores that, and `waiting` waits for it.
 //! - `quotes`: who sees a target's own words. `backlogs`: the figures that only nodes know.
@@ -21,3 +21,4 @@ pub(crate) mod reports;
 pub(crate) mod secrets;
 pub(crate) mod target;
 pub(crate) mod waiting;
+pub(crate) mod wanted;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use tessera_api_types::{PolicyRules, Secret, SecretForm};
+use tessera_domain::template::Contents;
 use tessera_domain::text::check_password;
 use tessera_domain::{Violation, login, policy};
 use tessera_login_methods::password::{hash_password, password_matches};
@@ -18,6 +19,7 @@ use tessera_tenancy::{
 
 use crate::app::App;
 use crate::error::ApiError;
+use crate::list::unix_now;
 use crate::random::random_bytes;
 
 /// Random bytes of a webhook's secret: as many as the HMAC has.
@@ -74,8 +76,19 @@ impl SharedPolicies {
         let rows = tx
             .objects(tenant, ObjectType::Policy, "", count_max)
             .await?;
-        let policies = rows.into_iter().filter_map(|row| match row.object {
-            TenantObject::Policy(policy) => Some((row.id, policy)),
+        Ok(Self::among(
+            rows.into_iter().map(|row| (row.id, row.object)),
+        ))
+    }
+
+    /// Those of a template, under its own ids.
+    pub(crate) fn of_template(contents: &Contents) -> Self {
+        Self::among(contents.objects.clone())
+    }
+
+    fn among(objects: impl IntoIterator<Item = (ObjectId, TenantObject)>) -> Self {
+        let policies = objects.into_iter().filter_map(|(id, object)| match object {
+            TenantObject::Policy(policy) => Some((id, policy)),
             TenantObject::TokenIssuer(_)
             | TenantObject::CertificateAuthority(_)
             | TenantObject::LoginWebhook(_)
@@ -83,7 +96,7 @@ impl SharedPolicies {
             | TenantObject::Ban(_)
             | TenantObject::CustomDomain(_) => None,
         });
-        Ok(Self(policies.collect()))
+        Self(policies.collect())
     }
 
     pub(crate) fn get(&self, id: ObjectId) -> Option<&SharedPolicy> {
@@ -200,6 +213,18 @@ pub(crate) fn webhook_secret() -> Result<WebhookSecret, ApiError> {
     let random: [u8; WEBHOOK_SECRET_BYTES] = random_bytes()?;
     let text = format!("whsec_{}", BASE64_STANDARD.encode(random));
     Ok(WebhookSecret::new(text))
+}
+
+/// A new key, beside which the former one signs for so many seconds.
+pub(crate) fn rotated_secret(
+    former: Option<&WebhookSecret>,
+    overlap_seconds: u32,
+) -> Result<WebhookSecret, ApiError> {
+    let new = webhook_secret()?;
+    Ok(match former.filter(|_| overlap_seconds > 0) {
+        Some(former) => new.overlapping(former, unix_now() + u64::from(overlap_seconds)),
+        None => new,
+    })
 }
 
 /// The address of a web service that nodes send requests to.

@@ -137,9 +137,11 @@ impl Read {
         kind: BudgetKind,
         if_used_up: IfUsedUp,
     ) -> Result<(), ApiError> {
-        let view = audit
-            .tenant()
-            .map_or_else(|| self.caller.view(), View::Tenant);
+        let view = match (audit.tenant(), audit.organization()) {
+            (Some(tenant), _) => View::Tenant(tenant),
+            (None, Some(organization)) => View::organization(organization),
+            (None, None) => self.caller.view(),
+        };
         let charge = Charge::new(&self.caller, &view, kind, if_used_up);
         let recording = async {
             let mut tx = self.app.store.begin(view).await?;

@@ -9,6 +9,9 @@ use crate::text::Violation;
 
 /// The last use of a key is stored at most once in this time.
 pub const LAST_USE_PRECISION: Duration = Duration::MINUTE;
+/// The role for a program that manages an organization's tenants. Only a request has this name: released programs cannot read
+/// a key with a role that they do not know, so it is stored and shown as a `tenant-admin` with a list of scopes.
+pub const BACKEND_ROLE: &str = "backend";
 
 /// What a key of an organization has besides the scopes of its role.
 const OF_ORGANIZATION: Scopes = Scopes::of(&[Scope::OrganizationsRead]);
@@ -16,6 +19,7 @@ const OF_ORGANIZATION: Scopes = Scopes::of(&[Scope::OrganizationsRead]);
 const OF_ORGANIZATION_IF_NAMED: Scopes = Scopes::of(&[
     Scope::TenantsCreate,
     Scope::TenantsDelete,
+    Scope::TenantsControl,
     Scope::BillingRead,
     Scope::BillingWrite,
     Scope::PlansAssign,

@@ -106,7 +106,8 @@ fn redacted(
     state
 }
 
-fn remove_secret_key_members(key_set: &mut Value) {
+/// Leaves only the public parts of a JSON Web Key Set.
+pub fn remove_secret_key_members(key_set: &mut Value) {
     let keys = key_set.get_mut("keys").and_then(Value::as_array_mut);
     for key in keys.into_iter().flatten().filter_map(Value::as_object_mut) {
         key.retain(|name, _| !SECRET_KEY_MEMBERS.contains(&name.as_str()));

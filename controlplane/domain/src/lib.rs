@@ -4,6 +4,7 @@
 //! - [`actor`]: who makes a request; [`reach`]: what it may see, and with which scopes; [`scope`], [`role`]: what it may do.
 //! - [`api_key`]: the owner, scopes and expiry of a key. [`organization`]: the limits of an organization.
 //! - [`quota`]: plans, overrides, and the effective limits that nodes are told. [`plan_change`]: what another plan lowers.
+//! - [`caps`]: an organization's own bounds on those limits. [`standing`]: why a tenant is suspended, and who can end that.
 //! - [`setting`], [`policy`], [`login`], [`object`]: what a body may say of settings, of policies, of logins, and of
 //!   token issuers and webhooks. [`object_counts`]: how many of these a tenant may have. [`webhook_headers`]: which headers a webhook may have.
 //! - [`explain`]: what a policy decides, for people; [`possession`]: whom a certificate authority belongs to.
@@ -12,6 +13,7 @@
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`integration`]: what is stored of an integration, and which worker runs it. [`integration_health`]: when its customer
 //!   gets an alert.
+//! - [`template`]: what a template contains, and how a tenant gets copies of that.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
 //! - [`browser_sign_in`]: the code and the bounds of a sign-in that a user approves in a browser.
@@ -51,6 +53,7 @@ pub mod ban;
 pub mod billing;
 pub mod branding;
 pub mod browser_sign_in;
+pub mod caps;
 pub mod client_activity;
 pub mod client_lists;
 pub mod clients;
@@ -82,7 +85,9 @@ pub mod secrets;
 pub mod setting;
 pub mod sign_up;
 pub mod spreadsheet;
+pub mod standing;
 pub mod stored;
+pub mod template;
 pub mod text;
 pub mod text_rule;
 pub mod token;
@@ -94,6 +99,7 @@ pub mod write_budget;
 
 pub use actor::Actor;
 pub use api_key::{KeyOwner, KeyTerms};
+pub use caps::Caps;
 pub use clients::{KnownClient, KnownClients};
 pub use cursor::{CursorError, CursorKey, ListName};
 pub use idempotency::{IdempotencyKey, IdempotencyKeyError, SealedResponse};
@@ -103,6 +109,7 @@ pub use quota::{Override, Overrides, PLANS, SeedPlan};
 pub use reach::Reach;
 pub use role::{MemberRole, Role, UnknownRole};
 pub use scope::{Scope, Scopes, UnknownScope};
+pub use standing::Standing;
 pub use text::Violation;
 pub use text_rule::{TextRule, text_rules};
 pub use user::{Allowance, EmailAddress};

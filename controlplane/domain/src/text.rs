@@ -69,7 +69,16 @@ impl Violation {
 
 /// A slug for a new tenant or organization.
 pub fn check_slug(pointer: &str, text: &str) -> Result<TenantSlug, Violation> {
-    let slug = text.parse().map_err(|error| name(pointer, &error))?;
+    let slug = text.parse().map_err(|error| {
+        let mut violation = name(pointer, &error);
+        // Released nodes and SDKs cannot read such a slug. It is usually the caller's own id of its customer.
+        if text.starts_with(|first: char| first.is_ascii_digit()) {
+            let advice =
+                "; to use a number or a UUID, put a prefix of your own before it, as in `acme-42`";
+            violation.detail.push_str(advice);
+        }
+        violation
+    })?;
     if RESERVED.contains(&text) {
         let detail = format!("must not be '{text}', which is reserved");
         return Err(Violation::new(pointer, "slug_reserved", detail));

@@ -95,6 +95,13 @@ impl Tx {
         revision(row.revision - count + 1)
     }
 
+    /// Takes the lock that the first change would take, for a transaction that may need a later lock before that.
+    pub async fn lock_revision_counter(&mut self) -> Result<(), StoreError> {
+        self.run(sqlx::query!("select from config_head for no key update"))
+            .await?;
+        Ok(())
+    }
+
     /// The newest committed revision.
     pub async fn config_revision(&mut self) -> Result<Revision, StoreError> {
         let number = sqlx::query_scalar!("select revision from config_head")

@@ -223,8 +223,8 @@ impl Tx {
         self.run(sqlx::query!(
             r#"with built_in as (update policies set tenant_id = $2 where tenant_id = $1),
                 moved as (update tenant_objects set tenant_id = $2 where tenant_id = $1 and type <> 'policy')
-            insert into tenant_objects (tenant_id, object_id, type, name, body, revision, config_revision, created_at, updated_at)
-            select $2, object_id, type, name, body, revision, config_revision, created_at, updated_at
+            insert into tenant_objects (tenant_id, object_id, type, name, body, is_copy, revision, config_revision, created_at, updated_at)
+            select $2, object_id, type, name, body, is_copy, revision, config_revision, created_at, updated_at
             from tenant_objects where tenant_id = $1 and type = 'policy'"#,
             from.as_bytes(),
             to.as_bytes()

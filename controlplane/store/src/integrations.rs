@@ -4,12 +4,13 @@
 
 use tessera_domain::integration::Definition;
 use tessera_domain::labels::Labels;
+use tessera_domain::template::Contents;
 use tessera_tenancy::{
     CredentialId, CredentialRecord, ObjectId, ObjectName, Policy, Revision, TenantId, integration,
 };
 use time::OffsetDateTime;
 
-use crate::convert::{id_bytes, revision, to_json_text, unsigned};
+use crate::convert::{id_bytes, parsed, revision, to_json_text, unsigned};
 use crate::credential_writes::{CredentialNew, SecretNew};
 use crate::error::StoreError;
 use crate::store::Tx;
@@ -23,6 +24,8 @@ pub struct IntegrationRow {
     pub tenant: TenantId,
     /// Its managed credential.
     pub credential: CredentialId,
+    /// The template that it is a copy from.
+    pub template: Option<ManagedBy>,
     /// What it is.
     pub definition: Definition,
     /// Its secrets.
@@ -39,6 +42,15 @@ pub struct IntegrationRow {
     pub updated_at: OffsetDateTime,
 }
 
+/// The template of a copy.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ManagedBy {
+    /// Its id.
+    pub id: ObjectId,
+    /// Its name.
+    pub name: ObjectName,
+}
+
 /// A new integration.
 #[derive(Debug, Clone)]
 pub struct IntegrationNew {
@@ -46,6 +58,8 @@ pub struct IntegrationNew {
     pub id: ObjectId,
     /// The id of its managed credential.
     pub credential: CredentialId,
+    /// The id of the template that it is a copy from. Its tenant has that template when the transaction ends.
+    pub template: Option<ObjectId>,
     /// What that may do.
     pub policy: Policy,
     /// What it is.
@@ -98,6 +112,34 @@ impl Tx {
         );
         let ids = ids.fetch_all(&mut *self.sql).await?;
         Ok(self.integrations_at(&ids).await?.pop())
+    }
+
+    /// The copies that a tenant has, and its own integrations with a name that these contents use, held until the transaction ends.
+    pub async fn lock_copies(
+        &mut self,
+        tenant: TenantId,
+        contents: &Contents,
+    ) -> Result<Vec<IntegrationRow>, StoreError> {
+        let names = Vec::from_iter(contents.integration_names().map(ToString::to_string));
+        let ids = sqlx::query_scalar!(
+            r#"select integration_id from integrations where tenant_id = $1 and (template_id is not null or name = any($2))
+            order by integration_id for update"#,
+            tenant.as_bytes(),
+            &names
+        );
+        let ids = ids.fetch_all(&mut *self.sql).await?;
+        self.integrations_at(&ids).await
+    }
+
+    /// The ids of the copies among a tenant's integrations.
+    pub async fn copy_ids(&mut self, tenant: TenantId) -> Result<Vec<ObjectId>, StoreError> {
+        let ids = sqlx::query_scalar!(
+            "select integration_id from integrations where tenant_id = $1 and template_id is not null",
+            tenant.as_bytes()
+        );
+        let ids = ids.fetch_all(&mut *self.sql).await?;
+        let ids = ids.iter().map(|id| id_bytes(id));
+        ids.map(|id| id.map(ObjectId::from_bytes)).collect()
     }
 
     /// The integration that has this id.
@@ -183,7 +225,8 @@ impl Tx {
         }
         let rows = sqlx::query!(
             r#"select i.integration_id, i.tenant_id, i.credential_id, i.definition, i.sealed_secrets, i.progress, i.revision,
-                i.created_at, i.updated_at,
+                i.created_at, i.updated_at, i.template_id,
+                (select t.template_name from tenants t where t.tenant_id = i.tenant_id and i.template_id is not null) as template_name,
                 coalesce((select c.config_revision from credentials c
                     where c.tenant_id = i.tenant_id and c.credential_id = i.credential_id), 0) as "config_revision!"
             from unnest($1::bytea[]) with ordinality as asked (integration_id, place)
@@ -195,10 +238,18 @@ impl Tx {
         rows.into_iter()
             .map(|row| {
                 let definition = serde_json::from_str(&row.definition);
+                let template = match row.template_id.zip(row.template_name) {
+                    Some((id, name)) => Some(ManagedBy {
+                        id: ObjectId::from_bytes(id_bytes(&id)?),
+                        name: parsed(&name, "name of a template")?,
+                    }),
+                    None => None,
+                };
                 Ok(IntegrationRow {
                     id: ObjectId::from_bytes(id_bytes(&row.integration_id)?),
                     tenant: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
                     credential: CredentialId::from_bytes(id_bytes(&row.credential_id)?),
+                    template,
                     definition: definition.map_err(|_| StoreError::Corrupt("integration"))?,
                     sealed_secrets: row.sealed_secrets,
                     progress: row.progress,
@@ -252,8 +303,9 @@ impl Tx {
             r#"with managed as (update credentials set integration = true, created_at = coalesce($9, created_at)
                 where tenant_id = $2 and credential_id = $4)
             insert into integrations
-                (integration_id, tenant_id, name, credential_id, definition, sealed_secrets, sealed_under, login_under, created_at)
-            values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, now()))"#,
+                (integration_id, tenant_id, name, credential_id, definition, sealed_secrets, sealed_under, login_under, created_at,
+                template_id)
+            values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, now()), $10)"#,
             new.id.as_bytes(),
             tenant.as_bytes(),
             new.definition.name.as_str(),
@@ -262,13 +314,14 @@ impl Tx {
             new.secrets.sealed,
             new.secrets.sealed_under,
             new.secrets.login_under,
-            new.created_at
+            new.created_at,
+            new.template.as_ref().map(|id| id.as_bytes().as_slice())
         ))
         .await?;
         self.add_secrets(tenant, &[(new.credential, new.secrets.login)])
             .await?;
         self.announce_credentials(tenant, &[new.credential]).await?;
-        self.renew_assignments().await?;
+        self.renew_assignments(tenant).await?;
         Ok(true)
     }
 
@@ -291,6 +344,37 @@ impl Tx {
             .await?;
         self.announce_credentials(row.tenant, &[row.credential])
             .await?;
+        Ok(())
+    }
+
+    /// The same if its login stays. Nodes then need no change.
+    pub async fn set_sealed_secrets(
+        &mut self,
+        id: ObjectId,
+        secrets: &SecretsAtRest,
+    ) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "update integrations set sealed_secrets = $2, sealed_under = $3 where integration_id = $1",
+            id.as_bytes(),
+            secrets.sealed,
+            secrets.sealed_under
+        ))
+        .await?;
+        Ok(())
+    }
+
+    /// Makes an integration a copy from this template. The caller gives it its next revision.
+    pub async fn set_integration_template(
+        &mut self,
+        id: ObjectId,
+        template: ObjectId,
+    ) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "update integrations set template_id = $2 where integration_id = $1",
+            id.as_bytes(),
+            template.as_bytes()
+        ))
+        .await?;
         Ok(())
     }
 
@@ -327,13 +411,13 @@ impl Tx {
         id: ObjectId,
         definition: &Definition,
     ) -> Result<(), StoreError> {
-        self.run(sqlx::query!(
-            "update integrations set definition = $2 where integration_id = $1",
+        let tenant = sqlx::query_scalar!(
+            "update integrations set definition = $2 where integration_id = $1 returning tenant_id",
             id.as_bytes(),
             to_json_text(definition)?
-        ))
-        .await?;
-        self.renew_assignments().await
+        );
+        let tenant = id_bytes(&tenant.fetch_one(&mut *self.sql).await?)?;
+        self.renew_assignments(TenantId::from_bytes(tenant)).await
     }
 
     /// Stores the progress of each integration.
@@ -377,7 +461,7 @@ impl Tx {
         let number = self
             .record_removal(row.tenant, row.credential, Some((statements, record)))
             .await?;
-        self.renew_assignments().await?;
+        self.renew_assignments(row.tenant).await?;
         Ok(number)
     }
 

@@ -15,6 +15,8 @@ pub struct ObjectRow {
     pub id: ObjectId,
     /// What it is.
     pub object: TenantObject,
+    /// Whether it is a copy from the tenant's template.
+    pub is_copy: bool,
     /// Its revision: the `ETag`.
     pub revision: u64,
     /// The configuration revision of its last change.
@@ -59,6 +61,7 @@ pub enum CreateObjectError {
 struct Row {
     object_id: Vec<u8>,
     body: serde_json::Value,
+    is_copy: bool,
     revision: i64,
     config_revision: i64,
     created_at: OffsetDateTime,
@@ -75,7 +78,7 @@ impl Tx {
     ) -> Result<Option<ObjectRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select object_id, body, revision, config_revision, created_at, updated_at
+            r#"select object_id, body, is_copy, revision, config_revision, created_at, updated_at
             from tenant_objects where tenant_id = $1 and type = $2 and name = $3"#,
             tenant.as_bytes(),
             object_type.as_str(),
@@ -96,7 +99,7 @@ impl Tx {
     ) -> Result<Vec<ObjectRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select object_id, body, revision, config_revision, created_at, updated_at
+            r#"select object_id, body, is_copy, revision, config_revision, created_at, updated_at
             from tenant_objects where tenant_id = $1 and type = $2 and name > $3
             order by name limit $4"#,
             tenant.as_bytes(),
@@ -110,13 +113,10 @@ impl Tx {
     }
 
     /// All objects of a tenant.
-    pub(crate) async fn all_objects(
-        &mut self,
-        tenant: TenantId,
-    ) -> Result<Vec<ObjectRow>, StoreError> {
+    pub async fn all_objects(&mut self, tenant: TenantId) -> Result<Vec<ObjectRow>, StoreError> {
         let rows = sqlx::query_as!(
             Row,
-            r#"select object_id, body, revision, config_revision, created_at, updated_at
+            r#"select object_id, body, is_copy, revision, config_revision, created_at, updated_at
             from tenant_objects where tenant_id = $1 limit $2"#,
             tenant.as_bytes(),
             i64::try_from(TenantObject::COUNT_MAX).unwrap_or(i64::MAX)
@@ -145,7 +145,7 @@ impl Tx {
     ) -> Result<Option<ObjectRow>, StoreError> {
         let row = sqlx::query_as!(
             Row,
-            r#"select object_id, body, revision, config_revision, created_at, updated_at from tenant_objects
+            r#"select object_id, body, is_copy, revision, config_revision, created_at, updated_at from tenant_objects
             where tenant_id = $1 and type = 'ban' and (body ->> 'expires_at_seconds')::bigint <= $2
             order by (body ->> 'expires_at_seconds')::bigint, name limit 1"#,
             tenant.as_bytes(),
@@ -262,7 +262,7 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"update tenant_objects set config_revision = $3 where tenant_id = $1 and object_id = $2
-            returning object_id, body, revision, config_revision, created_at, updated_at"#,
+            returning object_id, body, is_copy, revision, config_revision, created_at, updated_at"#,
             tenant.as_bytes(),
             id.as_bytes(),
             signed(number.0)?
@@ -280,6 +280,7 @@ impl TryFrom<Row> for ObjectRow {
         Ok(Self {
             id: ObjectId::from_bytes(id_bytes(&row.object_id)?),
             object: from_json(row.body, "object of a tenant")?,
+            is_copy: row.is_copy,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,
             created_at: row.created_at,

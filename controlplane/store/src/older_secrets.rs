@@ -12,23 +12,27 @@ pub const COUNTED_MAX: u32 = 100_000;
 /// Secrets that are valid and were stored before a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OlderSecretCounts {
-    /// Generated secrets of credentials.
+    /// Generated secrets of credentials, and templates with integrations.
     pub credential_secrets: u64,
     /// API keys, of tenants and of the platform.
     pub api_keys: u64,
 }
 
 impl Tx {
-    /// Counts the secrets that were stored before this moment, up to [`COUNTED_MAX`].
+    /// Counts the secrets that were stored before this moment, up to [`COUNTED_MAX`]. A template counts as long as it
+    /// needs one of the `former` server keys.
     pub async fn count_older_secrets(
         &mut self,
         moment: OffsetDateTime,
+        former: &[String],
     ) -> Result<OlderSecretCounts, StoreError> {
         let counts = sqlx::query!(
-            r#"select (select count(*) from (select from credential_secrets where created_at < $1 limit $2) counted) as "secrets!",
+            r#"select (select count(*) from (select from credential_secrets where created_at < $1
+                    union all select from templates where sealed_under && $3 limit $2) counted) as "secrets!",
                 (select count(*) from (select from api_keys where created_at < $1 limit $2) counted) as "api_keys!""#,
             moment,
-            i64::from(COUNTED_MAX)
+            i64::from(COUNTED_MAX),
+            former
         )
         .fetch_one(&mut *self.sql)
         .await?;

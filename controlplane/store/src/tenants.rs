@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use tessera_domain::billing::SpendStop;
 use tessera_tenancy::{
-    ChangeBody, OrganizationId, PlanSlug, Revision, SettingValues, TenantId, TenantRecord,
-    TenantSlug, TenantStatus,
+    ChangeBody, ObjectId, ObjectName, OrganizationId, PlanSlug, Revision, SettingValues, TenantId,
+    TenantRecord, TenantSlug, TenantStatus,
 };
 use time::OffsetDateTime;
 
@@ -28,6 +28,8 @@ pub struct TenantRow {
     pub status: TenantStatus,
     /// What stops it apart from `status`, if anything does.
     pub stop: Option<SpendStop>,
+    /// Whether its organization has suspended it. `stop` may name another cause.
+    pub suspended_by_owner: bool,
     /// Its plan.
     pub plan: PlanSlug,
     /// Who owns it.
@@ -36,6 +38,8 @@ pub struct TenantRow {
     pub labels: BTreeMap<String, String>,
     /// How it behaves.
     pub settings: SettingValues,
+    /// Its template.
+    pub template: Option<TenantTemplate>,
     /// Whether a request to delete it is refused.
     pub deletion_protection: bool,
     /// Its revision: the `ETag`.
@@ -46,6 +50,17 @@ pub struct TenantRow {
     pub created_at: OffsetDateTime,
     /// When it was last changed.
     pub updated_at: OffsetDateTime,
+}
+
+/// What a tenant knows of its template.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TenantTemplate {
+    /// Its id.
+    pub id: ObjectId,
+    /// Its name.
+    pub name: ObjectName,
+    /// The names of the settings that it has set.
+    pub settings: Vec<String>,
 }
 
 /// A new tenant.
@@ -142,11 +157,15 @@ struct Row {
     stopped_by_own_limit: bool,
     stopped_by_organization: bool,
     stopped_by_suspension: bool,
+    suspended_by_owner: bool,
     is_at_credit_limit: bool,
     plan: String,
     organization_id: Option<Vec<u8>>,
     labels: serde_json::Value,
     settings: serde_json::Value,
+    template_id: Option<Vec<u8>>,
+    template_name: Option<String>,
+    template_settings: Vec<String>,
     deletion_protection: bool,
     revision: i64,
     config_revision: i64,
@@ -164,8 +183,9 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
+                template_id, template_name, template_settings,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
-                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!", suspended_by_owner
             from tenants where tenant_id = $1 or slug = $2"#,
             id,
             slug
@@ -180,8 +200,9 @@ impl Tx {
         let row = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
+                template_id, template_name, template_settings,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
-                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!", suspended_by_owner
             from tenants where tenant_id = $1 for update"#,
             id.as_bytes()
         )
@@ -198,8 +219,9 @@ impl Tx {
         let rows = sqlx::query_as!(
             Row,
             r#"select tenant_id, slug, status, plan, organization_id, labels, settings, revision, stopped_by_suspension,
+                template_id, template_name, template_settings,
                 deletion_protection, config_revision, created_at, updated_at, stopped_by_own_limit, stopped_by_organization,
-                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!"
+                stopped_by_organization and tessera_is_at_credit_limit(organization_id) as "is_at_credit_limit!", suspended_by_owner
             from tenants where tenant_id = any($1) order by slug"#,
             ids
         )
@@ -292,6 +314,8 @@ impl Tx {
         .await?;
         if old.organization != organization {
             self.after_tenant_moved(old.id).await?;
+            // Integrations share connections only within an organization.
+            self.renew_assignments(old.id).await?;
         }
         self.known_tenant(old.id).await
     }
@@ -312,7 +336,7 @@ impl Tx {
         };
         let number = self.record(id, &ChangeBody::Tenant(record)).await?;
         if quotas.integrations > 0 {
-            self.renew_assignments().await?;
+            self.renew_assignments(id).await?;
         }
         self.run(sqlx::query!(
             "update tenants set config_revision = $2 where tenant_id = $1",
@@ -374,21 +398,32 @@ impl TryFrom<Row> for TenantRow {
 
     fn try_from(row: Row) -> Result<Self, StoreError> {
         let organization = row.organization_id.map(|id| id_bytes(&id)).transpose()?;
+        let template = match row.template_id.zip(row.template_name) {
+            Some((id, name)) => Some(TenantTemplate {
+                id: ObjectId::from_bytes(id_bytes(&id)?),
+                name: parsed(&name, "name of a template")?,
+                settings: row.template_settings,
+            }),
+            None => None,
+        };
         Ok(Self {
             id: TenantId::from_bytes(id_bytes(&row.tenant_id)?),
             slug: parsed(&row.slug, "slug")?,
             status: status_of(&row.status)?,
             stop: match (row.stopped_by_own_limit, row.stopped_by_organization) {
                 (_, true) if row.stopped_by_suspension => Some(SpendStop::OrganizationSuspended),
+                _ if row.suspended_by_owner => Some(SpendStop::OwnerSuspended),
                 _ if row.is_at_credit_limit => Some(SpendStop::CreditLimit),
                 (true, _) => Some(SpendStop::OwnLimit),
                 (false, true) => Some(SpendStop::OrganizationLimit),
                 (false, false) => None,
             },
+            suspended_by_owner: row.suspended_by_owner,
             plan: parsed(&row.plan, "plan")?,
             organization: organization.map(OrganizationId::from_bytes),
             labels: from_json(row.labels, "labels")?,
             settings: from_json(row.settings, "settings")?,
+            template,
             deletion_protection: row.deletion_protection,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,

@@ -13,7 +13,9 @@ use tessera_tenancy::event_request::{Alert, AlertDetails, AlertKind};
 
 use super::alert_mail;
 use super::opened::Opened;
+use super::quotes::WITHHELD_DETAILS;
 use crate::app::App;
+use crate::tenant_health::state_name;
 
 /// Integrations that one step checks for each reason. The reports of their workers wait meanwhile.
 const CHECKS_MAX: u32 = 50;
@@ -33,7 +35,7 @@ pub(crate) async fn check_integrations(tx: &mut Tx, app: &App) -> Result<bool, S
     let has_more = due.len() >= CHECKS_MAX as usize;
     if !due.is_empty() {
         let rows: Vec<IntegrationRow> = due.iter().map(|one| one.row.clone()).collect();
-        let active = tx.active_tenant_slugs(&rows).await?;
+        let active = tx.active_tenants(&rows).await?;
         let mut finished = Vec::new();
         for one in due {
             let tenant = match active.contains_key(&one.row.tenant) {
@@ -86,7 +88,8 @@ async fn check(
         raise(tx, app, &integration.row, Alert { kind, details }).await?;
     }
     let id = integration.row.id;
-    Ok(FinishedCheck { id, health })
+    let state = state_name(integration.state(TenantStatus::Active, workers).0);
+    Ok(FinishedCheck { id, health, state })
 }
 
 async fn raise(
@@ -95,7 +98,12 @@ async fn raise(
     row: &IntegrationRow,
     alert: Alert,
 ) -> Result<(), StoreError> {
-    tx.queue_alert_event(&alert).await?;
+    // A key of the tenant can read its events. The mail goes to the organization.
+    let mut event = alert.clone();
+    if row.template.is_some() && alert.kind == AlertKind::Failing {
+        WITHHELD_DETAILS.clone_into(&mut event.details.explanation);
+    }
+    tx.queue_alert_event(&event).await?;
     if app.mailer.is_on()
         && let Some(tenant) = tx.tenant(&TenantRef::Id(row.tenant)).await?
     {

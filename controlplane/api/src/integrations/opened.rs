@@ -2,15 +2,16 @@
 
 use serde::Deserialize as _;
 use tessera_api_types::worker::{
-    Assignment, ConsumerState, ConsumerStatus, MqttLogin, TEXT_BYTES_MAX,
+    Assignment, ConsumerState, ConsumerStatus, MqttLogin, Sharing, TEXT_BYTES_MAX,
 };
 use tessera_api_types::{
-    Integration, IntegrationPut, IntegrationState, IntegrationStatus, IntegrationTarget,
+    ErrorCode, Integration, IntegrationPut, IntegrationState, IntegrationStatus, IntegrationTarget,
     ObjectInfo, PostgresqlTarget,
 };
 use tessera_domain::integration::{Pause, worker_of};
 use tessera_domain::secret_url;
-use tessera_store::{IntegrationRow, StoreError, TenantRow, Tx};
+use tessera_domain::template::without_target;
+use tessera_store::{ActiveTenant, IntegrationRow, StoreError, TenantRow, Tx};
 use tessera_tenancy::{ObjectId, TenantStatus, integration};
 
 use super::progress::Progress;
@@ -19,8 +20,11 @@ use super::secrets::Secrets;
 use super::target::abridge_for_audit;
 use crate::app::App;
 use crate::audit::Audit;
+use crate::caller::Caller;
+use crate::error::ApiError;
 use crate::event_requests::time_of;
 use crate::list::unix_now;
+use crate::logins::rotated_secret;
 
 /// A shorter secret may be an ordinary word, which a gap in an ordinary sentence would give away.
 const REDACTED_BYTES_MIN: usize = 9;
@@ -92,6 +96,26 @@ impl Opened {
         ))
     }
 
+    /// Its secrets after a rotation.
+    pub(crate) fn with_new_signing_secret(
+        &self,
+        overlap_seconds: u32,
+    ) -> Result<Secrets, ApiError> {
+        let (Some(mut secrets), Some(_)) = (self.secrets.clone(), &self.target.http) else {
+            let advice = self
+                .target
+                .http
+                .as_ref()
+                .and_then(|_| self.secrets_advice());
+            let detail = advice
+                .as_deref()
+                .unwrap_or("only an integration with an HTTP target has a signing secret");
+            return Err(ApiError::new(ErrorCode::IntegrationConflict, detail));
+        };
+        secrets.signing = Some(rotated_secret(secrets.signing.as_ref(), overlap_seconds)?);
+        Ok(secrets)
+    }
+
     fn paused_reason(&self) -> Option<String> {
         match self.row.definition.pause? {
             Pause::Requested => None,
@@ -113,6 +137,10 @@ impl Opened {
         let revisions = (row.revision, row.config_revision.0);
         let mut info = ObjectInfo::new(row.id, definition.name.clone(), revisions, row.created_at);
         info.updated_at = row.updated_at;
+        info.managed_by = row
+            .template
+            .as_ref()
+            .map(|template| template.name.to_string());
         let mut shown = Integration::new(info, IntegrationPut::default());
         shown.filters.clone_from(&definition.filters);
         shown.consumers = definition.consumers;
@@ -146,8 +174,25 @@ impl Opened {
         shown
     }
 
-    /// As the audit log gets it.
+    /// Whether the caller may know neither where it delivers, nor what its target says. That of a copy is the organization's.
+    pub(crate) const fn is_withheld_from(&self, caller: &Caller) -> bool {
+        self.row.template.is_some() && caller.is_tenant_key()
+    }
+
+    /// As such a caller gets it.
+    pub(crate) fn withheld(&self) -> Integration {
+        let (mut shown, blank) = (self.shown(), without_target(self.row.definition.clone()));
+        shown.target = IntegrationTarget::deserialize(&blank.target).unwrap_or_default();
+        (shown.stored_secrets, shown.header_names) = (Vec::new(), Vec::new());
+        (shown.former_secret_expires_at, shown.create_table_sql) = (None, None);
+        shown
+    }
+
+    /// As the audit log gets it, which a key of the tenant can read.
     pub(crate) fn audited(&self) -> Integration {
+        if self.row.template.is_some() {
+            return self.withheld();
+        }
         let mut shown = self.redacted();
         abridge_for_audit(&mut shown.target);
         shown
@@ -249,6 +294,9 @@ impl Opened {
     ) -> IntegrationStatus {
         let (progress, mut status) = (&self.progress, IntegrationStatus::default());
         (status.state, status.notice) = self.state(tenant.effective_status(), workers);
+        if status.state != IntegrationState::Paused {
+            status.notice = status.notice.map(|notice| quotes.notice(notice));
+        }
         if status.state != IntegrationState::Paused && self.secrets_advice().is_none() {
             let current = self.current_statuses(workers).into_iter();
             status.messages_per_second =
@@ -283,11 +331,11 @@ impl Opened {
     }
 
     /// `None` if its login is lost.
-    pub(crate) fn assignment(&self, tenant_slug: &str, consumer: u8) -> Option<Assignment> {
+    pub(crate) fn assignment(&self, tenant: &ActiveTenant, consumer: u8) -> Option<Assignment> {
         let (secrets, definition) = (self.secrets.clone()?, &self.row.definition);
         Some(Assignment {
             tenant: self.row.tenant,
-            tenant_slug: tenant_slug.to_owned(),
+            tenant_slug: tenant.slug.clone(),
             integration: self.row.id,
             name: definition.name.clone(),
             revision: self.row.revision,
@@ -299,11 +347,19 @@ impl Opened {
             target: secrets.target.put_into(self.target.clone()),
             signing_secret: secrets.signing,
             login: MqttLogin {
-                username: format!("{tenant_slug}.{}", integration::username(&definition.name)),
+                username: format!(
+                    "{}.{}",
+                    tenant.slug,
+                    integration::username(&definition.name)
+                ),
                 password: secrets.login,
             },
             resend: self.progress.resend.filter(|_| consumer == 0),
             has_session: self.progress.has_session(consumer),
+            sharing: Some(Sharing {
+                organization: tenant.organization,
+                is_copy: self.row.template.is_some(),
+            }),
         })
     }
 }

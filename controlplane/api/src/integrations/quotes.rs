@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 use tessera_api_types::worker::ConsumerError;
 use tessera_api_types::{IntegrationError, IntegrationTest};
 use tessera_domain::Scope;
-use tessera_store::TenantRow;
+use tessera_store::{IntegrationRow, TenantRow};
+use tessera_tenancy::OrganizationId;
 
 use crate::caller::Caller;
 use crate::event_requests::time_of;
@@ -13,11 +14,17 @@ use crate::event_requests::time_of;
 const HIDDEN: &str =
     "The details need the scope `messages:read`, because they can quote a message.";
 
+/// Stands for a text about the target of a copy. Even a summary may name its address.
+pub(crate) const WITHHELD_DETAILS: &str =
+    "Only the organization sees the details, because its template manages this.";
+
 /// Whether a reader gets the target's own words.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Quotes {
     Shown,
     Hidden,
+    /// The reader gets no summary either.
+    Withheld,
 }
 
 /// The result of a test for both kinds of reader. Its JSON is stored, and an older control plane reads it as the result alone.
@@ -30,10 +37,29 @@ pub(crate) struct TestOutcome {
 }
 
 impl Quotes {
-    pub(crate) fn for_caller(caller: &Caller, tenant: &TenantRow) -> Self {
+    pub(crate) fn for_caller(caller: &Caller, tenant: &TenantRow, row: &IntegrationRow) -> Self {
+        if row.template.is_some() && caller.is_tenant_key() {
+            return Self::Withheld;
+        }
         match caller.require_in_tenant(tenant, Scope::MessagesRead.into()) {
             Ok(()) => Self::Shown,
             Err(_) => Self::Hidden,
+        }
+    }
+
+    /// For an integration of one of this organization's templates.
+    pub(crate) fn in_organization(caller: &Caller, organization: OrganizationId) -> Self {
+        match caller.require_in_organization(organization, Scope::MessagesRead.into()) {
+            Ok(()) => Self::Shown,
+            Err(_) => Self::Hidden,
+        }
+    }
+
+    /// A notice quotes nobody.
+    pub(crate) fn notice(self, notice: String) -> String {
+        match self {
+            Self::Shown | Self::Hidden => notice,
+            Self::Withheld => WITHHELD_DETAILS.to_owned(),
         }
     }
 
@@ -52,6 +78,7 @@ impl Quotes {
         match self {
             Self::Shown => message,
             Self::Hidden => summary.unwrap_or(HIDDEN),
+            Self::Withheld => WITHHELD_DETAILS,
         }
         .to_owned()
     }

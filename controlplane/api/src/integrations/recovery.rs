@@ -5,7 +5,7 @@ use tessera_api_types::ErrorCode;
 use tessera_domain::backup::CredentialPage;
 use tessera_domain::integration::Pause;
 use tessera_domain::second_factor::former_fingerprints;
-use tessera_store::{IntegrationNew, IntegrationRow, StoreError, Tx, View};
+use tessera_store::{IntegrationNew, IntegrationRow, StoreError, TenantRow, Tx, View};
 use tessera_tenancy::integration::ConsumerFilters;
 use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, TenantId};
 
@@ -22,9 +22,10 @@ const SUBSCRIBED_AT_ONCE: u32 = 16;
 pub(crate) async fn restore(
     app: &App,
     tx: &mut Tx,
-    tenant: TenantId,
+    tenant: &TenantRow,
     page: &CredentialPage,
 ) -> Result<(), ApiError> {
+    let (template, tenant) = (tenant.template.as_ref().map(|had| had.id), tenant.id);
     for credential in page.live() {
         let Some(saved) = &credential.integration else {
             continue;
@@ -33,6 +34,7 @@ pub(crate) async fn restore(
         let mut new = IntegrationNew {
             id: saved.id,
             credential: credential.id,
+            template: template.filter(|_| saved.is_copy),
             policy: credential.record.policy.clone(),
             definition: saved.definition.clone(),
             secrets: Secrets::generate()?.at_rest(app, tenant, saved.id)?,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tessera_api_types::ErrorCode;
 use tessera_api_types::worker::TEST_SECONDS_MAX;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{ObjectId, TenantId};
@@ -10,11 +11,13 @@ use tokio::time::{sleep, timeout};
 use super::opened::Opened;
 use super::quotes::TestOutcome;
 use crate::app::App;
+use crate::error::ApiError;
+use crate::random::random_bytes;
 
 /// Long enough for another worker to take over from one that has just died.
 const SUBSCRIPTION_LIMIT: Duration = Duration::from_secs(8);
 /// The test itself, and the polls that fetch it and bring its result.
-pub(crate) const TEST_LIMIT: Duration = Duration::from_secs(TEST_SECONDS_MAX + 4);
+const TEST_LIMIT: Duration = Duration::from_secs(TEST_SECONDS_MAX + 4);
 const LOOK_EVERY: Duration = Duration::from_millis(150);
 
 /// How the wait for the subscriptions of an integration has ended.
@@ -53,8 +56,41 @@ fn subscription_of(integration: &Opened, workers: &[u64]) -> Option<Subscription
     }
 }
 
+/// Refuses a test that nobody would run.
+pub(crate) fn require_workers(workers: &[u64]) -> Result<(), ApiError> {
+    if workers.is_empty() {
+        let detail = "the test cannot run, because no integration worker is running";
+        return Err(ApiError::new(ErrorCode::NoWorker, detail));
+    }
+    Ok(())
+}
+
+/// Has a worker try the target of an integration.
+pub(crate) async fn test_target(app: &App, integration: &Opened) -> Result<TestOutcome, ApiError> {
+    if let Some(advice) = integration.secrets_advice() {
+        return Ok(TestOutcome::failed(advice, 0));
+    }
+    let (row, test) = (&integration.row, u64::from_be_bytes(random_bytes()?));
+    let ordering = async {
+        let mut tx = app.store.begin(View::Tenant(row.tenant)).await?;
+        tx.order_test(test, row, TEST_LIMIT).await?;
+        tx.commit().await
+    };
+    timeout(app.database_limit, ordering)
+        .await
+        .map_err(|_| ApiError::unavailable())??;
+    let Some(outcome) = test_result(app, row.tenant, test).await else {
+        let detail = format!(
+            "no integration worker has finished the test within {} seconds",
+            TEST_LIMIT.as_secs()
+        );
+        return Err(ApiError::new(ErrorCode::NoWorker, detail));
+    };
+    Ok(outcome)
+}
+
 /// `None` if no worker has reported a result in time.
-pub(crate) async fn test_result(app: &App, tenant: TenantId, test: u64) -> Option<TestOutcome> {
+async fn test_result(app: &App, tenant: TenantId, test: u64) -> Option<TestOutcome> {
     let look = || async move {
         let mut tx = app.store.begin(View::Tenant(tenant)).await?;
         let result = tx.take_test_result(test).await?;

@@ -2,8 +2,11 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::named::{OrganizationKeyCreate, PlatformKeyCreate};
-use tessera_api_types::{ApiKeyDetails, CreatedApiKey, ErrorCode, NewApiKey, Page, Secret};
-use tessera_domain::{KeyOwner, KeyTerms, Scope, Scopes};
+use tessera_api_types::{
+    ApiKeyDetails, BACKEND_SCOPES, CreatedApiKey, ErrorCode, NewApiKey, Page, Secret,
+};
+use tessera_domain::api_key::BACKEND_ROLE;
+use tessera_domain::{KeyOwner, KeyTerms, Role, Scope, Scopes, Violation};
 use tessera_store::{ApiKeyNew, ApiKeyRow, CreateApiKeyError, DeleteApiKeyError, Tx};
 use tessera_tenancy::{ApiKeyId, SecretKind, ServerKey};
 use time::OffsetDateTime;
@@ -22,7 +25,7 @@ use crate::precondition::Precondition;
 use crate::random::{random_bytes, random_secret};
 use crate::read::{Read, with_etag};
 use crate::resource::{Resource, id_schema};
-use crate::shape::{self, role_of};
+use crate::shape;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -51,7 +54,7 @@ pub(crate) fn resource() -> Resource {
 async fn create_api_key(
     write: Write,
     At(tenant): At<String>,
-    body: Body<NewApiKey>,
+    body: Body<KeyRead>,
 ) -> Result<Response, ApiError> {
     let request = KeyRequest::new(&write, body.value);
     write
@@ -74,7 +77,8 @@ async fn create_api_key(
 
 /// Creates an API key of an organization. Its secret is shown here only.
 ///
-/// The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes` say so.
+/// The key has its role in all tenants of the organization. It creates and deletes tenants only with the role `backend`, or if
+/// its `scopes` say so.
 #[utoipa::path(post, path = "/v1/organizations/{organization}/api-keys", tag = "api keys",
     params(("organization" = String, Path, description = "Its id or slug"), WriteParams),
     request_body = OrganizationKeyCreate,
@@ -82,7 +86,7 @@ async fn create_api_key(
 async fn create_organization_api_key(
     write: Write,
     At(name): At<String>,
-    body: Body<NewApiKey>,
+    body: Body<KeyRead>,
 ) -> Result<Response, ApiError> {
     let request = KeyRequest::new(&write, body.value);
     write
@@ -104,10 +108,7 @@ async fn create_organization_api_key(
 #[utoipa::path(post, path = "/v1/platform/api-keys", tag = "api keys", params(WriteParams),
     request_body = PlatformKeyCreate,
     responses((status = 201, body = CreatedApiKey, description = "Created")))]
-async fn create_platform_api_key(
-    write: Write,
-    body: Body<NewApiKey>,
-) -> Result<Response, ApiError> {
+async fn create_platform_api_key(write: Write, body: Body<KeyRead>) -> Result<Response, ApiError> {
     let request = KeyRequest::new(&write, body.value);
     write
         .on_platform(Scope::PlatformKeysWrite, &body.bytes, |tx| {
@@ -270,15 +271,25 @@ async fn delete_platform_api_key(
         .await
 }
 
+/// [`NewApiKey`] as it is read: its role may also be [`BACKEND_ROLE`].
+#[derive(serde::Deserialize)]
+struct KeyRead {
+    name: String,
+    role: String,
+    scopes: Option<Vec<String>>,
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    expires_at: Option<OffsetDateTime>,
+}
+
 /// A request for a new key. Its name was checked against the API document.
 struct KeyRequest {
-    body: NewApiKey,
+    body: KeyRead,
     creator: Caller,
     server_key: ServerKey,
 }
 
 impl KeyRequest {
-    fn new(write: &Write, body: NewApiKey) -> Self {
+    fn new(write: &Write, body: KeyRead) -> Self {
         Self {
             body,
             creator: write.caller.clone(),
@@ -294,8 +305,8 @@ impl KeyRequest {
         require: impl FnOnce(&Caller, Scopes) -> Result<(), ApiError>,
     ) -> Result<Audited, ApiError> {
         let (body, now) = (self.body, OffsetDateTime::now_utc());
-        let (role, scopes) = (role_of(body.role), body.scopes.as_deref());
-        let terms = KeyTerms::checked(owner, role, scopes, body.expires_at, now);
+        let (role, scopes) = role_and_scopes(owner, &body.role, body.scopes)?;
+        let terms = KeyTerms::checked(owner, role, scopes.as_deref(), body.expires_at, now);
         let terms = terms.map_err(ApiError::invalid)?;
         require(&self.creator, terms.scopes_for(owner))?;
         check_lifetime(&self.creator, &terms)?;
@@ -319,6 +330,23 @@ impl KeyRequest {
         let audited = Outcome::created(location, revision, &created, config).audited(audit);
         Ok(eviction.into_iter().fold(audited, Audited::and))
     }
+}
+
+/// What is stored for the role that a body names. The API document has checked that name.
+fn role_and_scopes(
+    owner: KeyOwner,
+    role: &str,
+    scopes: Option<Vec<String>>,
+) -> Result<(Role, Option<Vec<String>>), Violation> {
+    if let Ok(role) = role.parse() {
+        return Ok((role, scopes));
+    }
+    if owner.organization().is_none() {
+        let detail = format!("can be {BACKEND_ROLE} only for a key of an organization");
+        return Err(Violation::new("/role", "role_of_another_owner", detail));
+    }
+    let all = || BACKEND_SCOPES.iter().map(ToString::to_string).collect();
+    Ok((Role::TenantAdmin, Some(scopes.unwrap_or_else(all))))
 }
 
 /// Deletes an expired key, if its owner could not have a new one otherwise.

@@ -10,11 +10,11 @@ use tessera_api_types::{
     WebhookAttemptResponse,
 };
 use tessera_domain::{Scope, Violation};
-use tessera_store::TenantRow;
+use tessera_store::{ObjectRow, TenantRow};
 use tessera_tenancy::event_request::{
     self as told, ATTEMPTS_KEPT, EventRequest, EventResponse, ResendStart,
 };
-use tessera_tenancy::{EventLog, NodeRequestKind, NodeResponse, ObjectId};
+use tessera_tenancy::{EventLog, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::{self, ObjectResource as _};
@@ -24,8 +24,10 @@ use crate::event_requests::{parse_cursor, time_of, unexpected_response};
 use crate::extract::{At, Body, NoBody};
 use crate::fair_permits::Holder;
 use crate::handler::routes;
+use crate::integrations::quotes::WITHHELD_DETAILS;
 use crate::read::Read;
 use crate::resource::Resource;
+use crate::templates::managed::refuse_copied_object;
 use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
@@ -48,7 +50,9 @@ async fn get_event_webhook_status(
     let (tenant, webhook) = find_webhook(&read, EventWebhook::READ, &tenant, &name).await?;
     read.app.require_upgraded_nodes("the status of a webhook")?;
     // Each node sends the events that are not in the log, so each has attempts of its own.
-    let request = EventRequest::WebhookStatus { webhook };
+    let request = EventRequest::WebhookStatus {
+        webhook: webhook.id,
+    };
     let kind = NodeRequestKind::Events { request };
     let all = read
         .app
@@ -61,7 +65,7 @@ async fn get_event_webhook_status(
             .collect(),
     );
     for attempt in &mut status.attempts {
-        hide_bodies(&read, &tenant, attempt);
+        hide_bodies(&read, &tenant, webhook.is_copy, attempt);
     }
     status.nodes_missing = all.nodes_missing;
     let expects_log = tenant.settings.effective().event_log == EventLog::On;
@@ -91,7 +95,10 @@ async fn resend_events(
     let start = start_of(&body.value)?;
     read.record_order(audit_of(&tenant, &name).after(&body.value))
         .await?;
-    let request = EventRequest::Resend { webhook, start };
+    let request = EventRequest::Resend {
+        webhook: webhook.id,
+        start,
+    };
     read.app.order_events(tenant.id, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -114,22 +121,31 @@ async fn test_event_webhook(
     let permit = read.app.webhook_tests.try_acquire(Holder::from(&tenant))?;
     read.record_order(audit_of(&tenant, &name)).await?;
     // A caller that hangs up does not end the test on the node, so it must not free the permit.
-    let (app, id) = (read.app.clone(), tenant.id);
+    let (app, id, is_copy) = (read.app.clone(), tenant.id, webhook.is_copy);
     let testing = read.app.tasks.spawn(async move {
         let _permit = permit;
-        app.request_events(id, EventRequest::TestWebhook { webhook })
-            .await
+        app.request_events(
+            id,
+            EventRequest::TestWebhook {
+                webhook: webhook.id,
+            },
+        )
+        .await
     });
     let EventResponse::Attempt(attempt) = testing.await.map_err(|_| ApiError::internal())?? else {
         return Err(unexpected_response());
     };
     let mut attempt = shape(attempt);
-    hide_bodies(&read, &tenant, &mut attempt);
+    hide_bodies(&read, &tenant, is_copy, &mut attempt);
     Ok(Json(attempt).into_response())
 }
 
 /// Removes what the caller may not read. A request has events, and a response may repeat them, or the webhook's URL.
-fn hide_bodies(read: &Read, tenant: &TenantRow, attempt: &mut WebhookAttempt) {
+fn hide_bodies(read: &Read, tenant: &TenantRow, is_copy: bool, attempt: &mut WebhookAttempt) {
+    if is_copy && read.caller.is_tenant_key() {
+        (attempt.request, attempt.response) = (None, None);
+        attempt.error = attempt.error.as_ref().map(|_| WITHHELD_DETAILS.to_owned());
+    }
     let lacks = |scope: Scope| read.caller.require_in_tenant(tenant, scope.into()).is_err();
     if lacks(Scope::EventsRead) {
         attempt.request = None;
@@ -139,17 +155,21 @@ fn hide_bodies(read: &Read, tenant: &TenantRow, attempt: &mut WebhookAttempt) {
     }
 }
 
-/// Ends the transaction before nodes are asked, so that its connection is free meanwhile.
+/// Ends the transaction before nodes are asked, so that its connection is free meanwhile. Only the organization gives orders
+/// to a copy.
 async fn find_webhook(
     read: &Read,
     scope: Scope,
     tenant: &str,
     name: &str,
-) -> Result<(TenantRow, ObjectId), ApiError> {
+) -> Result<(TenantRow, ObjectRow), ApiError> {
     let (mut tx, tenant) = read.begin_tenant(scope, tenant).await?;
     let row = objects::found::<EventWebhook>(&mut tx, tenant.id, name).await?;
     tx.commit().await?;
-    Ok((tenant, row.id))
+    if scope == EventWebhook::WRITE && read.caller.is_tenant_key() {
+        refuse_copied_object(&tenant, &row)?;
+    }
+    Ok((tenant, row))
 }
 
 fn audit_of(tenant: &TenantRow, name: &str) -> Audit {

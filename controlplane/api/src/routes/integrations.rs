@@ -27,10 +27,11 @@ use crate::list::{ListParams, Paging};
 use crate::outcome::Outcome;
 use crate::read::{Read, with_etag};
 use crate::resource::Resource;
+use crate::templates::managed::refuse_copied_integration;
 use crate::write::{Write, WriteParams};
 
 /// Bytes of the body of a PUT: an ordinary body, the CA certificates, and a quarter of these for the escapes of JSON.
-const PUT_LEN_MAX: usize = BODY_LEN_MAX + CA_BYTES_MAX + CA_BYTES_MAX / 4;
+pub(super) const PUT_LEN_MAX: usize = BODY_LEN_MAX + CA_BYTES_MAX + CA_BYTES_MAX / 4;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -151,6 +152,7 @@ async fn delete_integration(
 ) -> Result<Response, ApiError> {
     lookup::change(write, &tenant, name, body, |_, tx, old| {
         Box::pin(async move {
+            refuse_copied_integration(&old.row)?;
             let config = tx.delete_integration(&old.row).await?;
             Ok(Outcome::gone(config).audited(old.audit().before(&old.audited())))
         })
@@ -159,6 +161,9 @@ async fn delete_integration(
 }
 
 fn shown_to(read: &Read, tenant: &TenantRow, integration: &Opened) -> Integration {
+    if integration.is_withheld_from(&read.caller) {
+        return integration.withheld();
+    }
     match read
         .caller
         .require_in_tenant(tenant, Scope::TenantsWrite.into())

@@ -83,8 +83,8 @@ async fn count_older_secrets(
 ) -> Result<Response, ApiError> {
     let mut tx = read.begin(Scope::PlatformRead).await?;
     let moment = than.created_before.unwrap_or_else(OffsetDateTime::now_utc);
-    let older = tx.count_older_secrets(moment).await?;
     let former_keys = former_fingerprints(&read.app.server_key);
+    let older = tx.count_older_secrets(moment, &former_keys).await?;
     let second_factors = tx.count_second_factors_under(&former_keys).await?;
     tx.commit().await?;
     let mut shown = OlderSecrets::new(older.credential_secrets, older.api_keys);

@@ -2,8 +2,11 @@
 
 pub(super) mod create;
 mod outcomes;
+mod owner_suspension;
 mod plan_change;
 mod search;
+mod settings;
+mod undelivered;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,13 +18,15 @@ use tessera_api_types::{
 };
 use tessera_domain::text::check_plan;
 use tessera_domain::text_rule::{SLUG, id_pattern};
-use tessera_domain::{Scope, labels, setting};
+use tessera_domain::{Scope, labels};
 use tessera_store::{TenantUpdate, View};
 use tessera_tenancy::names::LABEL_LEN_MAX;
-use tessera_tenancy::{EventLog, NodeId, SettingValues, TenantId, TenantStatus};
+use tessera_tenancy::{NodeId, TenantId, TenantStatus};
 use utoipa_axum::router::OpenApiRouter;
 
 use self::outcomes::{audit_of, changed, moved};
+use self::settings::with_settings;
+use self::undelivered::{Deletion, DeletionParams};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Body, NoBody};
@@ -31,9 +36,12 @@ use crate::read::{Read, with_etag};
 use crate::references::{known_organization, known_plan};
 use crate::resource::{Resource, text_schema};
 use crate::restoring::{cancel_conversion, refuse_while_restoring};
-use crate::routes::{collect, operations};
+use crate::routes::operations;
 use crate::shape;
 use crate::suspension::refuse_suspended_tenant;
+use crate::templates::attaching::{self, AwaitedCopies};
+use crate::templates::forced::{ForceParams, ForcedWrite};
+use crate::templates::managed::refuse_managed_settings;
 use crate::visible::organization_of;
 use crate::write::{Write, WriteParams};
 
@@ -42,6 +50,8 @@ pub(crate) fn resource() -> Resource {
         .merge(create::operations())
         .merge(search::operations())
         .merge(plan_change::operations())
+        .merge(owner_suspension::operations())
+        .merge(undelivered::operations())
         .routes(routes!(get_tenant, patch_tenant, delete_tenant))
         .routes(routes!(suspend_tenant))
         .routes(routes!(resume_tenant))
@@ -62,6 +72,8 @@ struct PatchRead {
     #[serde(default, deserialize_with = "present")]
     labels: Option<Option<Patch>>,
     settings: Option<Patch>,
+    #[serde(default, deserialize_with = "present")]
+    template: Option<Option<String>>,
     deletion_protection: Option<bool>,
 }
 
@@ -69,7 +81,10 @@ impl PatchRead {
     /// The scopes that it needs.
     fn scopes(&self) -> Vec<Scope> {
         let (assigns, protects) = (self.plan.is_some(), self.deletion_protection.is_some());
-        let writes = self.labels.is_some() || self.settings.is_some() || !(assigns || protects);
+        let writes = self.labels.is_some()
+            || self.settings.is_some()
+            || self.template.is_some()
+            || !(assigns || protects);
         let scopes = [
             (assigns, Scope::PlansAssign),
             (protects, Scope::TenantsDelete),
@@ -83,7 +98,9 @@ impl PatchRead {
 /// Members to set; `None` removes one.
 type Patch = BTreeMap<String, Option<String>>;
 
-fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<Patch>>, D::Error> {
+fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+    from: D,
+) -> Result<Option<Option<T>>, D::Error> {
     Option::deserialize(from).map(Some)
 }
 
@@ -97,20 +114,24 @@ async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiErr
     Ok(with_etag(row.revision, shape::tenant(row)))
 }
 
-/// Changes a tenant's plan, labels, settings or protection against deletion.
+/// Changes a tenant's plan, labels, settings, template or protection against deletion.
 ///
 /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets
 /// the value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
 /// A customer chooses among the plans of its organization, at most 10 times in 24 hours.
 /// A changed setting applies to the next message of connected devices.
+///
+/// A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant that leaves a
+/// template keeps its policies and settings, and loses its caps and the other copies. 409 `template_conflict`: a name is taken,
+/// or an integration would be deleted without `force`. 409 `managed_by_template`: the template has another value for a setting.
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}", tag = "tenants",
-    params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
+    params(("tenant" = String, Path, description = "Its id or slug"), ForceParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     request_body(content((TenantChange = "application/json"), (TenantChange = "application/merge-patch+json"))),
     responses((status = 200, body = TenantDetails, description = "Changed"),
     (status = 202, body = TenantDetails, description = "Changed; some node has not applied it yet")))]
 async fn patch_tenant(
-    write: Write,
+    ForcedWrite { write, backlogs }: ForcedWrite,
     At(name): At<String>,
     body: Body<PatchRead>,
 ) -> Result<Response, ApiError> {
@@ -118,13 +139,17 @@ async fn patch_tenant(
     let PatchRead {
         plan,
         labels,
-        settings,
+        settings: patch,
+        template,
         deletion_protection,
     } = body.value;
     let plan = plan.map(|plan| check_plan("/plan", &plan)).transpose()?;
     let (app, precondition) = (write.app.clone(), write.precondition());
     let is_operator = write.caller.has_on_platform(Scope::PlansAssign);
-    write
+    let (caller, patch) = (write.caller.clone(), patch.unwrap_or_default());
+    let awaited = AwaitedCopies::of(&write);
+    let noted = awaited.clone();
+    let response = write
         .in_tenant(&scopes, &name, &body.bytes, |tx, old| {
             Box::pin(async move {
                 precondition.check(old.revision)?;
@@ -133,11 +158,14 @@ async fn patch_tenant(
                     Some(None) => BTreeMap::new(),
                     None => old.labels.clone(),
                 };
-                let settings = with_settings(old.settings.clone(), settings.unwrap_or_default())?;
-                let logs = [&old.settings, &settings].map(|of| of.effective().event_log);
-                if logs == [EventLog::Off, EventLog::On] {
-                    app.require_upgraded_nodes("the event log")?;
-                }
+                let settings = with_settings(&app, &old, &patch)?;
+                let template = match template {
+                    Some(name) => Some(
+                        attaching::prepare_change((&app, &caller), tx, &old, name.as_deref())
+                            .await?,
+                    ),
+                    None => refuse_managed_settings(&old, &patch).map(|()| None)?,
+                };
                 let plan = match plan {
                     Some(plan) if is_operator => known_plan(tx, "/plan", plan).await?,
                     Some(plan) => plan_change::admitted_plan(tx, &old, plan).await?,
@@ -150,32 +178,41 @@ async fn patch_tenant(
                     settings,
                     deletion_protection: deletion_protection.unwrap_or(old.deletion_protection),
                 };
-                let row = tx.update_tenant(&old, &update).await?;
+                let mut row = tx.update_tenant(&old, &update).await?;
+                if let Some(template) = template {
+                    row = attaching::attach(&app, tx, &row, template.as_ref(), backlogs).await?;
+                    refuse_managed_settings(&row, &patch)?;
+                    noted.note(&row);
+                }
                 Ok(changed(old, row))
             })
         })
-        .await
+        .await?;
+    Ok(awaited.wait(response).await)
 }
 
 /// Deletes a tenant and everything in it.
 ///
-/// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
+/// At once and for good: its credentials, keys and quotas. Undelivered messages are discarded, unless `if_drained`
+/// is set. The nodes refuse its devices at once, and then
 /// remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
 /// nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`.
 /// A customer gets 403 `suspended` while the operator has suspended the tenant or its organization.
 /// If devices could ever log in, its slug stays reserved for its organization.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants",
-    params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
+    params(("tenant" = String, Path, description = "Its id or slug"), DeletionParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     responses((status = 204, description = "Gone",
         headers(("Location" = String, description = "The operation that tells when the nodes have removed its data"))),
     (status = 202, body = WriteAccepted, description = "Gone; some node has not applied it yet",
         headers(("Location" = String, description = "The operation that tells when the nodes have removed its data")))))]
 async fn delete_tenant(
-    write: Write,
+    mut deletion: Deletion,
     At(name): At<String>,
     body: NoBody,
 ) -> Result<Response, ApiError> {
+    let drain = Box::pin(deletion.count(&name)).await;
+    let write = deletion.write;
     let precondition = write.precondition();
     let (operation, location) = operations::begin()?;
     let nodes = expected_nodes(&write.app);
@@ -194,6 +231,7 @@ async fn delete_tenant(
                     );
                     return Err(ApiError::new(ErrorCode::DeletionProtected, detail));
                 }
+                drain.check(old.id)?;
                 cancel_conversion(tx, old.id).await?;
                 let config = tx.delete_tenant(old.id, operation, &nodes).await?;
                 if let Some(organization) = old.organization {
@@ -207,6 +245,8 @@ async fn delete_tenant(
 }
 
 /// Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
+///
+/// Only the operator may. An organization uses `put_owner_suspension`.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/suspend", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -221,6 +261,8 @@ async fn suspend_tenant(
 }
 
 /// Resumes a suspended tenant.
+///
+/// It lifts only the operator's suspension. An organization uses `delete_owner_suspension`.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/resume", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -266,6 +308,7 @@ async fn set_status(
 /// Gives a tenant to an organization, or takes it from one.
 ///
 /// The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+/// 409 `template_conflict` while it has a template.
 #[utoipa::path(put, path = "/v1/platform/tenants/{tenant}/organization", tag = "tenants",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -285,6 +328,13 @@ async fn put_tenant_organization(
                 // The view of a tenant sees no organization.
                 tx.set_view(View::Platform).await?;
                 let owner = known_organization(tx, owner.as_deref()).await?;
+                if let Some(template) = old.template.as_ref().filter(|_| owner != old.organization) {
+                    let detail = format!(
+                        "tenant {} has the template {} of its organization; set its `template` to null first",
+                        old.slug, template.name
+                    );
+                    return Err(ApiError::new(ErrorCode::TemplateConflict, detail));
+                }
                 let row = tx.move_tenant(&old, owner).await?;
                 Ok(moved(old, row))
             })
@@ -309,19 +359,6 @@ fn merged(
     let violations = labels::violations(&labels);
     if violations.is_empty() {
         Ok(labels)
-    } else {
-        Err(ApiError::invalid(violations))
-    }
-}
-
-fn with_settings(mut settings: SettingValues, patch: Patch) -> Result<SettingValues, ApiError> {
-    let mut violations = Vec::new();
-    for (name, value) in patch {
-        let changed = setting::set(&mut settings, &name, value.as_deref());
-        collect(&mut violations, changed);
-    }
-    if violations.is_empty() {
-        Ok(settings)
     } else {
         Err(ApiError::invalid(violations))
     }

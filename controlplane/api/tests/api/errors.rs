@@ -25,7 +25,7 @@ async fn all_wrong_fields_are_named_at_once() {
             "/v1/tenants",
             json!({"slug": "acme", "plan": 5, "color": "red"}),
             &["/color", "/plan"],
-            "color: is not a known field; the fields are: deletion_protection, labels, organization, plan, slug, spread; \
+            "color: is not a known field; the fields are: deletion_protection, labels, organization, plan, settings, slug, spread, template; \
              plan: must be a string; is 5",
         ),
         (
@@ -39,7 +39,7 @@ async fn all_wrong_fields_are_named_at_once() {
             json!({"name": "", "role": "admin"}),
             &["/name", "/role"],
             "name: must not be empty; role: must be one of platform-admin, platform-viewer, \
-             tenant-admin, tenant-viewer; is the string \"admin\"",
+             tenant-admin, tenant-viewer, backend; is the string \"admin\"",
         ),
     ] {
         let refused = rig

@@ -50,7 +50,7 @@ async fn a_customer_creates_tenants_only_in_its_organization_and_on_its_plans() 
     of_rival.expect(201).await;
 
     for (organization, plan, pointer, code) in [
-        (None, "free", "/organization", "missing"),
+        (None, "gold", "/plan", "plan_not_allowed"),
         (
             Some("rival"),
             "free",

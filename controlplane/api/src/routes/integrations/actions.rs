@@ -13,11 +13,10 @@ use crate::error::ApiError;
 use crate::extract::{At, NoBody};
 use crate::handler::routes;
 use crate::integrations::opened::Opened;
-use crate::list::unix_now;
-use crate::logins::webhook_secret;
 use crate::outcome::{Audited, Outcome};
 use crate::resource::Resource;
 use crate::routes::objects::webhook_secret::{RotateParams, Rotation};
+use crate::templates::managed::refuse_copied_integration;
 use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
@@ -114,25 +113,14 @@ async fn rotate(
     old: Opened,
     overlap_seconds: u32,
 ) -> Result<Audited, ApiError> {
-    let (Some(mut secrets), Some(_)) = (old.secrets.clone(), &old.target.http) else {
-        let advice = old.target.http.as_ref().and_then(|_| old.secrets_advice());
-        let detail = advice
-            .as_deref()
-            .unwrap_or("only an integration with an HTTP target has a signing secret");
-        return Err(ApiError::new(ErrorCode::IntegrationConflict, detail));
-    };
-    let (new, row) = (webhook_secret()?, &old.row);
-    let shown = Secret::new(new.expose().to_owned());
-    secrets.signing = Some(match &secrets.signing {
-        Some(former) if overlap_seconds > 0 => {
-            new.overlapping(former, unix_now() + u64::from(overlap_seconds))
-        }
-        Some(_) | None => new,
-    });
+    refuse_copied_integration(&old.row)?;
+    let (secrets, row) = (old.with_new_signing_secret(overlap_seconds)?, &old.row);
+    let shown = secrets.signing.as_ref();
+    let shown = shown.map(|secret| Secret::new(secret.expose().to_owned()));
     tx.set_integration_secrets(row, &secrets.at_rest(app, row.tenant, row.id)?)
         .await?;
     tx.revise_integration(row.id, &row.definition).await?;
-    outcome(app, tx, &old, Some(shown)).await
+    outcome(app, tx, &old, shown).await
 }
 
 async fn outcome(

@@ -15,6 +15,7 @@ use crate::integrations::opened::Opened;
 use crate::outcome::Audited;
 use crate::read::Read;
 use crate::restoring::refuse_while_restoring_logins;
+use crate::templates::managed::refuse_order_of_tenant;
 use crate::write::Write;
 
 pub(super) struct Found {
@@ -53,12 +54,14 @@ pub(super) async fn change(
     + 'static,
 ) -> Result<Response, ApiError> {
     let (app, precondition) = (Arc::clone(&write.app), write.precondition());
+    let caller = write.caller.clone();
     write
         .in_tenant(&[Scope::TenantsWrite], tenant, &body.bytes, |tx, tenant| {
             Box::pin(async move {
                 refuse_while_restoring_logins(tx, &tenant).await?;
                 let row = tx.lock_integration(tenant.id, &parse(&name)?).await?;
                 let row = row.ok_or_else(|| no_such(&name))?;
+                refuse_order_of_tenant(&caller, &row)?;
                 precondition.check(row.revision)?;
                 effect(&app, tx, Opened::new(&app, row)).await
             })

@@ -23,13 +23,13 @@ use crate::handler::routes;
 use crate::integrations::backlogs::add_backlog;
 use crate::integrations::opened::Opened;
 use crate::integrations::quotes::{Quotes, TestOutcome};
-use crate::integrations::waiting::{self, Subscription, TEST_LIMIT};
+use crate::integrations::waiting::{self, Subscription, require_workers, test_target};
 use crate::node_requests::ALL_NODES_LIMIT;
 use crate::outcome::Outcome;
 use crate::permits::RequestPermits;
-use crate::random::random_bytes;
 use crate::read::Read;
 use crate::resource::Resource;
+use crate::templates::managed::refuse_order_of_tenant;
 use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
@@ -56,7 +56,7 @@ async fn get_integration_status(
         integration,
         workers,
     } = find(&read, Scope::TenantsRead, &tenant, &name).await?;
-    let quotes = Quotes::for_caller(&read.caller, &tenant);
+    let quotes = Quotes::for_caller(&read.caller, &tenant, &integration.row);
     let mut status = integration.status(&tenant, &workers, quotes);
     if let Some(backlog) = backlog(&read.app, &integration.row).await {
         add_backlog(&mut status, backlog, &integration.progress);
@@ -98,18 +98,15 @@ async fn test_integration(
         integration,
         workers,
     } = find(&read, Scope::TenantsWrite, &tenant, &name).await?;
+    refuse_order_of_tenant(&read.caller, &integration.row)?;
+    let quotes = Quotes::for_caller(&read.caller, &tenant, &integration.row);
     if tenant.effective_status() == TenantStatus::Suspended {
         return Err(ApiError::new(
             ErrorCode::Suspended,
             "integrations do not run while their tenant is suspended",
         ));
     }
-    if workers.is_empty() {
-        return Err(ApiError::new(
-            ErrorCode::NoWorker,
-            "the test cannot run, because no integration worker is running",
-        ));
-    }
+    require_workers(&workers)?;
     let permit = read
         .app
         .integration_tests
@@ -126,30 +123,15 @@ async fn test_integration(
         run_test(&app, &integration).await
     });
     let outcome = testing.await.map_err(|_| ApiError::internal())??;
-    let result = Quotes::for_caller(&read.caller, &tenant).test(&outcome);
+    let result = quotes.test(&outcome);
     Ok(Outcome::shown(&result, config).into_answer(None))
 }
 
 async fn run_test(app: &App, integration: &Opened) -> Result<TestOutcome, ApiError> {
-    if let Some(advice) = integration.secrets_advice() {
-        return Ok(TestOutcome::failed(advice, 0));
+    let (row, outcome) = (&integration.row, test_target(app, integration).await?);
+    if integration.secrets_advice().is_some() {
+        return Ok(outcome);
     }
-    let (row, test) = (&integration.row, u64::from_be_bytes(random_bytes()?));
-    let ordering = async {
-        let mut tx = app.store.begin(View::Tenant(row.tenant)).await?;
-        tx.order_test(test, row, TEST_LIMIT).await?;
-        tx.commit().await
-    };
-    timeout(app.database_limit, ordering)
-        .await
-        .map_err(|_| ApiError::unavailable())??;
-    let Some(outcome) = waiting::test_result(app, row.tenant, test).await else {
-        let detail = format!(
-            "no integration worker has finished the test within {} seconds",
-            TEST_LIMIT.as_secs()
-        );
-        return Err(ApiError::new(ErrorCode::NoWorker, detail));
-    };
     timeout(app.database_limit, record_test(app, row, &outcome))
         .await
         .map_err(|_| ApiError::unavailable())??;

@@ -2,10 +2,9 @@
 
 use axum::response::Response;
 use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret, WebhookFormat};
+use tessera_domain::template::WITHHELD;
 use tessera_domain::{Scope, Violation, object, webhook_headers};
-use tessera_tenancy::{
-    ClusterLevel, EventLog, ObjectName, ObjectType, TenantObject, object as stored,
-};
+use tessera_tenancy::{ClusterLevel, ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::webhook_secret::{RotateParams, Rotation};
@@ -84,12 +83,18 @@ impl ObjectResource for EventWebhook {
         });
         let mut shown = Self::new(info, put);
         shown.header_names = object.headers.names().map(str::to_owned).collect();
-        shown.event_log = how.tenant.settings.effective().event_log == EventLog::On;
+        shown.event_log = how.has_event_log;
         shown.former_secret_expires_at = webhook_secret::former_expires_at(&object.secret);
         shown.secret = how
             .has_new_secret
             .then(|| Secret::new(object.secret.expose().to_owned()));
         Some(shown)
+    }
+
+    fn withhold(&mut self) {
+        WITHHELD.clone_into(&mut self.url);
+        self.header_names.clear();
+        self.former_secret_expires_at = None;
     }
 }
 

@@ -17,7 +17,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::NoBody;
 use crate::list::unix_now;
-use crate::logins::webhook_secret;
+use crate::logins::{rotated_secret, webhook_secret};
 use crate::write::{Wait, Write};
 
 /// How the secret of a webhook is rotated.
@@ -89,14 +89,11 @@ pub(super) async fn rotate<T: ObjectResource>(
     name: String,
     body: NoBody,
 ) -> Result<Response, ApiError> {
-    let (new, app) = (webhook_secret()?, Arc::clone(&write.app));
+    let app = Arc::clone(&write.app);
     let with_new_secret = move |mut object: TenantObject| {
         let seconds = overlap(&app, overlap_seconds)?;
         if let Some(secret) = object.webhook_secret_mut() {
-            *secret = match seconds {
-                0 => new,
-                _ => new.overlapping(secret, unix_now() + u64::from(seconds)),
-            };
+            *secret = rotated_secret(Some(secret), seconds)?;
         }
         Ok(object)
     };

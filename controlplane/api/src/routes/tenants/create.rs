@@ -8,12 +8,14 @@ use tessera_api_types::{ErrorCode, NewTenant, TenantDefinition, TenantDetails};
 use tessera_domain::text::{check_plan, check_slug};
 use tessera_domain::{Scope, Violation, labels};
 use tessera_store::{
-    CreateTenantError, OrganizationRow, TenantDefaults, TenantNew, TenantRef, TenantRow, Tx, View,
+    CreateTenantError, OrganizationRow, TemplateRow, TenantDefaults, TenantNew, TenantRef,
+    TenantRow, TenantUpdate, Tx, View,
 };
 use tessera_tenancy::{ClusterLevel, OrganizationId, PlanSlug, TenantId, TenantSlug};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::outcomes::{created, unchanged};
+use super::settings::with_settings;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::extract::{At, Body};
@@ -24,6 +26,9 @@ use crate::random::random_bytes;
 use crate::references::{known_organization, known_plan, unknown_organization};
 use crate::routes::collect;
 use crate::suspension::refuse_suspended_organization;
+use crate::templates::attaching::{self, AwaitedCopies};
+use crate::templates::forced::Backlogs;
+use crate::templates::managed::refuse_managed_settings;
 use crate::write::{Write, WriteParams};
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
@@ -41,6 +46,14 @@ pub(in crate::routes) struct CheckedTenant {
     deletion_protection: bool,
     is_spread: bool,
     defaults: TenantDefaults,
+    setup: Setup,
+}
+
+/// What a tenant gets in the transaction that creates it.
+#[derive(Default)]
+struct Setup {
+    template: Option<String>,
+    settings: BTreeMap<String, Option<String>>,
 }
 
 impl CheckedTenant {
@@ -66,7 +79,10 @@ impl CheckedTenant {
 
 /// Creates a tenant.
 ///
-/// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as many
+/// With a `template`, it works at once: `wait=applied` then also waits up to eight seconds until its integrations have
+/// subscribed, if a worker is running. If the template does not fit the plan's limits, no tenant is created.
+///
+/// A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as many
 /// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
 /// 403 `suspended` while the organization is suspended.
 #[utoipa::path(post, path = "/v1/tenants", tag = "tenants", params(WriteParams),
@@ -119,6 +135,8 @@ async fn write_new_tenant(
     }
     let id = TenantId::new(random_bytes()?, wanted.is_spread);
     let (app, about) = (write.app.clone(), write.caller.about.clone());
+    let (setup, awaited) = (std::mem::take(&mut wanted.setup), AwaitedCopies::of(&write));
+    let noted = awaited.clone();
     if write.caller.has_on_platform(Scope::TenantsCreate) {
         if wanted.is_spread {
             write.app.require_upgraded_nodes("a spread tenant")?;
@@ -126,12 +144,13 @@ async fn write_new_tenant(
         let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {
                 let new = resolved(tx, id, wanted).await?;
-                let row = create_or_find(&app, tx, &new, None, &if_taken).await?;
+                let row = create_or_find(&app, tx, (&new, &setup), None, &if_taken).await?;
                 about.tenant(row.id);
+                noted.note(&row);
                 Ok(created_or_unchanged(row, id))
             })
         });
-        return writing.await;
+        return Ok(awaited.wait(writing.await?).await);
     }
     write.caller.require_anywhere(Scope::TenantsCreate)?;
     if wanted.is_spread {
@@ -144,10 +163,15 @@ async fn write_new_tenant(
         Violation::new(
             "/organization",
             "missing",
-            "is required: only the platform has tenants without one",
+            "is required, unless the caller belongs to exactly one organization",
         )
     };
-    let name = wanted.organization.clone().ok_or_else(required)?;
+    let only = || write.caller.only_organization().map(|id| id.to_string());
+    let name = wanted
+        .organization
+        .clone()
+        .or_else(only)
+        .ok_or_else(required)?;
     let writing = write.in_organization(
         &[Scope::TenantsCreate],
         &name,
@@ -155,32 +179,39 @@ async fn write_new_tenant(
         move |tx, organization| {
             Box::pin(async move {
                 let new = wanted.into_new(id, Some(organization.id));
-                let row = create_or_find(&app, tx, &new, Some(&organization), &if_taken).await?;
+                let row = create_or_find(&app, tx, (&new, &setup), Some(&organization), &if_taken)
+                    .await?;
                 about.tenant(row.id);
+                noted.note(&row);
                 Ok(created_or_unchanged(row, id))
             })
         },
     );
     // The organization stands in the body here, not in the path.
-    writing.await.map_err(|error| {
+    let response = writing.await.map_err(|error| {
         if error.refusal().code == ErrorCode::NotFound {
             return unknown_organization(&name).into();
         }
         error
-    })
+    })?;
+    Ok(awaited.wait(response).await)
 }
 
 /// `limited_by`: the locked organization of a customer.
 async fn create_or_find(
     app: &App,
     tx: &mut Tx,
-    new: &TenantNew,
+    (new, setup): (&TenantNew, &Setup),
     limited_by: Option<&OrganizationRow>,
     if_taken: &IfTaken,
 ) -> Result<TenantRow, ApiError> {
     if let Some(row) = existing(tx, &new.slug, if_taken).await? {
         return Ok(row);
     }
+    let template = match &setup.template {
+        Some(name) => Some(attaching::find(app, tx, new.organization, name).await?),
+        None => None,
+    };
     let created = match limited_by {
         None => tx.create_tenant(new).await,
         Some(organization) => {
@@ -205,8 +236,33 @@ async fn create_or_find(
     {
         return Ok(row);
     }
-    let row = created?;
+    let mut row = created?;
     app.check_tenant_count(tx).await?;
+    if template.is_some() || !setup.settings.is_empty() {
+        tx.set_view(View::Tenant(row.id)).await?;
+        row = set_up(app, tx, &row, template.as_ref(), setup).await?;
+        let owner = limited_by.map(|organization| View::organization(organization.id));
+        tx.set_view(owner.unwrap_or(View::Platform)).await?;
+    }
+    Ok(row)
+}
+
+async fn set_up(
+    app: &App,
+    tx: &mut Tx,
+    new: &TenantRow,
+    template: Option<&TemplateRow>,
+    setup: &Setup,
+) -> Result<TenantRow, ApiError> {
+    let update = TenantUpdate {
+        settings: with_settings(app, new, &setup.settings)?,
+        ..new.as_update()
+    };
+    let mut row = tx.update_tenant(new, &update).await?;
+    if template.is_some() {
+        row = attaching::attach(app, tx, &row, template, Backlogs::Keep).await?;
+        refuse_managed_settings(&row, &setup.settings)?;
+    }
     Ok(row)
 }
 
@@ -234,9 +290,12 @@ async fn check_limits(
     if let Some(limit) = organization.limits.tenants
         && tx.has_tenants(organization.id, limit).await?
     {
+        let support = tx.branding().await?.branding.support_url;
         let detail = format!(
-            "organization {} has reached its limit of {limit} tenants",
-            organization.slug
+            "organization {} has reached its limit of {limit} tenants; delete one, or ask the operator of this service to \
+             raise the organization's limit `tenants`{}",
+            organization.slug,
+            support.map(|url| format!(": {url}")).unwrap_or_default()
         );
         return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
     }
@@ -324,6 +383,14 @@ fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiErro
             deletion_protection: given.deletion_protection,
             is_spread: given.spread,
             defaults: TenantDefaults::New,
+            setup: Setup {
+                template: given.template,
+                settings: given
+                    .settings
+                    .into_iter()
+                    .map(|(name, value)| (name, Some(value)))
+                    .collect(),
+            },
         }),
         _ => Err(ApiError::invalid(violations)),
     }
