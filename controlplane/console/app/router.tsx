@@ -29,6 +29,7 @@ const load = {
   platform: () => import("./pages/platform"),
   signIn: () => import("./pages/sign-in"),
   start: () => import("./pages/start"),
+  templates: () => import("./pages/templates"),
   usage: () => import("./pages/usage"),
   workbench: () => import("./pages/workbench"),
 };
@@ -87,6 +88,9 @@ const organizationPages = organization.addChildren([
   page(organization, "keys", lazy(load.keys, "OrganizationKeysPage")),
   page(organization, "audit-log", lazy(load.audit, "OrganizationAuditPage")),
   page(organization, "/", lazy(load.organization, "OrganizationTenantsPage")),
+  page(organization, "templates", lazy(load.templates, "TemplatesPage")),
+  page(organization, "template", lazy(load.templates, "TemplatePage")),
+  page(organization, "health", lazy(load.organization, "HealthPage")),
   page(organization, "members", lazy(load.organization, "MembersPage")),
   page(organization, "settings", lazy(load.organization, "OrganizationSettingsPage")),
 ]);

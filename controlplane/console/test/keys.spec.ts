@@ -47,6 +47,15 @@ test("a key that is made in the page works until it is deleted", async ({ page, 
   await checkScopesAndDelete(page, accounting);
 });
 
+test("a key with the role Backend creates tenants", async ({ page, customer, ready }) => {
+  await page.goto(`/console/organizations/${customer.organization}/keys?new`);
+  await page.getByRole("radio", { name: /^Backend/ }).check();
+  const backend = await createKey(page, ready.api_url, "Provisioning");
+  await expect(rowsOf(page, "API keys")).toContainText(["Backend"]);
+  await backend.createTenant({ slug: uniqueName("initech"), plan: "free" });
+  await checkScopesAndDelete(page, backend);
+});
+
 test("a key of the platform has the scopes that the page says", async ({ page, signInAs, ready }) => {
   await signInAs("platform-admin");
   await page.goto("/console/platform/keys?new");

@@ -9,8 +9,10 @@ import {
   Cpu,
   FlaskConical,
   Gauge,
+  HeartPulse,
   KeyRound,
   LayoutDashboard,
+  LayoutTemplate,
   ListTree,
   type LucideIcon,
   MessagesSquare,
@@ -136,6 +138,12 @@ export const TENANT_TOPICS: readonly Topic[] = [
 
 export const ORGANIZATION_TOPICS: readonly Topic[] = [
   single("Tenants", Boxes, "/organizations/$organization"),
+  single("Health", HeartPulse, "/organizations/$organization/health", "quotas:read"),
+  {
+    title: "Templates",
+    icon: LayoutTemplate,
+    pages: [{ title: "Templates", to: "/organizations/$organization/templates", itemPath: "template" }],
+  },
   single("Members", Users, "/organizations/$organization/members", "members:read"),
   single("API keys", KeyRound, "/organizations/$organization/keys", "organization_api_keys:read"),
   single("Usage", ChartColumn, "/organizations/$organization/usage"),

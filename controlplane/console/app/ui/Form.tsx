@@ -22,6 +22,7 @@ import { EDITED } from "./unsaved";
 
 interface FormState {
   error: unknown;
+  pointerBase: string;
   /** The pointers of the fields that are shown. An error of another member stands below the fields. */
   pointers: Set<string>;
   clearError: () => void;
@@ -31,6 +32,13 @@ const FormContext = createContext<FormState | undefined>(undefined);
 
 function isWithin(pointer: string, field: string): boolean {
   return pointer === field || pointer.startsWith(`${field}/`);
+}
+
+/** The errors of a request, with pointers that begin at the object which the fields edit. */
+function errorsOf(error: unknown, base = ""): ReturnType<typeof fieldErrors> {
+  return fieldErrors(error).map((one) =>
+    isWithin(one.pointer, base) ? { ...one, pointer: one.pointer.slice(base.length) } : one,
+  );
 }
 
 /** What the last request has found wrong with a member of its body, such as `/username`, or with a part of it. */
@@ -48,7 +56,9 @@ export function useFieldErrors(pointer: string | undefined): ReturnType<typeof f
     pointers?.add(pointer);
     return () => void pointers?.delete(pointer);
   }, [pointers, pointer]);
-  return fieldErrors(form?.error).filter((error) => pointer !== undefined && isWithin(error.pointer, pointer));
+  return errorsOf(form?.error, form?.pointerBase).filter(
+    (error) => pointer !== undefined && isWithin(error.pointer, pointer),
+  );
 }
 
 /** A list of fields calls the result when it loses an item. An error would otherwise stand at the next one. */
@@ -65,6 +75,8 @@ interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"
   /** Throws `InvalidField` if the form may not be sent yet, and is awaited. "Copy as curl" does not call it. */
   check?: (api: Tessera) => unknown;
   onCancel?: () => void;
+  /** Where the request has the object that the fields edit, unless that is its whole body. */
+  pointerBase?: string;
   /** It is a form that only a browser can send, such as the sign-in: its one button is as wide as the form. */
   isForBrowser?: boolean;
   /** Its buttons and its failure stay at the lower edge of the window while the fields scroll. */
@@ -77,7 +89,7 @@ interface Props<R> extends WriteOptions<R>, Pick<ButtonLook, "variant" | "needs"
 /** Fields and the request that they make. Each error stands at the field whose `pointer` it has. */
 export function Form<R>(props: Props<R>): ReactNode {
   const { send, check, submit, variant = "primary", needs, onCancel, isForBrowser = false, children } = props;
-  const { hasStickyButtons = false, isDisposable = isForBrowser || props.changesNothing } = props;
+  const { pointerBase = "", hasStickyButtons = false, isDisposable = isForBrowser || props.changesNothing } = props;
   const element = useRef<HTMLFormElement>(null);
   const write = useWrite<R>({
     ...props,
@@ -112,14 +124,16 @@ export function Form<R>(props: Props<R>): ReactNode {
       onSubmit={onSubmit}
       onChange={onChange}
     >
-      <FormContext value={{ error: write.error, pointers, clearError: write.reset }}>{children}</FormContext>
+      <FormContext value={{ error: write.error, pointerBase, pointers, clearError: write.reset }}>
+        {children}
+      </FormContext>
       <div
         className={`flex flex-col ${hasStickyButtons ? "sticky bottom-3 gap-2 rounded-lg border bg-surface p-2 shadow-lg" : "gap-4"}`}
       >
         {isUnauthenticated(write.error) && !isForBrowser ? (
           <Notice tone="warn">This was not sent, because your session had ended. Try again.</Notice>
         ) : (
-          write.error && <FormFailure error={write.error} pointers={pointers} />
+          write.error && <FormFailure error={write.error} {...{ pointerBase, pointers }} />
         )}
         <div className={`flex flex-wrap items-center gap-2 ${hasStickyButtons ? "" : "pt-1"}`}>
           <Button type="submit" {...{ variant, needs }} isBusy={write.isPending} className={isForBrowser ? "grow" : ""}>
@@ -133,8 +147,8 @@ export function Form<R>(props: Props<R>): ReactNode {
   );
 }
 
-function FormFailure({ error, pointers }: Omit<FormState, "clearError">): ReactNode {
-  const errors = fieldErrors(error);
+function FormFailure({ error, pointerBase, pointers }: Omit<FormState, "clearError">): ReactNode {
+  const errors = errorsOf(error, pointerBase);
   const elsewhere = errors.filter(({ pointer }) => ![...pointers].some((field) => isWithin(pointer, field)));
   if (errors.length > 0 && elsewhere.length === 0) return null;
   const { title, detail, advice, requestId } = describeFailure(error);

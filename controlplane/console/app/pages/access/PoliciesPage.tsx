@@ -2,10 +2,9 @@ import { ShieldCheck } from "lucide-react";
 import type { ReactNode } from "react";
 import type { SharedPolicy } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
+import { StatementLines } from "../../parts/policy/StatementLines";
 import { StatementList } from "../../parts/policy/StatementList";
-import { ACTION_TITLES } from "../../parts/policy/statements";
-import { Facts, None } from "../../ui/Facts";
-import { Mono } from "../../ui/Mono";
+import { Facts } from "../../ui/Facts";
 import { Section } from "../../ui/Page";
 import { HistoryFacts } from "./HistoryFacts";
 import type { ObjectKind } from "./objects/kind";
@@ -15,9 +14,6 @@ import { PolicyColumns } from "./policies/PolicyColumns";
 import { PolicyEditor } from "./policies/PolicyEditor";
 import { RenameButton } from "./policies/RenameButton";
 
-/** A row shows so many statements. */
-const ROW_STATEMENTS_MAX = 3;
-
 const POLICIES: ObjectKind<SharedPolicy> = {
   noun: "policy",
   title: "Policies",
@@ -26,6 +22,7 @@ const POLICIES: ObjectKind<SharedPolicy> = {
   advice: "Without a policy, a device can use every topic. A single policy can restrict each device to its own topics.",
   loss: "This cannot be undone. A policy cannot be deleted while it is in use.",
   param: "policy",
+  templateTab: "policies",
   hasWidePanel: true,
   columns: [{ title: "Statements", cell: (policy) => <StatementLines policy={policy} /> }],
   list: (api, ...request) => api.listPolicies(...request),
@@ -38,25 +35,6 @@ const POLICIES: ObjectKind<SharedPolicy> = {
 
 export function PoliciesPage(): ReactNode {
   return <ObjectsPage kind={POLICIES} />;
-}
-
-function StatementLines({ policy: { statements } }: { policy: SharedPolicy }): ReactNode {
-  if (statements.length === 0) return <None />;
-  const lines = new Map(statements.map((statement) => [JSON.stringify(statement), statement]));
-  return (
-    <>
-      {[...lines].slice(0, ROW_STATEMENTS_MAX).map(([key, { effect, actions, topics = [] }]) => (
-        <p key={key} className="truncate">
-          <span className="text-muted">
-            {effect === "allow" ? "Allow" : "Deny"}{" "}
-            {actions.map((action) => ACTION_TITLES[action].toLowerCase()).join(", ")}
-          </span>{" "}
-          <Mono text={topics.join("  ")} />
-        </p>
-      ))}
-      {lines.size > ROW_STATEMENTS_MAX && <None>{`and ${lines.size - ROW_STATEMENTS_MAX} more`}</None>}
-    </>
-  );
 }
 
 function PolicyDetails({ object: policy }: { object: SharedPolicy }): ReactNode {

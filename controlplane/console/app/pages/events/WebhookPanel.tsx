@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
+import { ManagedNotice } from "../../parts/templates/Managed";
 import { Loaded } from "../../ui/Loaded";
 import { Panel } from "../../ui/Modal";
 import { Tabs } from "../../ui/Tabs";
@@ -17,15 +18,26 @@ export function WebhookPanel({ name, onClose }: { name: string; onClose: () => v
   return (
     <Panel kind="Webhook" title={name} onClose={onClose}>
       <Loaded read={read}>
-        {(webhook) => (
-          <Tabs
-            label="Webhook views"
-            tabs={[
-              { id: "deliveries", title: "Deliveries", content: <WebhookDeliveries webhook={webhook.data} /> },
-              { id: "settings", title: "Settings", content: <WebhookSettings webhook={webhook} onDeleted={onClose} /> },
-            ]}
-          />
-        )}
+        {(webhook) =>
+          webhook.data.managed_by ? (
+            <>
+              <ManagedNotice object={webhook.data} tab="event_webhooks" />
+              <WebhookDeliveries webhook={webhook.data} />
+            </>
+          ) : (
+            <Tabs
+              label="Webhook views"
+              tabs={[
+                { id: "deliveries", title: "Deliveries", content: <WebhookDeliveries webhook={webhook.data} /> },
+                {
+                  id: "settings",
+                  title: "Settings",
+                  content: <WebhookSettings webhook={webhook} onDeleted={onClose} />,
+                },
+              ]}
+            />
+          )
+        }
       </Loaded>
     </Panel>
   );

@@ -7,6 +7,7 @@ import { searchLink, useChangeSearch, useSearchParam } from "../../api/search";
 import { formatCount } from "../../format/numbers";
 import { hasEventLog, TurnOnEventLog } from "../../parts/events/EventLogOff";
 import { titleOfType } from "../../parts/events/types";
+import { NameOf } from "../../parts/templates/Managed";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
@@ -19,7 +20,7 @@ import { NewWebhookPanel } from "./NewWebhookPanel";
 import { WebhookPanel } from "./WebhookPanel";
 
 const COLUMNS: readonly Column<EventWebhook>[] = [
-  { title: "Name", width: "w-1/3 @2xl:w-1/5", cell: ({ name }) => <Mono text={name} /> },
+  { title: "Name", width: "w-1/3 @2xl:w-1/5", cell: (webhook) => <NameOf object={webhook} /> },
   { title: "URL", cell: ({ url }) => <Mono text={url} /> },
   { title: "Events", width: "w-44", from: "sm", cell: ({ events = [] }) => summaryOf(events) },
   { title: "Changed", width: "w-32", from: "md", cell: ({ updated_at }) => <Time at={updated_at} /> },

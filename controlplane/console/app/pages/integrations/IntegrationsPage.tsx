@@ -6,6 +6,7 @@ import { useList } from "../../api/list";
 import { searchLink, useSearchParam } from "../../api/search";
 import { locationOf, titleOfTarget } from "../../parts/integrations/kinds";
 import { integrationLink } from "../../parts/integrations/link";
+import { NameOf } from "../../parts/templates/Managed";
 import { ButtonLink } from "../../ui/Button";
 import { Empty } from "../../ui/Empty";
 import { ListTable } from "../../ui/ListTable";
@@ -18,7 +19,7 @@ import { State } from "./State";
 
 function columns(isCurrent: boolean): Column<Integration>[] {
   return [
-    { title: "Name", cell: ({ name }) => <Mono text={name} /> },
+    { title: "Name", cell: (integration) => <NameOf object={integration} /> },
     { title: "State", width: "w-32", cell: ({ state }) => <State state={isCurrent ? state : undefined} /> },
     { title: "Target", width: "w-40", from: "sm", cell: ({ target }) => titleOfTarget(target) },
     { title: "Endpoint", width: "w-1/3", from: "lg", cell: ({ target }) => <Mono text={locationOf(target)} /> },

@@ -8,15 +8,17 @@ import { IntegrationFields } from "../../parts/integrations/IntegrationFields";
 import { KINDS } from "../../parts/integrations/kinds";
 import { integrationLink } from "../../parts/integrations/link";
 import { TableSql } from "../../parts/integrations/TableSql";
+import { type Test, TestResult } from "../../parts/integrations/TestResult";
 import { checkName, NAME_LENGTH_MAX } from "../../parts/objectNames";
+import { NewSecret } from "../../parts/SigningSecret";
 import { Button, ButtonLink } from "../../ui/Button";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
 import { RadioField, TextField } from "../../ui/fields";
 import { Panel } from "../../ui/Modal";
 import { Toolbar } from "../../ui/Page";
-import { NewSecret } from "./SigningSecret";
-import { type Test, TestResult, useTest } from "./TestResult";
+import { useTest } from "./useTest";
+import { WithinLimit } from "./WithinLimit";
 
 export function NewIntegrationPanel({ onClose }: { onClose: () => void }): ReactNode {
   const tenant = useTenant();
@@ -33,31 +35,34 @@ export function NewIntegrationPanel({ onClose }: { onClose: () => void }): React
   if (created) return <CreatedPanel integration={created} {...{ test, onClose }} />;
   return (
     <Panel title="New integration" onClose={onClose}>
-      <Form
-        submit="Save and test"
-        needs="tenants:write"
-        check={check}
-        send={(api) => api.putIntegration(tenant.id, name, requestOf(draft), { ...APPLIED, ifNoneMatch: "*" })}
-        done="Integration created."
-        onDone={({ data }) => {
-          setCreated(data);
-          test.mutate();
-        }}
-        onCancel={onClose}
-      >
-        <TextField
-          label="Name"
-          hint="Lowercase letters, digits and hyphens. It cannot be changed."
-          placeholder="history"
-          pointer="/name"
-          maxLength={NAME_LENGTH_MAX}
-          isMono
-          value={name}
-          onChange={setName}
-        />
-        <RadioField label="Target" choices={KINDS} {...bind("kind")} />
-        <IntegrationFields bind={bind} />
-      </Form>
+      <WithinLimit>
+        <Form
+          submit="Save and test"
+          needs="tenants:write"
+          check={check}
+          send={(api) => api.putIntegration(tenant.id, name, requestOf(draft), { ...APPLIED, ifNoneMatch: "*" })}
+          done="Integration created."
+          onDone={({ data }) => {
+            setCreated(data);
+            test.mutate();
+          }}
+          onCancel={onClose}
+        >
+          <TextField
+            label="Name"
+            hint="Lowercase letters, digits and hyphens. It cannot be changed."
+            placeholder="history"
+            autoFocus
+            pointer="/name"
+            maxLength={NAME_LENGTH_MAX}
+            isMono
+            value={name}
+            onChange={setName}
+          />
+          <RadioField label="Target" choices={KINDS} {...bind("kind")} />
+          <IntegrationFields bind={bind} />
+        </Form>
+      </WithinLimit>
     </Panel>
   );
 }

@@ -6,10 +6,10 @@ import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { draftOf, requestOf } from "../../parts/integrations/draft";
 import { IntegrationFields } from "../../parts/integrations/IntegrationFields";
+import { NewSecret, SigningSecret } from "../../parts/SigningSecret";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { useDraft } from "../../ui/draft";
 import { Form } from "../../ui/Form";
-import { NewSecret, SigningSecret } from "./SigningSecret";
 
 interface Props {
   current: Versioned<Integration>;
@@ -30,7 +30,12 @@ export function SettingsTab({ current, onSaved }: Props): ReactNode {
       {base.data.signing_secret && <NewSecret secret={base.data.signing_secret} />}
       <SettingsForm key={base.etag} {...{ base, current }} onSaved={saved} />
       <hr />
-      {target.http && <SigningSecret integration={current.data} />}
+      {target.http && (
+        <SigningSecret
+          overlapEnd={current.data.former_secret_expires_at}
+          rotate={async (api, options) => (await api.rotateIntegrationSecret(id, name, options)).data.signing_secret}
+        />
+      )}
       <div>
         <ConfirmButton
           label="Delete integration"

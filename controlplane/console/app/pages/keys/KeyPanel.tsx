@@ -14,7 +14,7 @@ import { Panel } from "../../ui/Modal";
 import { Section, Toolbar } from "../../ui/Page";
 import { Time } from "../../ui/Time";
 import { KeyExpiry, KeyStart } from "./keyFacts";
-import { type KeyOwner, PLATFORM_KEYS, scopesOfRole } from "./owners";
+import { hasBackendRole, type KeyOwner, PLATFORM_KEYS, scopesOfRole } from "./owners";
 
 interface Props {
   owner: KeyOwner;
@@ -40,7 +40,7 @@ function KeyDetails({ owner, apiKey, onClose }: Props & { apiKey: ApiKey }): Rea
         <Fact name="Key">
           <KeyStart apiKey={apiKey} />
         </Fact>
-        <Fact name="Role">{titleOfKeyRole(role)}</Fact>
+        <Fact name="Role">{titleOfKeyRole(hasBackendRole(apiKey) ? "backend" : role)}</Fact>
         <Fact name="Last used">
           <Time at={last_used_at} />
         </Fact>

@@ -54,7 +54,7 @@ function KeyForm({ owner, onClose, onCreated }: Props & { onCreated: (secret: st
     lifetime: "never",
     expires_at: "",
   });
-  const roles = [owner.viewer, owner.admin].map(({ role, hint }) => ({
+  const roles = [owner.viewer, owner.admin, ...(owner.backend ? [owner.backend] : [])].map(({ role, hint }) => ({
     value: role,
     label: titleOfKeyRole(role),
     hint,
@@ -73,7 +73,7 @@ function KeyForm({ owner, onClose, onCreated }: Props & { onCreated: (secret: st
         label="Customize scopes"
         hint={
           owner.extraScopes.length > 0
-            ? "Grant only the scopes you select. Required for creating or deleting tenants and for billing."
+            ? "Grant only the scopes you select. Required for changing plans and for billing."
             : "Grant only the scopes you select."
         }
         {...bind("hasChosenScopes")}

@@ -28,7 +28,7 @@ export const LIFETIMES: readonly Choice<string>[] = [
 ];
 
 export function offeredScopes(owner: KeyOwner, role: Role): Scope[] {
-  return sortScopes([...scopesOfRole(owner, role), ...owner.extraScopes]);
+  return sortScopes([...new Set([...scopesOfRole(owner, role), ...owner.extraScopes])]);
 }
 
 export function keyRequestOf(draft: KeyDraft, owner: KeyOwner, now: number): KeyRequest {

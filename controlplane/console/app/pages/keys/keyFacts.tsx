@@ -5,6 +5,7 @@ import { titleOfKeyRole } from "../../parts/scopes/scopes";
 import { Badge } from "../../ui/Badge";
 import { Mono } from "../../ui/Mono";
 import { Time } from "../../ui/Time";
+import { hasBackendRole } from "./owners";
 
 /** The public start of a key's text, by which one finds it in a program's configuration. */
 export function KeyStart({ apiKey }: { apiKey: ApiKey }): ReactNode {
@@ -17,6 +18,8 @@ export function KeyExpiry({ apiKey: { expires_at } }: { apiKey: ApiKey }): React
 }
 
 /** "Administrator", or "3 scopes" for a key that does not have those of its role. */
-export function rightsOf({ role, scopes }: ApiKey): string {
+export function rightsOf(key: ApiKey): string {
+  const { role, scopes } = key;
+  if (hasBackendRole(key)) return titleOfKeyRole("backend");
   return scopes ? formatCount(scopes.length, "scope") : titleOfKeyRole(role);
 }

@@ -34,6 +34,8 @@ export interface KeyOwner<R extends Role = Role, S extends Scope = Scope> {
   writeScope: string;
   viewer: KeyRole<R, S>;
   admin: KeyRole<R, S>;
+  /** Only an organization has it. */
+  backend?: KeyRole<R, S>;
   /** The scopes that a key has only if they are chosen one by one. */
   extraScopes: readonly S[];
   auditLog: LinkProps;
@@ -45,6 +47,7 @@ export interface KeyOwner<R extends Role = Role, S extends Scope = Scope> {
 
 type TenantRole = ApiKeyCreate["role"];
 type TenantScope = NonNullable<ApiKeyCreate["scopes"]>[number];
+type OrganizationRole = OrganizationKeyCreate["role"];
 type OrganizationScope = NonNullable<OrganizationKeyCreate["scopes"]>[number];
 
 const TENANT_VIEWER: KeyRole<TenantRole, TenantScope> = {
@@ -76,6 +79,12 @@ const TENANT_ADMIN: KeyRole<TenantRole, TenantScope> = {
   ],
 };
 
+const BACKEND: KeyRole<OrganizationRole, OrganizationScope> = {
+  role: "backend",
+  hint: "Can also create, cap, suspend and delete tenants. For the backend that gives each customer a tenant.",
+  scopes: [...TENANT_ADMIN.scopes, "organizations:read", "tenants:create", "tenants:delete", "tenants:control"],
+};
+
 export function tenantKeys({ id, slug }: Tenant): KeyOwner<TenantRole, TenantScope> {
   return {
     id,
@@ -92,13 +101,14 @@ export function tenantKeys({ id, slug }: Tenant): KeyOwner<TenantRole, TenantSco
   };
 }
 
-export function organizationKeys({ id, slug }: Organization): KeyOwner<TenantRole, OrganizationScope> {
+export function organizationKeys({ id, slug }: Organization): KeyOwner<OrganizationRole, OrganizationScope> {
   return {
     id,
     description: "Manage all tenants in this organization through the REST API.",
     writeScope: "organization_api_keys:write",
     viewer: { ...TENANT_VIEWER, scopes: [...TENANT_VIEWER.scopes, "organizations:read"] },
     admin: { ...TENANT_ADMIN, scopes: [...TENANT_ADMIN.scopes, "organizations:read"] },
+    backend: BACKEND,
     extraScopes: ["tenants:create", "tenants:delete", "plans:assign", "billing:read", "billing:write"],
     auditLog: { to: "/organizations/$organization/audit-log", params: { organization: slug } },
     list: (api, options) => api.listOrganizationApiKeys(id, options),
@@ -131,6 +141,14 @@ export const PLATFORM_KEYS: KeyOwner<PlatformRole> = {
   remove: (api, key) => api.deletePlatformApiKey(key),
 };
 
-export function scopesOfRole({ viewer, admin }: KeyOwner, role: Role): readonly Scope[] {
+export function scopesOfRole({ viewer, admin, backend }: KeyOwner, role: Role): readonly Scope[] {
+  if (role === backend?.role) return backend.scopes;
   return (isViewerRole(role) ? viewer : admin).scopes;
+}
+
+/** The API shows a backend's key as an administrator's with the scopes of a backend. */
+export function hasBackendRole({ role, scopes }: ApiKey): boolean {
+  const granted: readonly string[] = scopes ?? [];
+  const hasAll = BACKEND.scopes.every((scope) => granted.includes(scope));
+  return role === "tenant-admin" && hasAll && granted.length === BACKEND.scopes.length;
 }

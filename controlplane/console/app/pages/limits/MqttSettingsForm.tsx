@@ -3,6 +3,7 @@ import { APPLIED } from "../../api/client";
 import { useHasScope } from "../../api/context";
 import type { Setting } from "../../parts/limits/registry";
 import { KEY_SETTINGS, splitDescription, titleOfSetting, titleOfValue } from "../../parts/limits/settingWords";
+import { TemplateName } from "../../parts/templates/Managed";
 import { Badge } from "../../ui/Badge";
 import { Details } from "../../ui/Details";
 import { FieldNotes } from "../../ui/Field";
@@ -33,6 +34,7 @@ export function MqttSettingsForm({
       key={setting.name}
       setting={setting}
       saved={saved[setting.name] ?? setting.defaultValue ?? ""}
+      managedBy={tenant.managed_settings?.includes(setting.name) ? tenant.template : undefined}
       chosen={draft?.settings[setting.name]}
       onChange={(value) => choose(setting.name, value)}
     />
@@ -66,10 +68,12 @@ interface FieldProps {
   setting: Setting;
   saved: string;
   chosen: string | undefined;
+  /** The template that decides it. */
+  managedBy: string | null | undefined;
   onChange: (value: string) => void;
 }
 
-function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps): ReactNode {
+function SettingField({ setting, saved, chosen = saved, managedBy, onChange }: FieldProps): ReactNode {
   const { name, description = "", values, defaultValue } = setting;
   const { summary, protocol } = splitDescription(description);
   const id = useId();
@@ -90,7 +94,7 @@ function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps):
       id={id}
       aria-describedby={`${id}-description ${id}-error`}
       aria-invalid={error !== undefined}
-      disabled={!mayWrite}
+      disabled={!mayWrite || Boolean(managedBy)}
       className="w-full sm:w-72"
       choices={choices}
       value={chosen}
@@ -102,6 +106,11 @@ function SettingField({ setting, saved, chosen = saved, onChange }: FieldProps):
       <p id={`${id}-description`}>
         <Prose text={summary} />
       </p>
+      {managedBy && (
+        <p className="text-ink">
+          Managed by the template <TemplateName name={managedBy} tab="settings" />.
+        </p>
+      )}
       {protocol && (
         <Details summary="Protocol details">
           <p>

@@ -33,7 +33,8 @@ interface Props {
   stored?: Integration;
 }
 
-export function IntegrationFields({ bind, stored }: Props): ReactNode {
+/** An integration of a template always has one consumer. */
+export function IntegrationFields({ bind, stored, isOfTemplate }: Props & { isOfTemplate?: boolean }): ReactNode {
   const kind = bind("kind").value;
   const TargetFields = TARGET_FIELDS[kind];
   const bindTarget: Bind<Draft> = (member) => ({ ...bind(member), pointer: `/target/${kind}/${member}` });
@@ -48,13 +49,15 @@ export function IntegrationFields({ bind, stored }: Props): ReactNode {
         {...bind("filters")}
       />
       <TargetFields bind={bindTarget} stored={stored} />
-      <TextField
-        label="Consumers"
-        hint="One keeps messages in order. 2 to 16 deliver in parallel. You cannot switch between one and several later."
-        inputMode="numeric"
-        disabled={stored?.consumers === 1}
-        {...bind("consumers")}
-      />
+      {!isOfTemplate && (
+        <TextField
+          label="Consumers"
+          hint="One keeps messages in order. 2 to 16 deliver in parallel. You cannot switch between one and several later."
+          inputMode="numeric"
+          disabled={stored?.consumers === 1}
+          {...bind("consumers")}
+        />
+      )}
     </>
   );
 }

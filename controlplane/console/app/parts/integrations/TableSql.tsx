@@ -8,12 +8,18 @@ function quoted(table: string): string {
   return `"${table.replaceAll('"', '""').replace(".", '"."')}"`;
 }
 
+interface Props {
+  integration: Integration;
+  /** The table gets the messages of many tenants. */
+  isOfTemplate?: boolean;
+}
+
 /** How to create and query the table. It shows nothing for other targets than PostgreSQL. */
-export function TableSql({ integration: { create_table_sql, target } }: { integration: Integration }): ReactNode {
+export function TableSql({ integration: { create_table_sql, target }, isOfTemplate }: Props): ReactNode {
   const table = target.postgresql?.table;
   if (!create_table_sql || !table) return null;
   const query = [
-    "select time, topic, payload_json ->> 'temperature'",
+    `select time, ${isOfTemplate ? "tenant, " : ""}topic, payload_json ->> 'temperature'`,
     `from ${quoted(table)}`,
     "order by time desc",
     "limit 10;",

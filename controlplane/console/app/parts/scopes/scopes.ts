@@ -23,6 +23,7 @@ const WORDS: Readonly<Record<Scope, string>> = {
   "organizations:write": "Create, change and delete organizations",
   "tenants:create": "Create tenants",
   "tenants:delete": "Delete tenants",
+  "tenants:control": "Suspend own tenants and cap their limits",
   "billing:read": "Read invoices and spend limits",
   "billing:write": "Set spend limits",
   "members:read": "Read members and invitations",
@@ -59,5 +60,6 @@ export function isViewerRole(role: Role): boolean {
 }
 
 export function titleOfKeyRole(role: Role): string {
+  if (role === "backend") return "Backend";
   return isViewerRole(role) ? "Viewer" : "Administrator";
 }

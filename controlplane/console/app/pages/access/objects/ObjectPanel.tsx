@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import { useTenant } from "../../../api/context";
 import { useChangeSearch } from "../../../api/search";
 import { titleOf } from "../../../format/text";
+import { ManagedNotice } from "../../../parts/templates/Managed";
 import { Button } from "../../../ui/Button";
 import { ConfirmButton } from "../../../ui/ConfirmButton";
 import { Panel } from "../../../ui/Modal";
@@ -48,25 +49,34 @@ export function ObjectPanel<T extends NamedObject>({ kind, name }: { kind: Objec
       <ViewOrEdit
         readKey={[`get ${kind.noun}`, tenant.id, name]}
         get={(api, signal) => kind.get(api, tenant.id, name, { signal })}
-        editor={(former, end) => <kind.Editor kind={kind} former={former} onSaved={end} onCancel={end} />}
+        editor={(former, end) =>
+          former.data.managed_by ? (
+            <ManagedNotice object={former.data} tab={kind.templateTab} />
+          ) : (
+            <kind.Editor kind={kind} former={former} onSaved={end} onCancel={end} />
+          )
+        }
       >
         {(object) => (
           <>
-            <Toolbar>
-              <EditButton />
-              {kind.Actions && <kind.Actions object={object} />}
-              <ConfirmButton
-                label="Delete"
-                title={`Delete this ${kind.noun}?`}
-                name={object.name}
-                needs="credentials:write"
-                send={(api) => kind.remove(api, tenant.id, object.name)}
-                done={`The ${kind.noun} was deleted.`}
-                onDone={close}
-              >
-                {kind.loss}
-              </ConfirmButton>
-            </Toolbar>
+            <ManagedNotice object={object} tab={kind.templateTab} />
+            {!object.managed_by && (
+              <Toolbar>
+                <EditButton />
+                {kind.Actions && <kind.Actions object={object} />}
+                <ConfirmButton
+                  label="Delete"
+                  title={`Delete this ${kind.noun}?`}
+                  name={object.name}
+                  needs="credentials:write"
+                  send={(api) => kind.remove(api, tenant.id, object.name)}
+                  done={`The ${kind.noun} was deleted.`}
+                  onDone={close}
+                >
+                  {kind.loss}
+                </ConfirmButton>
+              </Toolbar>
+            )}
             <kind.Details object={object} />
           </>
         )}

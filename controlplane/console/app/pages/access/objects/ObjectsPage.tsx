@@ -4,10 +4,10 @@ import type { Page as ListPage } from "tessera-sdk";
 import { useTenant } from "../../../api/context";
 import { useList } from "../../../api/list";
 import { searchLink, useSearchParam } from "../../../api/search";
+import { NameOf } from "../../../parts/templates/Managed";
 import { ButtonLink } from "../../../ui/Button";
 import { Empty } from "../../../ui/Empty";
 import { ListTable } from "../../../ui/ListTable";
-import { Mono } from "../../../ui/Mono";
 import { Page } from "../../../ui/Page";
 import type { Column } from "../../../ui/Table";
 import { Time } from "../../../ui/Time";
@@ -24,7 +24,7 @@ export function ObjectsPage<T extends NamedObject>({ kind }: { kind: ObjectKind<
     kind.list(api, tenant.id, options),
   );
   const columns: Column<T>[] = [
-    { title: "Name", cell: (object) => <Mono text={object.name} />, width: "w-2/5 @2xl:w-1/4" },
+    { title: "Name", cell: (object) => <NameOf object={object} />, width: "w-2/5 @2xl:w-1/4" },
     ...kind.columns,
     { title: "Changed", cell: (object) => <Time at={object.updated_at} />, width: "w-32", from: "lg" },
   ];

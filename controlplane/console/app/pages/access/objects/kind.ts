@@ -5,7 +5,7 @@ import type { PageOptions } from "../../../api/list";
 import type { Column } from "../../../ui/Table";
 
 /** What policies, token issuers, certificate authorities, login webhooks and bans have in common. */
-export interface NamedObject extends Pick<SharedPolicy, "id" | "name" | "created_at" | "updated_at"> {
+export interface NamedObject extends Pick<SharedPolicy, "id" | "name" | "managed_by" | "created_at" | "updated_at"> {
   /** Only in the response that creates it. */
   secret?: string;
 }
@@ -31,6 +31,8 @@ export interface ObjectKind<T extends NamedObject> {
   loss: string;
   /** The parameter of the address that has the name of the open one. */
   param: string;
+  /** The tab on which a template has those of this kind, if it can have any. */
+  templateTab?: string;
   hasWidePanel?: boolean;
   /** The columns between the name and the time of the last change. */
   columns: readonly Column<T>[];

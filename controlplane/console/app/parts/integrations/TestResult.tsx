@@ -1,20 +1,13 @@
 import type { UseMutationResult } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import type { IntegrationTest } from "tessera-sdk";
-import { useTenant } from "../../api/context";
 import { describeFailure } from "../../api/failure";
-import { useWrite } from "../../api/write";
 import { sentence } from "../../format/text";
 import { formatTimeOfDay } from "../../format/time";
 import { Notice } from "../../ui/Notice";
 import { Prose } from "../../ui/Prose";
 
 export type Test = UseMutationResult<IntegrationTest, Error, void>;
-
-export function useTest(name: string): Test {
-  const tenant = useTenant();
-  return useWrite({ send: async (api) => (await api.testIntegration(tenant.id, name)).data });
-}
 
 /** The result has its time, since it stays on the page while the target may change. */
 export function TestResult({ test }: { test: Test }): ReactNode {

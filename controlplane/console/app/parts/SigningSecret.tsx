@@ -1,14 +1,13 @@
 import { KeyRound } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { Integration } from "tessera-sdk";
-import { useTenant } from "../../api/context";
-import { formatDateTime } from "../../format/time";
-import { Button } from "../../ui/Button";
-import { Form } from "../../ui/Form";
-import { SelectField } from "../../ui/fields";
-import { Dialog } from "../../ui/Modal";
-import { Section } from "../../ui/Page";
-import { SecretOnce } from "../../ui/SecretOnce";
+import type { Tessera } from "tessera-sdk";
+import { formatDateTime } from "../format/time";
+import { Button } from "../ui/Button";
+import { Form } from "../ui/Form";
+import { SelectField } from "../ui/fields";
+import { Dialog } from "../ui/Modal";
+import { Section } from "../ui/Page";
+import { SecretOnce } from "../ui/SecretOnce";
 
 const OVERLAPS = [
   { value: "0", label: "Now" },
@@ -26,8 +25,14 @@ export function NewSecret({ secret }: { secret: string }): ReactNode {
   );
 }
 
-export function SigningSecret({ integration }: { integration: Integration }): ReactNode {
-  const { name, former_secret_expires_at: overlapEnd } = integration;
+interface Props {
+  /** Until when requests are also signed with the former secret. */
+  overlapEnd: string | null | undefined;
+  /** Gives the new secret. */
+  rotate: (api: Tessera, options: { overlapSeconds: number }) => Promise<string | undefined>;
+}
+
+export function SigningSecret({ overlapEnd, rotate }: Props): ReactNode {
   const [isRotating, setIsRotating] = useState(false);
   return (
     <Section
@@ -43,13 +48,12 @@ export function SigningSecret({ integration }: { integration: Integration }): Re
         </Button>
       }
     >
-      {isRotating && <RotateDialog name={name} onClose={() => setIsRotating(false)} />}
+      {isRotating && <RotateDialog rotate={rotate} onClose={() => setIsRotating(false)} />}
     </Section>
   );
 }
 
-function RotateDialog({ name, onClose }: { name: string; onClose: () => void }): ReactNode {
-  const tenant = useTenant();
+function RotateDialog({ rotate, onClose }: Pick<Props, "rotate"> & { onClose: () => void }): ReactNode {
   const [overlap, setOverlap] = useState("86400");
   const [secret, setSecret] = useState<string>();
   return (
@@ -57,8 +61,8 @@ function RotateDialog({ name, onClose }: { name: string; onClose: () => void }):
       {secret === undefined ? (
         <Form
           submit="Rotate"
-          send={(api) => api.rotateIntegrationSecret(tenant.id, name, { overlapSeconds: Number(overlap) })}
-          onDone={({ data }) => setSecret(data.signing_secret)}
+          send={(api) => rotate(api, { overlapSeconds: Number(overlap) })}
+          onDone={setSecret}
           onCancel={onClose}
         >
           <SelectField

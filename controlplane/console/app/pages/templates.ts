@@ -1,0 +1,2 @@
+export { TemplatePage } from "./templates/TemplatePage";
+export { TemplatesPage } from "./templates/TemplatesPage";

@@ -1,0 +1,64 @@
+import { ShieldCheck, Ticket } from "lucide-react";
+import type { ReactNode } from "react";
+import { draftOf as issuerDraftOf, requestOf } from "../../parts/issuers/draft";
+import { IssuerFields } from "../../parts/issuers/IssuerFields";
+import { PolicyField } from "../../parts/policy/PolicyField";
+import { PolicyName } from "../../parts/policy/PolicySummary";
+import { DEVICE_STATEMENTS } from "../../parts/policy/presets";
+import { StatementLines } from "../../parts/policy/StatementLines";
+import { StatementsField } from "../../parts/policy/StatementsField";
+import { draftOf, statementsOf } from "../../parts/policy/statements";
+import { useDraft } from "../../ui/draft";
+import { Mono } from "../../ui/Mono";
+import { Notice } from "../../ui/Notice";
+import { Prose } from "../../ui/Prose";
+import type { EditorProps, EntryKind } from "./kind";
+
+export const POLICIES: EntryKind<"policies"> = {
+  member: "policies",
+  noun: "policy",
+  title: "Policies",
+  icon: ShieldCheck,
+  description: "Credentials in each tenant can use these policies by name.",
+  loss: "It is deleted in every tenant. A tenant in which it is still in use keeps it, and is listed as failed.",
+  columns: [{ title: "Statements", cell: (policy) => <StatementLines policy={policy} /> }],
+  Editor: PolicyEditor,
+};
+
+export const ISSUERS: EntryKind<"token_issuers"> = {
+  member: "token_issuers",
+  noun: "token issuer",
+  title: "Token issuers",
+  icon: Ticket,
+  description: "Accept JWTs from one identity provider in all tenants. A token opens only the tenant that it names.",
+  loss: "In every tenant, devices that use its tokens are disconnected and can no longer connect.",
+  columns: [
+    { title: "Issuer", cell: ({ issuer }) => <Mono text={issuer} /> },
+    { title: "Policy", width: "w-36", from: "sm", cell: (issuer) => <PolicyName of={issuer} /> },
+  ],
+  Editor: IssuerEditor,
+};
+
+function PolicyEditor({ stored, form }: EditorProps<"policies">): ReactNode {
+  const [{ statements }, bind] = useDraft({ statements: draftOf(stored?.statements ?? DEVICE_STATEMENTS) });
+  return form(
+    () => ({ statements: statementsOf(statements, "/statements") }),
+    <StatementsField {...bind("statements")} />,
+  );
+}
+
+function IssuerEditor({ template, stored, form }: EditorProps<"token_issuers">): ReactNode {
+  const [draft, bind] = useDraft(issuerDraftOf(stored));
+  const audience = (
+    <Notice title="Audience">
+      <Prose text="A token's `aud` claim must be `tessera:` followed by the name of its tenant." />
+    </Notice>
+  );
+  return form(
+    () => ({ ...requestOf(draft), audience: undefined, any_audience: undefined }),
+    <>
+      <IssuerFields bind={bind} audience={audience} />
+      <PolicyField {...bind("policy")} policies={Object.values(template.policies)} />
+    </>,
+  );
+}
