@@ -37,8 +37,8 @@ RENAMED = {"Client": "MQTTClient"}
 SECRET_MEMBERS = {"client_secret", "current_password"}
 # The bodies of which null and absent differ, besides merge patches.
 NULL_MATTERS = {"OrganizationLimitsPut", "PlanChange"}
-# Objects with a member for each limit. As maps, they also take the limits of a newer server.
-BY_LIMIT_NAME = {"PlanQuotas", "QuotaOverrides", "QuotaOverridesPatch"}
+# Objects with a member for each limit or setting. As maps, they also take those of a newer server.
+BY_NAME = {"Caps", "CapsChanges", "PlanQuotas", "QuotaOverrides", "QuotaOverridesPatch", "SettingChoices"}
 
 # What joins the name of a type to its description, by the description's first word. Otherwise it is "is".
 VERBS = dict.fromkeys(["How", "What", "Where", "Whether", "Which", "Who", "Why"], "says ") | {"Allows": "", "By": "has values "}
@@ -92,8 +92,12 @@ class Models:
             doc = comment(about(type_name(name), schema.get("description", "")))
             if "enum" in schema:
                 yield doc + enumeration(type_name(name), schema["enum"])
-            elif name in BY_LIMIT_NAME:
-                value = self.element(next(iter(schema["properties"].values())))
+            elif name in BY_NAME:
+                first = next(iter(schema["properties"].values()))
+                # Each setting has an enumeration of its own.
+                value = "string" if "enum" in self.resolve(first) else self.element(first)
+                # The first limit may be a small one.
+                value = re.sub(r"\bint$", "int64", value)
                 yield f"{doc}type {type_name(name)} map[string]{value}\n"
             elif is_struct(schema):
                 yield f"{doc}type {type_name(name)} struct {{\n{''.join(self.fields(name))}}}\n"
@@ -116,7 +120,7 @@ class Models:
         resolved = self.resolve(value)
         if is_nullable and not is_required and (owner.endswith("Patch") or owner in NULL_MATTERS):
             kind = f"Nullable[{kind}]"
-        elif kind.startswith(("[]", "map[", "json.", "any")) or kind in BY_LIMIT_NAME or (is_required and not is_nullable):
+        elif kind.startswith(("[]", "map[", "json.", "any")) or kind in BY_NAME or (is_required and not is_nullable):
             pass
         elif "enum" in resolved or kind == "time.Time":
             tag = f"{member},omitzero"

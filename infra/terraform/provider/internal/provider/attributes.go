@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/setdefault"
@@ -63,6 +64,9 @@ func tenantReference() schema.StringAttribute {
 func organizationReference() schema.StringAttribute {
 	return reference("org_", "The id of the organization.")
 }
+
+// sibling is an attribute of the same resource or nested object.
+func sibling(name string) path.Expression { return path.MatchRelative().AtParent().AtName(name) }
 
 func optional(attribute schema.StringAttribute) schema.StringAttribute {
 	attribute.Required, attribute.Optional = false, true

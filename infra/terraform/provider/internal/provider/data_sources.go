@@ -29,7 +29,7 @@ func (s *source) Configure(_ context.Context, req datasource.ConfigureRequest, _
 type tenantSource struct{ source }
 
 type tenantData struct {
-	tenant
+	tenantFacts
 	Status string `tfsdk:"status"`
 	Limits limits `tfsdk:"limits"`
 }
@@ -42,6 +42,7 @@ func (*tenantSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp 
 		"plan":                schema.StringAttribute{Description: "The slug of its plan.", Computed: true},
 		"status":              schema.StringAttribute{Description: "active or suspended.", Computed: true},
 		"organization_id":     schema.StringAttribute{Description: "The id of its owner.", Computed: true},
+		"template":            schema.StringAttribute{Description: "The name of its template.", Computed: true},
 		"labels":              schema.MapAttribute{Description: "Its labels.", ElementType: types.StringType, Computed: true},
 		"deletion_protection": schema.BoolAttribute{Description: "Whether the API refuses to delete it.", Computed: true},
 		"spread":              schema.BoolAttribute{Description: "Whether it is spread over all nodes.", Computed: true},
@@ -67,7 +68,7 @@ func (s *tenantSource) Read(ctx context.Context, req datasource.ReadRequest, res
 		resp.Diagnostics.AddError("Cannot read "+s.name, err.Error())
 		return
 	}
-	data := tenantData{tenant: tenantOf(found), Status: string(found.Status), Limits: limitsOfQuotas(quotas.Data)}
+	data := tenantData{tenantFacts: tenantOf(found), Status: string(found.Status), Limits: limitsOfQuotas(quotas.Data)}
 	resp.Diagnostics.Append(resp.State.Set(ctx, data)...)
 }
 

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/int64default"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/int64planmodifier"
@@ -27,9 +28,7 @@ type integration struct {
 
 func (*integration) schema() schema.Schema {
 	const switches = "A change between one and several replaces the resource."
-	signing := webhookAttributes()
-	return objectSchema("Moves messages between a tenant and another system. Replacing it discards its backlog.", targetAttributes(), attributes{
-		"filters": schema.SetAttribute{Description: "1 to 16 topic filters.", ElementType: types.StringType, Required: true},
+	return objectSchema("Moves messages between a tenant and another system. Replacing it discards its backlog.", targetAttributes(), deliveryAttributes(), attributes{
 		"consumers": schema.Int64Attribute{
 			Description:   "How many consumers share the messages: 1 to 16. Default: 1, which keeps their order. " + switches,
 			Optional:      true,
@@ -37,13 +36,21 @@ func (*integration) schema() schema.Schema {
 			Default:       int64default.StaticInt64(1),
 			PlanModifiers: []planmodifier.Int64{int64planmodifier.RequiresReplaceIf(switchesSharing, switches, switches)},
 		},
-		"paused":                 schema.BoolAttribute{Description: "Whether messages wait in the backlog. Default: as it is.", Optional: true},
-		"secrets_wo_version":     schema.Int64Attribute{Description: "Change it to send the write-only arguments again.", Optional: true},
+		"paused":             schema.BoolAttribute{Description: "Whether messages wait in the backlog. Default: as it is.", Optional: true},
+		"secrets_wo_version": schema.Int64Attribute{Description: "Change it to send the write-only arguments again.", Optional: true},
+	})
+}
+
+// deliveryAttributes are what the integrations of tenants and of templates share, besides their targets.
+func deliveryAttributes() attributes {
+	signing := webhookAttributes()
+	return attributes{
+		"filters":                schema.SetAttribute{Description: "1 to 16 topic filters.", ElementType: types.StringType, Required: true},
 		"signing_secret":         signing["secret"],
 		"secret_version":         signing["secret_version"],
 		"secret_overlap_seconds": signing["secret_overlap_seconds"],
 		"create_table_sql":       schema.StringAttribute{Description: "For PostgreSQL: the statement that creates the table.", Computed: true},
-	})
+	}
 }
 
 func switchesSharing(_ context.Context, req planmodifier.Int64Request, resp *int64planmodifier.RequiresReplaceIfFuncResponse) {
@@ -73,7 +80,7 @@ func (i *integration) create(ctx context.Context, op operation) error {
 }
 
 func (i *integration) update(ctx context.Context, op operation, before integration, etag string) error {
-	secrets := targetSecrets{op: op, areManaged: !i.SecretsVersion.IsNull() || !before.SecretsVersion.IsNull()}
+	secrets := targetSecrets{op: op, owner: path.Empty(), areManaged: !i.SecretsVersion.IsNull() || !before.SecretsVersion.IsNull()}
 	body := tessera.IntegrationPut{Filters: i.Filters, Consumers: &i.Consumers, Paused: i.Paused, Target: i.request(ctx, secrets)}
 	stored, err := op.client.PutIntegration(ctx, i.TenantID, i.Name, body, op.write(etag)...)
 	if err != nil {

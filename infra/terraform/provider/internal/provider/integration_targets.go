@@ -146,7 +146,7 @@ func postgresqlAttributes() attributes {
 func kafkaAttributes() attributes {
 	username := optionalText("The SASL username.")
 	// Otherwise the API would choose a mechanism, and each plan would show that as a change.
-	username.Validators = []validator.String{stringvalidator.AlsoRequires(path.MatchRoot("kafka").AtName("sasl_mechanism"))}
+	username.Validators = []validator.String{stringvalidator.AlsoRequires(sibling("sasl_mechanism"))}
 	return attributes{
 		"brokers":            schema.ListAttribute{Description: "The bootstrap servers, each as HOST:PORT.", ElementType: types.StringType, Required: true},
 		"topic":              requiredText("The Kafka topic. It must exist."),
@@ -226,7 +226,7 @@ func isTrue(value *bool) bool {
 
 func (planned targets) request(ctx context.Context, secrets targetSecrets) (result tessera.IntegrationTarget) {
 	if t := planned.HTTP; t != nil {
-		result.HTTP = &tessera.HTTPTarget{URL: t.URL, Format: t.Format, Headers: secrets.headers(ctx)}
+		result.HTTP = &tessera.HTTPTarget{URL: t.URL, Format: t.Format, Headers: secrets.headers(ctx, secrets.owner.AtName("http"))}
 	}
 	if t := planned.Postgresql; t != nil {
 		result.Postgresql = &tessera.PostgresqlTarget{
@@ -255,13 +255,15 @@ func (planned targets) request(ctx context.Context, secrets targetSecrets) (resu
 // targetSecrets reads write-only arguments. The API keeps a secret that is nil, and removes one that is empty.
 type targetSecrets struct {
 	op operation
+	// owner is the object that has the target: the resource, or an integration of a template.
+	owner path.Path
 	// areManaged is false if the configuration has never had a secret. It then removes none, since it could not restore it.
 	areManaged bool
 }
 
 // given never asks for a removal. The API removes a key with its certificate, and before 0.5.0 it refuses one for Kafka.
 func (s targetSecrets) given(ctx context.Context, kind, name string) (secret *tessera.Secret) {
-	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, path.Root(kind).AtName(name), &secret)...)
+	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, s.owner.AtName(kind).AtName(name), &secret)...)
 	return secret
 }
 
@@ -273,8 +275,8 @@ func (s targetSecrets) text(ctx context.Context, kind, name string) *tessera.Sec
 	return secret
 }
 
-func (s targetSecrets) headers(ctx context.Context) (headers map[string]tessera.Secret) {
-	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, path.Root("http").AtName("headers_wo"), &headers)...)
+func (s targetSecrets) headers(ctx context.Context, of path.Path) (headers map[string]tessera.Secret) {
+	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, of.AtName("headers_wo"), &headers)...)
 	if headers == nil && s.areManaged {
 		return map[string]tessera.Secret{}
 	}

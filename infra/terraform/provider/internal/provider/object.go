@@ -18,11 +18,17 @@ type attributes = map[string]schema.Attribute
 
 // objectSchema has tenant_id, name and the attributes of all groups.
 func objectSchema(description string, groups ...attributes) schema.Schema {
-	merged := attributes{"tenant_id": tenantReference(), "name": immutable("Its name in the tenant.")}
+	own := attributes{"tenant_id": tenantReference(), "name": immutable("Its name in the tenant.")}
+	return schema.Schema{Description: description, Attributes: merged(append([]attributes{own}, groups...)...)}
+}
+
+// merged has the attributes of all groups. A later one replaces an earlier one of the same name.
+func merged(groups ...attributes) attributes {
+	result := attributes{}
 	for _, group := range groups {
-		maps.Copy(merged, group)
+		maps.Copy(result, group)
 	}
-	return schema.Schema{Description: description, Attributes: merged}
+	return result
 }
 
 func (o *object) identify(ctx context.Context, op operation, id string) (err error) {

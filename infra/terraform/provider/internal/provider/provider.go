@@ -84,7 +84,10 @@ func (tesseraProvider) Resources(context.Context) []func() resource.Resource {
 		newResource[quotaOverride]("tessera_quota_override"),
 		newResource[settings]("tessera_settings"),
 		newResource[spendLimit]("tessera_spend_limit"),
+		newResource[template]("tessera_template"),
 		newResource[tenant]("tessera_tenant"),
+		newResource[tenantCaps]("tessera_tenant_caps"),
+		newResource[tenantSuspension]("tessera_tenant_suspension"),
 		newResource[tokenIssuer]("tessera_token_issuer"),
 	}
 }

@@ -49,6 +49,8 @@ func (s *settings) encode(values api.Object) error {
 type tenantSettings struct {
 	ID       string     `json:"id"`
 	Settings api.Object `json:"settings"`
+	// Managed has the names of the settings that its template decides.
+	Managed []string `json:"managed_settings"`
 }
 
 func getSettings(ctx context.Context, client *api.Client, slugOrID string) (owner tenantSettings, etag string, err error) {
@@ -56,13 +58,16 @@ func getSettings(ctx context.Context, client *api.Client, slugOrID string) (owne
 	return owner, etag, err
 }
 
-// identify takes all settings, because the API does not say which ones were set.
+// identify takes all settings but those of a template, because the API does not say which ones were set.
 func (s *settings) identify(ctx context.Context, op operation, id string) error {
 	owner, _, err := getSettings(ctx, op.client, id)
 	if err != nil {
 		return err
 	}
 	s.TenantID = owner.ID
+	for _, name := range owner.Managed {
+		delete(owner.Settings, name)
+	}
 	return s.encode(owner.Settings)
 }
 
@@ -76,6 +81,12 @@ func (s *settings) read(ctx context.Context, op operation) (string, error) {
 		return "", err
 	}
 	maps.DeleteFunc(owner.Settings, func(name string, _ any) bool { return known[name] == nil })
+	for _, name := range owner.Managed {
+		if known[name] != nil && !reflect.DeepEqual(known[name], owner.Settings[name]) {
+			op.diagnostics.AddWarning("A template overrides the setting "+name, "Change it in the template, and remove it from tessera_settings.")
+			owner.Settings[name] = known[name]
+		}
+	}
 	// Equal values keep their text, so that white space is no change.
 	if reflect.DeepEqual(known, owner.Settings) {
 		return etag, nil
@@ -96,10 +107,18 @@ func (s *settings) update(ctx context.Context, op operation, before settings, et
 	if err != nil {
 		return err
 	}
+	owner, _, err := getSettings(ctx, op.client, s.TenantID)
+	if err != nil {
+		return err
+	}
+	patch := mergePatch(former, values)
+	for _, name := range owner.Managed {
+		delete(patch, name)
+	}
 	applied, err := op.client.Write(ctx, api.Request{
 		Method:  http.MethodPatch,
 		Path:    api.Path("tenants", s.TenantID),
-		Body:    api.Object{"settings": mergePatch(former, values)},
+		Body:    api.Object{"settings": patch},
 		IfMatch: etag,
 	}, nil)
 	if err == nil && !applied {

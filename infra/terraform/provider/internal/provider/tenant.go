@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/boolplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/mapdefault"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"terraform-provider-tessera/internal/api"
@@ -16,21 +17,29 @@ import (
 )
 
 type tenant struct {
+	tenantFacts
+	DiscardBacklogs *bool `tfsdk:"discard_backlogs"`
+}
+
+// tenantFacts is what the resource and the data source share.
+type tenantFacts struct {
 	ID                 types.String      `tfsdk:"id"`
 	Slug               string            `tfsdk:"slug"`
 	Plan               string            `tfsdk:"plan"`
-	OrganizationID     *string           `tfsdk:"organization_id"`
+	OrganizationID     types.String      `tfsdk:"organization_id"`
+	Template           *string           `tfsdk:"template"`
 	Labels             map[string]string `tfsdk:"labels"`
 	DeletionProtection types.Bool        `tfsdk:"deletion_protection"`
 	Spread             types.Bool        `tfsdk:"spread"`
 }
 
-func tenantOf(found *tessera.Tenant) tenant {
-	return tenant{
+func tenantOf(found *tessera.Tenant) tenantFacts {
+	return tenantFacts{
 		ID:                 types.StringValue(found.ID),
 		Slug:               found.Slug,
 		Plan:               found.Plan,
-		OrganizationID:     nilIfZero(found.Organization),
+		OrganizationID:     types.StringPointerValue(nilIfZero(found.Organization)),
+		Template:           nilIfZero(found.Template),
 		Labels:             found.Labels,
 		DeletionProtection: types.BoolValue(found.DeletionProtection),
 		Spread:             types.BoolValue(found.Spread),
@@ -56,13 +65,19 @@ func splitImportID(ctx context.Context, client *api.Client, id string) (tenantID
 }
 
 func (*tenant) schema() schema.Schema {
+	// The API fills it in. If that were a change, it would replace the tenant.
+	owner := optional(reference("org_", "The id of the organization that owns it. Default: that of the API key."))
+	owner.Computed = true
+	owner.PlanModifiers = append([]planmodifier.String{stringplanmodifier.UseStateForUnknown()}, owner.PlanModifiers...)
 	return schema.Schema{
 		Description: "A tenant. Deleting or replacing it removes its credentials, sessions and messages.",
 		Attributes: map[string]schema.Attribute{
-			"id":              generated("Its id."),
-			"slug":            immutable("Its name in paths and in MQTT user names."),
-			"plan":            schema.StringAttribute{Description: "The slug of its plan.", Required: true},
-			"organization_id": optional(reference("org_", "The id of the organization that owns it.")),
+			"id":               generated("Its id."),
+			"slug":             immutable("Its name in paths and in MQTT user names."),
+			"plan":             schema.StringAttribute{Description: "The slug of its plan.", Required: true},
+			"organization_id":  owner,
+			"template":         optionalText("The name of its template. Removing this detaches the tenant. If it was never given, the template stays as it is."),
+			"discard_backlogs": schema.BoolAttribute{Description: "Allows a change of template that deletes an integration with its backlog.", Optional: true},
 			// It has no default: a configuration that does not name it must not end a protection.
 			"deletion_protection": schema.BoolAttribute{
 				Description:   "Whether the API refuses to delete it. If it is left out, it stays as it is.",
@@ -102,7 +117,11 @@ func (t *tenant) read(ctx context.Context, op operation) (string, error) {
 	if known := t.ID.ValueString(); known != found.Slug {
 		found.ID = known
 	}
-	*t = tenantOf(found)
+	// A template that somebody else has given it is no drift: detaching would delete its integrations.
+	if isImport := t.Slug == ""; t.Template == nil && !isImport {
+		found.Template = ""
+	}
+	t.tenantFacts = tenantOf(found)
 	return found.ETag, nil
 }
 
@@ -110,7 +129,8 @@ func (t *tenant) create(ctx context.Context, op operation) error {
 	created, err := op.client.CreateTenant(ctx, tessera.TenantCreate{
 		Slug:               t.Slug,
 		Plan:               t.Plan,
-		Organization:       t.OrganizationID,
+		Organization:       nilIfZero(t.OrganizationID.ValueString()),
+		Template:           t.Template,
 		Labels:             t.Labels,
 		DeletionProtection: nilIfZero(t.DeletionProtection.ValueBool()),
 		Spread:             nilIfZero(t.Spread.ValueBool()),
@@ -119,7 +139,7 @@ func (t *tenant) create(ctx context.Context, op operation) error {
 		return err
 	}
 	t.ID, t.DeletionProtection = types.StringValue(created.ID), types.BoolValue(created.DeletionProtection)
-	t.Spread = types.BoolValue(created.Spread)
+	t.Spread, t.OrganizationID = types.BoolValue(created.Spread), tenantOf(created).OrganizationID
 	return nil
 }
 
@@ -135,7 +155,13 @@ func (t *tenant) update(ctx context.Context, op operation, before tenant, etag s
 	if !t.DeletionProtection.Equal(before.DeletionProtection) {
 		patch.DeletionProtection = new(t.DeletionProtection.ValueBool())
 	}
-	return errorOf(op.client.PatchTenant(ctx, t.ID.ValueString(), patch, op.write(etag)...))
+	if t.Template == nil && before.Template != nil {
+		patch.Template = tessera.Null[string]()
+	} else if t.Template != nil && (before.Template == nil || *t.Template != *before.Template) {
+		patch.Template = tessera.Set(*t.Template)
+	}
+	options := append(op.write(etag), tessera.PatchTenantParams{Force: t.DiscardBacklogs})
+	return withBacklogAdvice(errorOf(op.client.PatchTenant(ctx, t.ID.ValueString(), patch, options...)))
 }
 
 func (t *tenant) delete(ctx context.Context, op operation) error {

@@ -52,9 +52,17 @@ func (keepUntilRotation) PlanModifyString(ctx context.Context, req planmodifier.
 	if req.State.Raw.IsNull() {
 		return
 	}
+	owner := req.Path.ParentPath()
+	// An entry of a template can be new although the resource is not.
+	if len(owner.Steps()) > 0 {
+		var entry types.Object
+		if resp.Diagnostics.Append(req.State.GetAttribute(ctx, owner, &entry)...); entry.IsNull() {
+			return
+		}
+	}
 	var before, planned types.Int64
-	resp.Diagnostics.Append(req.State.GetAttribute(ctx, path.Root("secret_version"), &before)...)
-	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, path.Root("secret_version"), &planned)...)
+	resp.Diagnostics.Append(req.State.GetAttribute(ctx, owner.AtName("secret_version"), &before)...)
+	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, owner.AtName("secret_version"), &planned)...)
 	if planned.Equal(before) {
 		resp.PlanValue = req.StateValue
 	}
@@ -78,10 +86,13 @@ type eventWebhook struct {
 	HeaderNames    types.Set             `tfsdk:"header_names"`
 }
 
+var eventAttributes = attributes{
+	"events": setWithDefault("The types of events that it gets. Default: all."),
+	"format": textWithDefault("With batch, a request has a list of events. With single, it has one event.", "batch"),
+}
+
 func (*eventWebhook) schema() schema.Schema {
-	return objectSchema("A web service that gets the tenant's events.", webhookAttributes(), attributes{
-		"events": setWithDefault("The types of events that it gets. Default: all."),
-		"format": textWithDefault("With batch, a request has a list of events. With single, it has one event.", "batch"),
+	return objectSchema("A web service that gets the tenant's events.", webhookAttributes(), eventAttributes, attributes{
 		"headers_wo": schema.MapAttribute{
 			Description: "Headers for each request, such as Authorization. They are not stored in the state.",
 			ElementType: types.StringType,
