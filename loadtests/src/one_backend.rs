@@ -2,11 +2,12 @@
 //!
 //! # Contents
 //! - [`installation`]: the processes, and their kills. [`database`]: the company's PostgreSQL.
-//! - [`company`]: its template, tenants and tokens. [`devices`]: what its customers publish.
+//! - [`company`]: its template, tenants and tokens. [`customers`]: whose they are. [`devices`]: what those publish.
 //! - [`steps`]: what is measured, in its order. [`progress`]: how they wait. [`figures`]: the results and their aims.
 //! - [`ledger`]: compares the table with what was acknowledged.
 
 mod company;
+mod customers;
 mod database;
 mod devices;
 mod figures;

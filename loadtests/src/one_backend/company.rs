@@ -12,6 +12,7 @@ use sha2::Sha256;
 use tessera_sdk::rest::Client;
 use tessera_sdk::types::{IntegrationStatus, NewApiKey, NewTenant, TemplateStatus};
 
+use super::customers::Tenant;
 use super::database;
 use crate::contract_rounds::tenants::ORGANIZATION;
 
@@ -28,13 +29,6 @@ const AT_ONCE: usize = 4;
 pub(super) const FIRST_TOPICS: &str = "up";
 /// The one that its change adds, to the policy and to the integration.
 pub(super) const ADDED_TOPICS: &str = "state";
-
-/// A customer's tenant.
-#[derive(Debug, Clone)]
-pub(super) struct Tenant {
-    pub(super) slug: String,
-    pub(super) id: String,
-}
 
 /// It has a key of its organization, so the limits and rates of a customer apply.
 #[derive(Debug)]

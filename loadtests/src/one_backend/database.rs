@@ -11,7 +11,7 @@ use tessera_sdk::types::PostgresqlTarget;
 use tessera_test_postgres::{Folder, Server, ServerOptions, Tcp};
 use tokio::task::block_in_place;
 
-use super::devices::Device;
+use super::customers::Device;
 use super::ledger::Row;
 use crate::child::signal;
 

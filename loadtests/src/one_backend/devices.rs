@@ -12,7 +12,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::company::{ADDED_TOPICS, FIRST_TOPICS, Tenant, token};
+use super::company::{ADDED_TOPICS, FIRST_TOPICS, token};
+use super::customers::{Device, Tenant};
 use super::installation::NODE;
 use super::ledger::Acknowledged;
 use crate::machines::{MQTT_PORT, address};
@@ -22,30 +23,6 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 const TRY_MAX: Duration = Duration::from_mins(15);
 /// Messages that the flood sends before it waits for their acknowledgements.
 const FLOOD_WINDOW: u64 = 100;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Device {
-    /// Publishes at a fixed rate.
-    Steady,
-    /// Publishes as fast as the node lets it.
-    Flood,
-    /// Publishes at a fixed rate what the table refuses.
-    Refused,
-    /// Publishes one message that only the changed template allows and delivers.
-    Probe,
-}
-
-impl Device {
-    /// Its user name and client identifier.
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Steady => "pump",
-            Self::Flood => "flood",
-            Self::Refused => "broken",
-            Self::Probe => "probe",
-        }
-    }
-}
 
 /// Devices that publish until they are stopped.
 #[derive(Debug, Default)]

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
 
-use super::company::Tenant;
+use super::customers::Tenant;
 
 /// The node has acknowledged the messages of one device whose numbers are below `messages`.
 #[derive(Debug, Clone)]

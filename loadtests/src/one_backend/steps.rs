@@ -8,8 +8,9 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use tokio::time::sleep;
 
 use super::BackendOptions;
-use super::company::{ADDED_TOPICS, Company, FIRST_TOPICS, Tenant};
-use super::devices::{self, Device, Fleet};
+use super::company::{ADDED_TOPICS, Company, FIRST_TOPICS};
+use super::customers::{Device, Tenant};
+use super::devices::{self, Fleet};
 use super::figures::{Figures, Idle, Latencies, Recovery, Rollout};
 use super::installation::{Installation, PerProcess, Process};
 use super::ledger::{Acknowledged, Ledger};
@@ -136,7 +137,7 @@ impl Run<'_> {
         })
     }
 
-    /// The refused tenant keeps its backlog for the rest of the run.
+    /// The integration of the refused tenant may go on failing during the kills.
     async fn measure_latencies(&mut self) -> anyhow::Result<Latencies> {
         let [flooding, refused] = self.neighbours()?.clone();
         self.until_delivering().await?;
