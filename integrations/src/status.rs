@@ -100,6 +100,10 @@ impl Status {
         self.change(|progress| progress.status.last_error = Some(error));
     }
 
+    pub(crate) fn note_dead_letter(&self) {
+        self.change(|progress| progress.status.last_dead_letter_ms = Some(now_ms()));
+    }
+
     /// Notes that messages may be missing, which nobody can count.
     pub(crate) fn note_possible_loss(&self, text: &str) {
         let loss = error_now(text, text);

@@ -1,5 +1,5 @@
 //! Quotas with their usage, overrides, and versions of plans. A tenant's limit is its override if it has one, and otherwise
-//! that of its plan.
+//! that of its plan, unless a cap is lower.
 
 mod compat;
 
@@ -53,8 +53,15 @@ pub struct QuotaDetails {
     pub unit: String,
     /// Whose total it bounds.
     pub scope: String,
-    /// Where the effective value comes from.
+    /// Where the value comes from, before any cap.
     pub source: QuotaSource,
+    /// Whether `limit` is a cap of the tenant or its template. A cap is enforced in spite of `observe`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub capped: bool,
+    /// If it is capped: what the plan or the override grants. Absent if that is unlimited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub uncapped_limit: Option<u64>,
     /// What the plan grants; null is unlimited.
     pub plan_limit: Option<u64>,
     /// Why it is overridden, in the words of who did it.

@@ -246,6 +246,9 @@ pub struct ConsumerStatus {
     pub messages_per_second: f64,
     /// In Unix milliseconds.
     pub last_delivered_ms: Option<u64>,
+    /// When it last made a dead letter, in Unix milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_dead_letter_ms: Option<u64>,
     /// The latest of this run.
     pub last_error: Option<ConsumerError>,
     /// What else holds it back. It never quotes the target.
@@ -273,6 +276,7 @@ impl ConsumerStatus {
             retained_copied: 0,
             messages_per_second: 0.0,
             last_delivered_ms: None,
+            last_dead_letter_ms: None,
             last_error: None,
             notice: None,
             possible_loss: None,

@@ -84,7 +84,7 @@ impl App {
         })
     }
 
-    fn live_nodes(&self) -> Vec<NodeId> {
+    pub(crate) fn live_nodes(&self) -> Vec<NodeId> {
         let (nodes, now) = (self.hub.nodes().into_iter(), Instant::now());
         let live = nodes.filter(|node| node.is_live(now));
         live.map(|node| node.node).collect()

@@ -2,7 +2,7 @@
 //!
 //! What belongs to others is answered like what does not exist. So scopes are checked only after it was found.
 
-use tessera_domain::{Reach, Scopes};
+use tessera_domain::{Reach, Scope, Scopes};
 use tessera_store::{OrganizationRef, OrganizationRow, StoreError, TenantRef, TenantRow, Tx, View};
 use tessera_tenancy::{OrganizationId, TenantSlug};
 
@@ -19,8 +19,8 @@ pub(crate) async fn open_tenant(
     name: &str,
 ) -> Result<(Tx, TenantRow), ApiError> {
     let (mut tx, tenant) = open_tenant_uncounted(app, caller, scopes, name).await?;
-    // A key of the tenant was counted when it was admitted.
-    if matches!(caller.reach, Reach::Organizations(_)) {
+    // A key of the tenant was counted when it was admitted. Its requests must not keep the owner from suspending or capping it.
+    if matches!(caller.reach, Reach::Organizations(_)) && scopes != Scope::TenantsControl.into() {
         let head = app.hub.head().newest;
         tx = app.request_rates.count_in(tx, head, tenant.id).await?;
     }

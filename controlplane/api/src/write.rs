@@ -64,6 +64,8 @@ pub(crate) struct Write {
     idempotency_key: Option<IdempotencyKey>,
     /// See [`Self::harmless_twice`].
     is_harmless_twice: bool,
+    /// Whether an organization suspends or caps its tenant.
+    is_control: bool,
     wait: Option<Wait>,
     method: Method,
     target: String,
@@ -125,6 +127,7 @@ impl Write {
             precondition: Precondition::read(parts)?,
             idempotency_key: idempotency_key(parts)?,
             is_harmless_twice: false,
+            is_control: false,
             wait,
             method: parts.method.clone(),
             target: parts.uri.to_string(),
@@ -282,12 +285,13 @@ impl Write {
     }
 
     async fn run_in_tenant(
-        self,
+        mut self,
         scopes: Scopes,
         tenant: &str,
         body: &[u8],
         effect: Effect<'_, TenantRow>,
     ) -> Result<Response, ApiError> {
+        self.is_control = scopes == Scope::TenantsControl.into();
         let writing = async {
             let (mut tx, found) = open_tenant(&self.app, &self.caller, scopes, tenant).await?;
             let view = &View::Tenant(found.id);
@@ -344,11 +348,13 @@ impl Write {
         let auditor = Auditor::of(&self.caller);
         for audit in audits {
             let audit = audit.or_in_log(logs);
-            let (kind, if_used_up) = if self.method == Method::DELETE {
+            let (kind, if_used_up) = if self.method == Method::DELETE && !self.is_control {
                 // A flood with a stolen key must not keep the owner from deleting that key.
                 (BudgetKind::Changes, IfUsedUp::Overdraw)
             } else if audit.is_unchanged() && tx.recorded().is_none() {
                 (BudgetKind::Routine, IfUsedUp::Skip)
+            } else if self.is_control {
+                (BudgetKind::Control, IfUsedUp::Refuse)
             } else {
                 (BudgetKind::Changes, IfUsedUp::Refuse)
             };

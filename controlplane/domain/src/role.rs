@@ -24,7 +24,7 @@ pub enum MemberRole {
     Viewer,
     /// Is a `tenant-admin` in all its tenants.
     Developer,
-    /// Creates and deletes tenants, manages members and API keys, and reads invoices.
+    /// Creates, suspends, caps and deletes tenants, manages members and API keys, and reads invoices.
     Admin,
     /// Changes plans, sets spend limits, appoints owners, and changes or deletes the organization.
     Owner,
@@ -68,6 +68,7 @@ const DEVELOPER: Scopes = VIEWER.union(TENANT_ADMIN);
 const ADMIN: Scopes = DEVELOPER.union(Scopes::of(&[
     Scope::TenantsCreate,
     Scope::TenantsDelete,
+    Scope::TenantsControl,
     Scope::OrganizationKeysRead,
     Scope::OrganizationKeysWrite,
     Scope::MembersWrite,

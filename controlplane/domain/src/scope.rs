@@ -89,6 +89,8 @@ scopes! {
     MessagesRead = "messages:read";
     /// Publishes, and deletes retained and queued messages.
     MessagesWrite = "messages:write";
+    /// Suspends and resumes tenants on behalf of their organization, and caps their limits. No key of a tenant has it.
+    TenantsControl = "tenants:control";
 }
 
 /// No scope has that name.

@@ -34,6 +34,8 @@ pub enum BudgetOwner {
 pub enum BudgetKind {
     /// The entries of changes to what the database has.
     Changes,
+    /// The entries of an organization's suspensions and caps, which no key of the tenant can use up.
+    Control,
     /// The entries of orders to nodes, and of reading payloads.
     Orders,
     /// The entries of signing in and out.
@@ -80,6 +82,7 @@ impl BudgetKind {
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Changes => "changes",
+            Self::Control => "control",
             Self::Orders => "orders",
             Self::SignIns => "sign-ins",
             Self::Routine => "routine",

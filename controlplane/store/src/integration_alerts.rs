@@ -36,6 +36,8 @@ pub struct FinishedCheck {
     pub id: ObjectId,
     /// What is to be remembered.
     pub health: Health,
+    /// The name of its state, as if its tenant were active.
+    pub state: &'static str,
 }
 
 /// An event that no other control plane takes while its claim lasts.
@@ -106,20 +108,23 @@ impl Tx {
             return Ok(());
         }
         let (mut ids, mut healths, mut seconds) = (Vec::new(), Vec::new(), Vec::new());
-        for FinishedCheck { id, health } in checks {
+        let mut states = Vec::new();
+        for FinishedCheck { id, health, state } in checks {
+            states.push((*state).to_owned());
             ids.push(id.as_bytes().to_vec());
             healths.push(to_json(health)?);
             seconds.push(health.next_check_in().as_secs_f64());
         }
         self.run(sqlx::query!(
-            r#"update integrations i set health = new.health, new_drops = 0, checked_workers = $4, checked_at = now(),
+            r#"update integrations i set health = new.health, checked_state = new.state, new_drops = 0, checked_workers = $4, checked_at = now(),
                 check_at = now() + make_interval(secs => new.seconds)
-            from unnest($1::bytea[], $2::jsonb[], $3::float8[]) as new (integration_id, health, seconds)
+            from unnest($1::bytea[], $2::jsonb[], $3::float8[], $5::text[]) as new (integration_id, health, seconds, state)
             where i.integration_id = new.integration_id"#,
             &ids,
             &healths,
             &seconds,
-            workers.cast_signed()
+            workers.cast_signed(),
+            &states
         ))
         .await?;
         Ok(())

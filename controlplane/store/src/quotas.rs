@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tessera_domain::{Override, Overrides};
+use tessera_domain::{Caps, Override, Overrides};
 use tessera_tenancy::{LimitValues, PlanSlug, Revision, TenantId};
 
 use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
@@ -26,6 +26,10 @@ pub struct QuotaRows {
     pub granted: LimitValues,
     /// What overrides it.
     pub overrides: Overrides,
+    /// The upper bounds that its organization has set for it.
+    pub caps: Caps,
+    /// Those of its template.
+    pub template_caps: Caps,
     /// Their own number.
     pub revision: u64,
     /// The pushed change that made them so.
@@ -35,7 +39,12 @@ pub struct QuotaRows {
 impl QuotaRows {
     /// What nodes enforce.
     pub fn effective(&self) -> LimitValues {
-        self.overrides.effective(&self.granted)
+        self.effective_with(&self.granted)
+    }
+
+    /// What they would enforce if the plan granted this.
+    pub fn effective_with(&self, granted: &LimitValues) -> LimitValues {
+        effective_limits(granted, &self.overrides, [&self.caps, &self.template_caps])
     }
 }
 
@@ -105,7 +114,7 @@ impl Tx {
         let row = sqlx::query!(
             r#"select t.plan, plan_version, credential_count, quotas_revision, quotas_config_revision,
                 (select count(*) from integrations i where i.tenant_id = t.tenant_id) as "integrations!",
-                t.limits, coalesce(f.limits, p.limits) as "granted!"
+                t.limits, t.caps, t.template_caps, coalesce(f.limits, p.limits) as "granted!"
             from tenants t join plans p on p.slug = t.plan
             left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
             where tenant_id = $1"#,
@@ -122,6 +131,8 @@ impl Tx {
             integrations: unsigned(row.integrations)?,
             granted: from_json(row.granted, "limits of a plan")?,
             overrides: overrides_of(row.limits)?,
+            caps: from_json(row.caps, "caps")?,
+            template_caps: from_json(row.template_caps, "caps")?,
             revision: unsigned(row.quotas_revision)?,
             config_revision: revision(row.quotas_config_revision)?,
         }))
@@ -183,6 +194,17 @@ impl Tx {
         .await?;
         Ok(())
     }
+}
+
+/// The override where there is one, else the plan's value, unless a cap is lower.
+pub(crate) fn effective_limits(
+    granted: &LimitValues,
+    overrides: &Overrides,
+    caps: [&Caps; 2],
+) -> LimitValues {
+    let uncapped = overrides.effective(granted);
+    caps.iter()
+        .fold(uncapped, |limits, caps| caps.applied_to(limits))
 }
 
 /// The overrides that a row of a tenant holds.

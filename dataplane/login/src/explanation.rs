@@ -98,7 +98,8 @@ impl RefusedCause {
                  ask for one, and its key must be RSA with 2048 to 8192 bits, ECDSA with P-256, P-384 or P-521, or Ed25519."
             ),
             Self::Suspended => format!(
-                "The tenant is suspended. Devices can connect after `tessera tenant resume {tenant}`."
+                "The tenant is suspended: by its organization, by the operator, or at a spend limit. \
+                 `tessera tenant get {tenant}` shows the cause."
             ),
             Self::ConnectDenied =>
                 "A policy denies the action `connect`. Check the policy of the device's login or token, and of any \

@@ -70,6 +70,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Backlog { .. }
             | NodeRequestKind::Backlogs { .. }
+            | NodeRequestKind::Undelivered
             | NodeRequestKind::SubscribeIntegration(_)
             | NodeRequestKind::Serves
             | NodeRequestKind::KeepsSessions

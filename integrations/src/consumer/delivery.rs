@@ -235,6 +235,8 @@ impl<'a> Delivery<'a> {
             let preface =
                 "a message was dropped, because it is too large or malformed for a dead letter: ";
             failure.summary.insert_str(0, preface);
+        } else {
+            status.note_dead_letter();
         }
         if self.rule.is_in_trouble() {
             status.note_failing(End::Target, &failure);

@@ -119,6 +119,9 @@ pub enum NodeRequestKind {
         /// At most [`NodeRequestKind::INTEGRATIONS_MAX`].
         integrations: Vec<ObjectId>,
     },
+    /// What waits in all queues of the tenant: [`NodeResponse::Undelivered`], or [`NodeResponse::Absent`] if the node does not
+    /// serve the tenant. One node's response is complete. Nodes below level 6 do not know it.
+    Undelivered,
     /// Subscribe the first consumer of an integration as its worker would: [`NodeResponse::Done`]. Nodes below level 6 do not know it.
     SubscribeIntegration(ConsumerFilters),
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
@@ -268,6 +271,13 @@ pub enum NodeResponse {
         /// One for each integration, in the order of the request.
         backlogs: Vec<Backlog>,
     },
+    /// The response to [`NodeRequestKind::Undelivered`].
+    Undelivered {
+        /// In the queues of sessions and shared subscriptions, with those of integrations.
+        messages: u64,
+        /// Their stored size.
+        bytes: u64,
+    },
     /// A request for the cluster was carried out.
     Cluster {
         /// The state of the cluster as the REST API shows it, if that was asked for. Otherwise null.
@@ -390,6 +400,18 @@ mod tests {
             subscriptions: 2,
             queued_messages: 3,
         }
+    }
+
+    #[test]
+    fn the_wire_form_of_undelivered_messages_is_golden() {
+        let request = serde_json::to_string(&NodeRequestKind::Undelivered);
+        assert_eq!(request.unwrap(), r#"{"kind":"undelivered"}"#);
+        let (messages, bytes) = (1, 2);
+        let response = serde_json::to_string(&NodeResponse::Undelivered { messages, bytes });
+        assert_eq!(
+            response.unwrap(),
+            r#"{"kind":"undelivered","messages":1,"bytes":2}"#
+        );
     }
 
     #[test]

@@ -106,6 +106,8 @@ impl From<Quota> for QuotaDetails {
             unit: quota.unit,
             scope: quota.scope,
             source: quota.source,
+            capped: false,
+            uncapped_limit: None,
             plan_limit: quota.plan_limit,
             reason: quota.reason,
             at_limit: quota.at_limit,

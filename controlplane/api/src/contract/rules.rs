@@ -6,7 +6,7 @@ use std::fmt::Display;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tessera_domain::text::check_label_count;
-use tessera_domain::{Violation, policy, quota, setting};
+use tessera_domain::{Caps, Violation, policy, quota, setting};
 use tessera_tenancy::{SettingValues, Statement};
 
 /// Members by name. Their values are checked elsewhere.
@@ -26,6 +26,15 @@ pub(super) fn check(name: &str, value: &Value, at: &dyn Display) -> Vec<Violatio
         "QuotaOverrides" | "QuotaOverridesPatch" | "PlanQuotas" => {
             let quotas = members().into_iter();
             quotas.map(|(name, to)| quota_fault(&name, &to)).collect()
+        }
+        "Caps" | "CapsChanges" => {
+            let caps = members()
+                .into_iter()
+                .map(|(name, cap)| (name, cap.as_u64()));
+            return Caps::default()
+                .patched(&at.to_string(), caps)
+                .err()
+                .unwrap_or_default();
         }
         "Policy" => vec![read(&value["statements"]).and_then(|all| policy_fault(all, at))],
         _ => Vec::new(),

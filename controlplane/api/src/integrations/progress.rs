@@ -18,6 +18,8 @@ pub(crate) struct Progress {
     pub(crate) looped: u64,
     pub(crate) retained_copied: u64,
     pub(crate) last_delivered_ms: Option<u64>,
+    /// `tessera_tenant_health` reads it.
+    last_dead_letter_ms: Option<u64>,
     pub(crate) last_error: Option<ConsumerError>,
     pub(crate) possible_loss: Option<ConsumerError>,
     /// The order that is not completed yet.
@@ -54,6 +56,7 @@ impl Progress {
     pub(crate) fn take(&mut self, worker: u64, mut status: ConsumerStatus) -> bool {
         let before = self.alert_facts(worker, &status);
         self.last_delivered_ms = self.last_delivered_ms.max(status.last_delivered_ms);
+        self.last_dead_letter_ms = self.last_dead_letter_ms.max(status.last_dead_letter_ms);
         keep_latest(&mut self.last_error, status.last_error.take());
         keep_latest(&mut self.possible_loss, status.possible_loss.take());
         self.resend.take_if(|order| order.number == status.resent);

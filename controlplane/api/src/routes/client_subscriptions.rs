@@ -114,6 +114,7 @@ async fn subscriptions(
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
         | NodeResponse::Backlogs { .. }
+        | NodeResponse::Undelivered { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable
@@ -175,6 +176,7 @@ async fn change(
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
         | NodeResponse::Backlogs { .. }
+        | NodeResponse::Undelivered { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -286,6 +286,7 @@ async fn request_clients(
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
         | NodeResponse::Backlogs { .. }
+        | NodeResponse::Undelivered { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

@@ -203,6 +203,7 @@ async fn request_member(
         | NodeResponse::Stored { .. }
         | NodeResponse::Backlog(_)
         | NodeResponse::Backlogs { .. }
+        | NodeResponse::Undelivered { .. }
         | NodeResponse::Backup { .. }
         | NodeResponse::Published { .. }
         | NodeResponse::Unavailable

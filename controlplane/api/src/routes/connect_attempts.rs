@@ -5,8 +5,8 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{ConnectAttempt, Page};
-use tessera_domain::Scope;
-use tessera_store::RefusedConnectionRow;
+use tessera_domain::{Scope, Standing};
+use tessera_store::{RefusedConnectionRow, TenantRow};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -41,7 +41,7 @@ async fn list_connect_attempts(
     let rows = tx.refused_connections(tenant.id, before, paging.rows());
     let rows = rows.await?;
     tx.commit().await?;
-    let page = paging.page(rows, key_of, shape);
+    let page = paging.page(rows, key_of, |row| shape(row, &tenant));
     Ok(Json(page).into_response())
 }
 
@@ -56,8 +56,20 @@ fn position(key: &str) -> Option<(OffsetDateTime, String)> {
     Some((at, id.to_owned()))
 }
 
-fn shape(row: RefusedConnectionRow) -> ConnectAttempt {
-    let mut shape = ConnectAttempt::new(row.first_at, row.cause, row.explanation);
+/// Nodes do not know who has suspended a tenant, and only that tells what to do.
+fn explanation_of_suspension(tenant: &TenantRow) -> String {
+    match Standing::of(tenant.status, tenant.stop).lockout(tenant.slug.as_str()) {
+        Some(lockout) => format!("{} {}", lockout.cause, lockout.advice),
+        None => "The tenant was suspended at that time. The device can connect again.".to_owned(),
+    }
+}
+
+fn shape(row: RefusedConnectionRow, tenant: &TenantRow) -> ConnectAttempt {
+    let explanation = match row.cause.as_str() {
+        "tenant_suspended" => explanation_of_suspension(tenant),
+        _ => row.explanation,
+    };
+    let mut shape = ConnectAttempt::new(row.first_at, row.cause, explanation);
     shape.last_at = row.last_at;
     shape.count = row.count;
     shape.client_id = row.client_id;

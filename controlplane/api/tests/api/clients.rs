@@ -227,6 +227,7 @@ pub(crate) fn answer_from(
             | NodeRequestKind::Stored { .. }
             | NodeRequestKind::Backlog { .. }
             | NodeRequestKind::Backlogs { .. }
+            | NodeRequestKind::Undelivered
             | NodeRequestKind::SubscribeIntegration(_)
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)

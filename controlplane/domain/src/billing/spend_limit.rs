@@ -28,6 +28,8 @@ pub enum SpendAction {
 pub enum SpendStop {
     /// The operator has suspended its organization, which stops it as a limit does.
     OrganizationSuspended,
+    /// Its organization has suspended it.
+    OwnerSuspended,
     /// The tenant's own.
     OwnLimit,
     /// That of its organization.

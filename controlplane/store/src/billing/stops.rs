@@ -62,7 +62,7 @@ impl Tx {
     }
 
     /// Stops or resumes a tenant that this transaction has locked, and records the change for the nodes if there is one.
-    pub(super) async fn apply_stops(&mut self, tenant: TenantId) -> Result<(), StoreError> {
+    pub(crate) async fn apply_stops(&mut self, tenant: TenantId) -> Result<(), StoreError> {
         if self.store_stops(tenant).await? {
             self.announce_tenant(tenant).await?;
         }

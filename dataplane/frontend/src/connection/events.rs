@@ -2,10 +2,11 @@
 
 use tessera_events::{Device, Event, RefusedConnection, Sampled, short_text};
 use tessera_limits::Refusal as LimitRefusal;
-use tessera_login::{Attempt, Identity, Refused};
+use tessera_login::{Attempt, Identity, Refused, RefusedCause};
 use tessera_mqtt::{ClientId, MqttString, Packet, ReasonCode};
 use tessera_session::{Refusal, SubscribeOutcome, SubscribeRequest, Violation, is_dot_segment};
 use tessera_tenancy::TenantId;
+use tessera_tenancy::integration::NAME_PREFIX;
 
 use super::Connection;
 use super::session::Session;
@@ -146,6 +147,11 @@ impl FrontendState {
     pub(super) fn report_refused_login(&self, attempt: &Attempt<'_>, refused: &Refused) {
         self.trace_refused_login(attempt, refused);
         let Refused { tenant, cause } = refused;
+        // A worker reconnects until it hears of the suspension. It is no device, and its owner has nothing to mend.
+        let username = attempt.username.unwrap_or_default();
+        if *cause == RefusedCause::Suspended && username.contains(NAME_PREFIX) {
+            return;
+        }
         self.report_attempt(*tenant, attempt, cause.name(), |slug, username| {
             cause.explanation(slug, username)
         });

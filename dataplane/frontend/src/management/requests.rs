@@ -57,6 +57,11 @@ impl Frontend {
             }
             NodeRequestKind::Backlog { integration } => self.backlog(tenant, integration).await,
             NodeRequestKind::Backlogs { integrations } => self.backlogs(tenant, integrations).await,
+            NodeRequestKind::Undelivered => {
+                let figures = self.state.inbox.committed_figures(tenant).await?;
+                let (messages, bytes) = (figures.queue_messages, figures.queue_bytes);
+                Ok(NodeResponse::Undelivered { messages, bytes })
+            }
             NodeRequestKind::SubscribeIntegration(wanted) => {
                 self.subscribe_integration(tenant, &wanted).await
             }
@@ -165,6 +170,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         | NodeRequestKind::Stored { .. }
         | NodeRequestKind::Backlog { .. }
         | NodeRequestKind::Backlogs { .. }
+        | NodeRequestKind::Undelivered
         | NodeRequestKind::SubscribeIntegration(_)
         | NodeRequestKind::Serves
         | NodeRequestKind::KeepsSessions => NodeResponse::Absent,

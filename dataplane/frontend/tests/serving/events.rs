@@ -9,7 +9,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::client::Hello;
 use crate::clock::TIMEOUT;
-use crate::harness::{ACME, Harness, free_but, set_policy, set_tenant, tenant_id};
+use crate::harness::{
+    ACME, Harness, credential, free_but, set_policy, set_tenant, suspend, tenant_id,
+};
 
 /// Everything that was told.
 #[derive(Debug, Default)]
@@ -100,6 +102,27 @@ async fn a_refused_device_learns_little_and_its_tenant_learns_why() {
         causes.push(refused.cause);
     }
     assert_eq!(causes, ["wrong_password", "unknown_user", "nothing_shown"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_suspension_lists_devices_as_refused_but_no_worker() {
+    let harness = Harness::start().await;
+    let worker = "$integration-history";
+    harness.change(credential(ACME, worker, tessera_tenancy::Policy::AllowAll));
+    harness.change(suspend(ACME));
+    for name in [worker, "one"] {
+        let hello = Hello::new(ACME, "c-1").by(name);
+        let answer = harness.device().await.hello(&hello).await;
+        assert_eq!(answer.reason, ReasonCode::Banned);
+    }
+    let told = harness.told.next("tessera.connection.refused.v1").await;
+    let Event::ConnectionRefused(refused) = told else {
+        panic!("{told:?}")
+    };
+    assert_eq!(
+        (&*refused.username, refused.cause),
+        ("one", "tenant_suspended")
+    );
 }
 
 #[tokio::test(start_paused = true)]

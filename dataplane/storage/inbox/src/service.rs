@@ -318,6 +318,11 @@ impl Inbox {
         self.inner.figures.total(tenant)
     }
 
+    /// The same with all that was committed before the call. It fails if a partition does not respond.
+    pub async fn committed_figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
+        self.inner.figures.committed(tenant).await
+    }
+
     /// Makes the next [`figures`](Self::figures) show at least what this node has stored.
     pub async fn refresh_figures(&self, tenant: TenantId) {
         self.inner.figures.refresh(tenant).await;

@@ -7,7 +7,7 @@ use std::ops::Add;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use parking_lot::Mutex;
 use tessera_shard::{Freshness, Frozen, Query, ReadError, RowError, Rows, StateMachine, Store};
 use tessera_tenancy::{PARTITIONS, TenantId};
@@ -134,6 +134,17 @@ impl<M: StateMachine, F: Figures> PartitionFigures<M, F> {
             .into_iter()
             .try_fold(F::default(), |sum, one| Some(sum + one?));
         total.ok_or(ReadError::NoReplica)
+    }
+
+    /// The sum of all that was committed before the call. It uses no copy, so it fails if a partition does not respond.
+    pub async fn committed(&self, tenant: TenantId) -> Result<F, ReadError> {
+        let queries = tenant.partitions().map(|id| {
+            let query = move || Query::key(F::key(id));
+            let read = move |rows: &dyn Rows| F::read(rows, id);
+            self.store.query(id, Freshness::Committed, query, read)
+        });
+        let parts = try_join_all(queries).await?.into_iter();
+        Ok(parts.fold(F::default(), Add::add))
     }
 
     /// The sum of the partitions of which this node has replicas.

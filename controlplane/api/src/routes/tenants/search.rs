@@ -20,6 +20,7 @@ use crate::handler::routes;
 use crate::list::{ListParams, Paging};
 use crate::read::Read;
 use crate::shape;
+use crate::tenant_health::{health_of, reporters};
 use crate::visible::find_organization;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
@@ -46,6 +47,8 @@ pub(super) struct TenantListParams {
     label: Option<String>,
     /// Only those of this organization: its id or slug.
     organization: Option<String>,
+    /// Adds the `health` of each tenant.
+    health: Option<bool>,
 }
 
 /// Lists the tenants that the caller may see, by slug.
@@ -56,6 +59,10 @@ async fn list_tenants(
     Params(params): Params<TenantListParams>,
 ) -> Result<Response, ApiError> {
     let mut filter = params.filter()?;
+    let reporters = match params.health {
+        Some(true) => Some(reporters(&read.app).await?),
+        Some(false) | None => None,
+    };
     let mut tx = read.begin_visible(Scope::TenantsRead).await?;
     if let Some(name) = &params.organization {
         let found = find_organization(&mut tx, name).await?;
@@ -71,8 +78,21 @@ async fn list_tenants(
         .organizations
         .or_else(|| read.caller.reach.organizations());
     let rows = tx.tenants(&paging.after, paging.rows(), &filter).await?;
+    let mut health = Vec::new();
+    if let Some(reporters) = reporters {
+        let scopes = Scope::QuotasRead.into();
+        let allowed = rows
+            .iter()
+            .filter(|row| read.caller.require_in_tenant(row, scopes).is_ok());
+        let ids: Vec<_> = allowed.map(|row| row.id).collect();
+        health = health_of(&mut tx, &ids, reporters).await?;
+    }
     tx.commit().await?;
-    Ok(Json(paging.page(rows, |row| row.slug.to_string(), shape::tenant)).into_response())
+    let mut page = paging.page(rows, |row| row.slug.to_string(), shape::tenant);
+    for tenant in &mut page.data {
+        tenant.health = health.iter().find(|of| of.id == tenant.id).cloned();
+    }
+    Ok(Json(page).into_response())
 }
 
 impl TenantListParams {

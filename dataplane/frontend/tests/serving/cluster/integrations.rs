@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use tessera_mqtt::{Qos, ReasonCode};
 use tessera_shard::KnownLevel;
 use tessera_tenancy::integration::Backlog;
-use tessera_tenancy::{ClusterLevel, LimitCode, LimitValues};
+use tessera_tenancy::{ClusterLevel, LimitCode, LimitValues, NodeRequestKind, NodeResponse};
 
 use super::nodes::{Cluster, EPHEMERAL, NODES, contains};
 use crate::client::{Hello, message};
 use crate::harness::{ACME, WIDE, free_but, set_tenant, tenant_id};
 use crate::integrations::{
     backlog_when, backlog_with, both_filters, consumer, delete, hold, in_group, publish_at_qos0,
-    publish_numbers, queue_qos0, set_filters, stamp_of,
+    publish_numbers, queue_qos0, respond, set_filters, stamp_of,
 };
 
 #[tokio::test(start_paused = true)]
@@ -63,6 +63,11 @@ async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_al
         publisher.publish_message(sent).await;
     }
     backlog_with(cluster.frontend(2), WIDE, 11).await;
+    let counted = respond(cluster.frontend(3), WIDE, NodeRequestKind::Undelivered).await;
+    assert!(
+        matches!(counted, NodeResponse::Undelivered { messages: 11, .. }),
+        "{counted:?}"
+    );
 
     let mut member = cluster.connected(EPHEMERAL[0], &consumer(WIDE, 0)).await;
     let stamps = Vec::from_iter(member.receive_all(10).await.iter().map(stamp_of));

@@ -1,0 +1,116 @@
+//! Whether the messages of a tenant arrive, and which of them still wait.
+
+use serde::{Deserialize, Serialize};
+use tessera_tenancy::{TenantId, TenantSlug};
+use utoipa::ToSchema;
+
+/// Whether a tenant is in trouble, according to the last reports of nodes and integration workers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct TenantHealth {
+    /// The tenant's id.
+    #[schema(value_type = String)]
+    pub id: TenantId,
+    /// Its slug.
+    #[schema(value_type = String)]
+    pub slug: TenantSlug,
+    /// What its problems amount to.
+    pub state: HealthState,
+    /// Its problems, the worst first. Empty if it is healthy.
+    pub problems: Vec<HealthProblem>,
+    /// Its connections, up to a minute ago. Null while no node reports.
+    pub connections: Option<u64>,
+    /// How many integrations it has.
+    pub integrations: u64,
+    /// How many of them are known to deliver.
+    pub active_integrations: u64,
+}
+
+/// What the problems of a tenant amount to. More states may come in v1.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HealthState {
+    /// Messages do not arrive or were lost lately, or its template cannot be applied.
+    Failing,
+    /// It is near a limit, an integration has made dead letters, is paused or is not confirmed yet, or its owner has suspended it.
+    Warning,
+    /// It has no problem.
+    Healthy,
+    /// A state that this version of the library does not know. The server never sends it.
+    #[serde(other)]
+    Unknown,
+}
+
+/// One problem of a tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct HealthProblem {
+    /// What it is about.
+    pub kind: HealthProblemKind,
+    /// What is wrong, in words for people.
+    pub detail: String,
+}
+
+/// What a problem of a tenant is about. More kinds may come in v1.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HealthProblemKind {
+    /// Its devices cannot connect, and its integrations do not run.
+    Suspended,
+    /// No node reports to the control plane.
+    NoReports,
+    /// It has integrations, and no process runs them.
+    NoWorker,
+    /// Integrations cannot deliver.
+    IntegrationFailing,
+    /// Messages were dropped in the last hour. Messages and sessions that expire do not count.
+    Dropping,
+    /// Its template cannot be applied.
+    TemplateError,
+    /// The target of an integration has rejected messages in the last hour.
+    DeadLetters,
+    /// Integrations are paused.
+    IntegrationPaused,
+    /// Integrations are starting, or have not been checked lately.
+    IntegrationUnconfirmed,
+    /// It uses 80 percent or more of a limit that nodes measure.
+    NearLimit,
+    /// A kind that this version of the library does not know. The server never sends it.
+    #[serde(other)]
+    Unknown,
+}
+
+/// The messages that a deletion of the tenant would discard: those in the queues of devices and of shared subscriptions,
+/// and the backlogs and dead letters of integrations. Retained messages do not count.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct UndeliveredMessages {
+    /// How many. A message in two queues counts twice.
+    pub messages: u64,
+    /// Their stored size.
+    pub bytes: u64,
+}
+
+impl TenantHealth {
+    /// Without problems and figures.
+    pub const fn new(id: TenantId, slug: TenantSlug, state: HealthState) -> Self {
+        Self {
+            id,
+            slug,
+            state,
+            problems: Vec::new(),
+            connections: None,
+            integrations: 0,
+            active_integrations: 0,
+        }
+    }
+}
+
+impl HealthProblem {
+    /// With these members.
+    pub const fn new(kind: HealthProblemKind, detail: String) -> Self {
+        Self { kind, detail }
+    }
+}

@@ -1,0 +1,136 @@
+//! The health of tenants as REST shows it. It reads only the database, because asking nodes would load idle tenants.
+
+use tessera_api_types::{
+    HealthProblem, HealthProblemKind as Kind, HealthState, IntegrationState, TenantHealth,
+};
+use tessera_domain::Standing;
+use tessera_domain::integration::fingerprint_of;
+use tessera_store::{HealthRow, Reporters, Severity, StoreError, Tx, View};
+use tessera_tenancy::TenantId;
+
+use crate::app::App;
+
+/// Who reports at present. Call it before a request begins its own transaction, which may not see the workers.
+pub(crate) async fn reporters(app: &App) -> Result<Reporters, StoreError> {
+    let mut tx = app.store.begin(View::Platform).await?;
+    let workers = tx.worker_ids().await?;
+    tx.commit().await?;
+    Ok(Reporters {
+        workers: (!workers.is_empty()).then(|| fingerprint_of(&workers)),
+        has_nodes: !app.live_nodes().is_empty(),
+    })
+}
+
+/// The health of those of these tenants that still exist, in their order.
+pub(crate) async fn health_of(
+    tx: &mut Tx,
+    tenants: &[TenantId],
+    reporters: Reporters,
+) -> Result<Vec<TenantHealth>, StoreError> {
+    let rows = tx.tenant_health(tenants, reporters).await?.into_iter();
+    Ok(rows.map(|row| shown(row, reporters.has_nodes)).collect())
+}
+
+/// The name under which the check of an integration stores its state.
+pub(crate) const fn state_name(state: IntegrationState) -> &'static str {
+    match state {
+        IntegrationState::Active => "active",
+        IntegrationState::Failing => "failing",
+        IntegrationState::Paused => "paused",
+        IntegrationState::NoWorker => "no_worker",
+        IntegrationState::Starting | _ => "starting",
+    }
+}
+
+fn shown(row: HealthRow, has_nodes: bool) -> TenantHealth {
+    let state = match row.severity {
+        Severity::Failing => HealthState::Failing,
+        Severity::Warning => HealthState::Warning,
+        Severity::Healthy => HealthState::Healthy,
+    };
+    let tenant = &row.tenant;
+    let mut health = TenantHealth::new(tenant.id, tenant.slug.clone(), state);
+    health.connections = has_nodes.then_some(row.connections);
+    health.integrations = row.integration_states.len() as u64;
+    // A suspension stops everything, so it is the only problem.
+    match Standing::of(tenant.status, tenant.stop).lockout(tenant.slug.as_str()) {
+        Some(lockout) => {
+            health.problems = vec![HealthProblem::new(Kind::Suspended, lockout.cause.into())];
+        }
+        None => {
+            health.active_integrations = count(&row, IntegrationState::Active);
+            health.problems = problems(&row, has_nodes);
+        }
+    }
+    health
+}
+
+fn count(row: &HealthRow, state: IntegrationState) -> u64 {
+    let states = row.integration_states.iter();
+    states.filter(|name| *name == state_name(state)).count() as u64
+}
+
+/// The problems of an active tenant, the worst first.
+fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
+    let integrations = |state, what: &str| match count(row, state) {
+        0 => None,
+        1 => Some(format!("1 integration is {what}.")),
+        several => Some(format!("{several} integrations are {what}.")),
+    };
+    let no_reports = "No broker node is reporting, so messages may not arrive.";
+    let no_worker = "not running, because there is no worker";
+    let unconfirmed = "starting, or not checked lately";
+    let rejected = "An integration has made dead letters in the last hour.";
+    let template = row.template_error.as_ref();
+    let near = listed(&row.near_limits);
+    let all = [
+        (Kind::NoReports, (!has_nodes).then(|| no_reports.to_owned())),
+        (
+            Kind::NoWorker,
+            integrations(IntegrationState::NoWorker, no_worker),
+        ),
+        (
+            Kind::IntegrationFailing,
+            integrations(IntegrationState::Failing, "failing"),
+        ),
+        (Kind::Dropping, drops(row)),
+        (
+            Kind::TemplateError,
+            template.map(|error| format!("Its template cannot be applied: {error}")),
+        ),
+        (
+            Kind::DeadLetters,
+            row.has_dead_letters.then(|| rejected.to_owned()),
+        ),
+        (
+            Kind::IntegrationPaused,
+            integrations(IntegrationState::Paused, "paused"),
+        ),
+        (
+            Kind::IntegrationUnconfirmed,
+            integrations(IntegrationState::Starting, unconfirmed),
+        ),
+        (
+            Kind::NearLimit,
+            near.map(|names| format!("At least 80% of a limit is used: {names}.")),
+        ),
+    ];
+    let found = all.into_iter();
+    found
+        .filter_map(|(kind, detail)| Some(HealthProblem::new(kind, detail?)))
+        .collect()
+}
+
+fn drops(row: &HealthRow) -> Option<String> {
+    let by_nodes = listed(&row.drop_reasons);
+    let by_nodes =
+        by_nodes.map(|reasons| format!("Messages were dropped in the last hour: {reasons}."));
+    let lost = || "An integration has lost messages.".to_owned();
+    by_nodes.or_else(|| row.is_integration_dropping.then(lost))
+}
+
+fn listed(names: &[String]) -> Option<String> {
+    let mut names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
+    names.sort_unstable();
+    (!names.is_empty()).then(|| names.join(", "))
+}
