@@ -77,7 +77,7 @@ async fn a_webhook_hears_that_an_integration_fails_drops_and_recovers() {
     dev.stop().await;
 }
 
-async fn endpoint_that_hangs_up() -> String {
+pub(crate) async fn endpoint_that_hangs_up() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     tokio::spawn(async move { while listener.accept().await.is_ok() {} });

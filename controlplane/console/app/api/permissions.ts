@@ -27,6 +27,7 @@ const ADDED_SCOPES: Readonly<Record<string, readonly string[]>> = {
     "members:write",
     "organization_api_keys:read",
     "organization_api_keys:write",
+    "tenants:control",
     "tenants:create",
     "tenants:delete",
   ],

@@ -1,10 +1,14 @@
 //! `tessera organization`: customers that own tenants.
 
 use anyhow::Context as _;
-use tessera_api_types::{OrganizationCreate, OrganizationDetails, OrganizationSuspend};
+use tessera_api_types::{
+    OrganizationCreate, OrganizationDetails, OrganizationLimitsPatch, OrganizationSuspend,
+};
+use tessera_sdk::rest::Client;
 
+use super::quota::UNLIMITED;
 use crate::access::ApiArgs;
-use crate::output::{Table, print};
+use crate::output::{Format, Table, print};
 
 /// The most organizations that are listed.
 const ORGANIZATIONS_MAX: usize = 100_000;
@@ -34,6 +38,8 @@ enum Action {
         #[arg(long)]
         name: Option<String>,
     },
+    /// Change some limits of an organization, and keep the others. Requires a platform key.
+    SetLimits(LimitsArgs),
     /// Suspend an organization with all its tenants. Stored data is kept. Requires a platform key.
     Suspend {
         /// Organization ID or slug.
@@ -47,6 +53,36 @@ enum Action {
         /// Organization ID or slug.
         organization: String,
     },
+}
+
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("limits").required(true).multiple(true))]
+struct LimitsArgs {
+    /// Organization ID or slug.
+    organization: String,
+    /// Tenants at most: a number, or unlimited.
+    #[arg(long, group = "limits", value_name = "COUNT", value_parser = Limit::parse)]
+    tenants: Option<Limit>,
+    /// Members at most: a number, or unlimited.
+    #[arg(long, group = "limits", value_name = "COUNT", value_parser = Limit::parse)]
+    members: Option<Limit>,
+    /// All plans that it may choose, separated by commas.
+    #[arg(long, group = "limits", value_name = "PLAN", value_delimiter = ',')]
+    plans: Option<Vec<String>>,
+}
+
+/// `None` is unlimited.
+#[derive(Debug, Clone, Copy)]
+struct Limit(Option<u64>);
+
+impl Limit {
+    fn parse(text: &str) -> Result<Self, String> {
+        if text == UNLIMITED {
+            return Ok(Self(None));
+        }
+        let count = text.parse().map(|count| Self(Some(count)));
+        count.map_err(|_| format!("must be a whole number or {UNLIMITED}"))
+    }
 }
 
 impl OrganizationArgs {
@@ -77,6 +113,7 @@ impl OrganizationArgs {
                     .value;
                 print(format, &made, || table(std::slice::from_ref(&made)))
             }
+            Action::SetLimits(args) => set_limits(&client, format, args).await,
             Action::Suspend {
                 organization,
                 reason,
@@ -101,6 +138,30 @@ impl OrganizationArgs {
             }
         }
     }
+}
+
+async fn set_limits(client: &Client, format: Format, args: LimitsArgs) -> anyhow::Result<()> {
+    let mut patch = OrganizationLimitsPatch::default();
+    patch.tenants = args.tenants.map(|limit| limit.0);
+    patch.members = args.members.map(|limit| limit.0);
+    patch.plans = args.plans;
+    let organization = args.organization;
+    let written = client
+        .api()
+        .patch_organization_limits(&organization, &patch)
+        .await;
+    let limits = written
+        .with_context(|| format!("changing the limits of {organization}"))?
+        .value;
+    print(format, &limits, || {
+        let cell = |limit: Option<u64>| {
+            limit.map_or_else(|| UNLIMITED.to_owned(), |count| count.to_string())
+        };
+        let plans: Vec<String> = limits.plans.iter().map(ToString::to_string).collect();
+        let mut table = Table::new(&["tenants", "members", "plans"]);
+        table.row([cell(limits.tenants), cell(limits.members), plans.join(",")]);
+        table
+    })
 }
 
 fn table(organizations: &[OrganizationDetails]) -> Table {

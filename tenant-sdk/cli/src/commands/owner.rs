@@ -75,6 +75,14 @@ impl Identity {
         }
     }
 
+    /// Whether it is a key or a user of the operator.
+    pub(super) const fn is_of_platform(&self) -> bool {
+        match self {
+            Self::Key(key) => key.tenant.is_none() && key.organization.is_none(),
+            Self::User(me) => me.user.platform_role.is_some(),
+        }
+    }
+
     /// The one organization that it belongs to.
     pub(super) fn organization(self) -> anyhow::Result<String> {
         match self {

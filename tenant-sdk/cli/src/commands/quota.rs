@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Context as _;
 use tessera_api_types::{
-    NewOverride, OverridesPatch, OverridesPut, QuotaDetails, QuotaSource, TenantQuotas,
+    CapsPatch, NewOverride, OverridesPatch, OverridesPut, QuotaDetails, QuotaSource, TenantQuotas,
 };
 use tessera_sdk::rest::Client;
 use tessera_tenancy::{LIMITS, LimitRow};
@@ -34,6 +34,27 @@ enum Action {
     Get {
         /// Tenant ID or slug.
         tenant: String,
+    },
+    /// Cap limits of your own tenant. The lowest of plan, template and cap applies, and prices stay.
+    #[command(after_long_help = quotas_help())]
+    Cap {
+        /// Tenant ID or slug.
+        tenant: String,
+        /// Limit and cap: a number, a size such as 100MiB, or a duration such as 7d.
+        #[arg(required = true, value_name = "QUOTA=VALUE", value_parser = quota_value)]
+        caps: Vec<(String, Option<u64>)>,
+        #[command(flatten)]
+        wait: WaitArgs,
+    },
+    /// Remove caps of your own tenant.
+    Uncap {
+        /// Tenant ID or slug.
+        tenant: String,
+        /// Names of the limits.
+        #[arg(required = true, value_name = "QUOTA")]
+        quotas: Vec<String>,
+        #[command(flatten)]
+        wait: WaitArgs,
     },
     /// List limits that are at least 80% used. Requires a platform key.
     Near,
@@ -86,6 +107,17 @@ impl QuotaArgs {
                         .value,
                 )
             }
+            Action::Cap { tenant, caps, wait } => {
+                change_caps(&client, format, &tenant, caps, wait).await
+            }
+            Action::Uncap {
+                tenant,
+                quotas,
+                wait,
+            } => {
+                let caps = quotas.into_iter().map(|name| (name, None)).collect();
+                change_caps(&client, format, &tenant, caps, wait).await
+            }
             Action::Near => near(&client, format).await,
             Action::Set {
                 tenant,
@@ -127,6 +159,36 @@ impl QuotaArgs {
             }
         }
     }
+}
+
+/// A cap without a value is removed.
+async fn change_caps(
+    client: &Client,
+    format: Format,
+    tenant: &str,
+    caps: Vec<(String, Option<u64>)>,
+    wait: WaitArgs,
+) -> anyhow::Result<()> {
+    let mut patch = CapsPatch::default();
+    patch.caps = caps.into_iter().collect();
+    let written = client
+        .api()
+        .patch_caps(tenant, &patch)
+        .wait(wait.wait())
+        .await;
+    let written = written
+        .with_context(|| format!("changing caps of {tenant}"))?
+        .value;
+    print(format, &written, || {
+        let mut table = Table::new(&["quota", "cap", "unit"]);
+        for (name, cap) in &written.caps {
+            let unit = unit_of(name);
+            table.row([name.clone(), amount_cell(*cap, unit), unit_cell(unit)]);
+        }
+        table
+    })?;
+    note_applied("changed", written.applied);
+    Ok(())
 }
 
 async fn near(client: &Client, format: Format) -> anyhow::Result<()> {
@@ -254,6 +316,11 @@ fn row(quota: &QuotaDetails, plan: &str) -> [String; 8] {
     if let Some(end) = quota.ends_at.and_then(|end| end.format(&Rfc3339).ok()) {
         source = format!("{source} (until {end})");
     }
+    let source = if quota.capped {
+        "cap".to_owned()
+    } else {
+        source
+    };
     [
         quota.name.clone(),
         value(quota.limit),

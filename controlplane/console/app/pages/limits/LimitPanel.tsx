@@ -18,6 +18,7 @@ import { Notice } from "../../ui/Notice";
 import { Section } from "../../ui/Page";
 import { Prose } from "../../ui/Prose";
 import { WriteButton } from "../../ui/WriteButton";
+import { CapSection } from "./CapSection";
 import { OverrideForm } from "./OverrideForm";
 
 interface Props {
@@ -30,6 +31,7 @@ interface Props {
 
 export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
   const mayOverride = useHasScope("quotas:write");
+  const mayCap = useHasScope("tenants:control");
   return (
     <Panel title={titleOfLimit(name)} onClose={onClose}>
       {quota ? (
@@ -38,7 +40,7 @@ export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
             <Prose text={quota.description} />
           </p>
           <LimitFacts quota={quota} />
-          {quota.observe && <Notice>This limit is not enforced, so devices are not affected.</Notice>}
+          {quota.observe && !quota.capped && <Notice>This limit is not enforced, so devices are not affected.</Notice>}
           <Details summary="What devices see at the limit">
             <Facts>
               <Fact name="MQTT 5">{sentence(quota.at_limit.v5)}</Fact>
@@ -48,8 +50,9 @@ export function LimitPanel({ name, quota, etag, onClose }: Props): ReactNode {
           {mayOverride ? (
             <Override quota={quota} etag={etag} onDone={onClose} />
           ) : (
-            <Notice>Need a higher limit? Change your plan or contact support.</Notice>
+            !quota.capped && <Notice>Need a higher limit? Change your plan or contact support.</Notice>
           )}
+          {mayCap && <CapSection quota={quota} onDone={onClose} />}
         </>
       ) : (
         <Empty icon={SearchX} title="Limit not found">
@@ -69,6 +72,9 @@ function LimitFacts({ quota }: { quota: Quota }): ReactNode {
         <span className="font-medium">{formatLimit(limit, unit)}</span>
         {limit != null && scope !== "tenant" && ` per ${scope}`}
       </Fact>
+      {quota.capped && (
+        <Fact name="Cap">Set by the organization. Without it: {formatLimit(quota.uncapped_limit, unit)}</Fact>
+      )}
       {source === "override" ? (
         <>
           <Fact name="Source">

@@ -65,11 +65,12 @@ function Exceeded({ quota: { exceeded } }: { quota: Quota }): ReactNode {
   return exceeded ? formatCount(exceeded, "time") : <None>{exceeded === 0 ? "Never" : "–"}</None>;
 }
 
-function Limit({ quota: { limit, unit, source, observe } }: { quota: Quota }): ReactNode {
+function Limit({ quota: { limit, unit, source, observe, capped } }: { quota: Quota }): ReactNode {
   return (
     <>
       <span className={`block ${limit == null ? "text-muted" : ""}`}>{formatLimit(limit, unit)}</span>
-      {source === "override" && <Badge tone="info">{observe ? "Not enforced" : "Overridden"}</Badge>}
+      {capped && <Badge tone="info">Capped</Badge>}
+      {source === "override" && !capped && <Badge tone="info">{observe ? "Not enforced" : "Overridden"}</Badge>}
     </>
   );
 }

@@ -24,6 +24,7 @@ const REFRESH_MS = 5_000;
 const SOURCES = [
   { value: "", label: "All" },
   { value: "override", label: "Overridden" },
+  { value: "cap", label: "Capped" },
 ];
 
 export function LimitsPage(): ReactNode {
@@ -34,7 +35,8 @@ export function LimitsPage(): ReactNode {
   const [source, setSource] = useFilter("source");
   const [openName, setOpenName] = useSearchParam("limit");
   const isFiltered = search !== "" || source !== "";
-  const isShown = (quota: Quota): boolean => matches(quota, search) && (source === "" || quota.source === source);
+  const hasSource = (quota: Quota): boolean => (source === "cap" ? quota.capped === true : quota.source === source);
+  const isShown = (quota: Quota): boolean => matches(quota, search) && (source === "" || hasSource(quota));
   return (
     <Page
       title="Limits"
@@ -54,7 +56,7 @@ export function LimitsPage(): ReactNode {
             <LimitGroups
               quotas={currentQuotas(quotas, broker).filter(isShown)}
               isSearched={search !== ""}
-              isFiltered={isFiltered}
+              source={source}
             />
             {openName !== undefined && (
               <LimitPanel
@@ -75,22 +77,27 @@ export function LimitsPage(): ReactNode {
 interface GroupsProps {
   quotas: readonly Quota[];
   isSearched: boolean;
-  /** What a search or a filter finds is never folded. */
-  isFiltered: boolean;
+  /** The filter; empty for all. */
+  source: string;
 }
 
-function LimitGroups({ quotas, isSearched, isFiltered }: GroupsProps): ReactNode {
+function LimitGroups({ quotas, isSearched, source }: GroupsProps): ReactNode {
   if (quotas.length === 0) {
+    const [title, advice] =
+      source === "cap"
+        ? ["No caps", "Open a limit to cap it."]
+        : ["No overrides", "This tenant uses its plan's limits."];
     return (
       <Card>
-        <Empty icon={SearchX} title={isSearched ? "No results" : "No overrides"}>
-          {isSearched ? "Change or clear the search." : "This tenant uses its plan's limits."}
+        <Empty icon={SearchX} title={isSearched ? "No results" : title}>
+          {isSearched ? "Change or clear the search." : advice}
         </Empty>
       </Card>
     );
   }
   const groups = groupLimits(quotas);
-  if (isFiltered) return <Sections groups={groups} />;
+  // What a search or a filter finds is never folded.
+  if (isSearched || source !== "") return <Sections groups={groups} />;
   return (
     <>
       <Sections groups={groups.filter(({ isProminent }) => isProminent)} />

@@ -1,8 +1,6 @@
-import { type LinkProps, useNavigate } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { APPLIED } from "../../api/client";
 import { useHasScope } from "../../api/context";
-import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { WriteButton } from "../../ui/WriteButton";
 import { SettingRow } from "./SettingRows";
@@ -35,6 +33,42 @@ export function SuspensionRow({ tenant: { id, suspended_for }, etag }: TenantPro
   );
 }
 
+/** The organization's own suspension. The operator has its own, and sees this one only while it lasts. */
+export function OwnerSuspensionRow({ tenant: { id, suspended_by_owner }, etag }: TenantProps): ReactNode {
+  const options = { ...APPLIED, ifMatch: etag };
+  const isOperator = useHasScope("tenants:manage");
+  if (isOperator && !suspended_by_owner) return null;
+  const control = suspended_by_owner ? (
+    <WriteButton
+      needs="tenants:control"
+      send={(api) => api.deleteOwnerSuspension(id, options)}
+      done="The organization's suspension is lifted."
+      onDone={rememberTenant}
+    >
+      Lift suspension
+    </WriteButton>
+  ) : (
+    <ConfirmButton
+      label="Suspend"
+      title="Suspend this tenant?"
+      needs="tenants:control"
+      send={(api) => api.putOwnerSuspension(id, options)}
+      done="Tenant suspended."
+      onDone={rememberTenant}
+    >
+      <p>All devices will be disconnected and cannot reconnect until you lift the suspension. Integrations stop too.</p>
+      <p>Data is kept, and the plan's base price is still charged.</p>
+    </ConfirmButton>
+  );
+  return (
+    <SettingRow title={isOperator ? "Suspension by its organization" : "Suspension"} control={control}>
+      {suspended_by_owner
+        ? "Suspended by its organization. Devices cannot connect."
+        : "Disconnect and block all devices, such as those of a customer who has not paid. Data is kept."}
+    </SettingRow>
+  );
+}
+
 export function ProtectionRow({ tenant: { id, deletion_protection: isProtected }, etag }: TenantProps): ReactNode {
   const toggle = (
     <WriteButton
@@ -49,42 +83,6 @@ export function ProtectionRow({ tenant: { id, deletion_protection: isProtected }
   return (
     <SettingRow title="Deletion protection" control={toggle}>
       {isProtected ? "Enabled. This tenant cannot be deleted." : "Disabled. Enable it to prevent accidental deletion."}
-    </SettingRow>
-  );
-}
-
-export function DeletionRow({ tenant }: Pick<TenantProps, "tenant">): ReactNode {
-  const { id, slug, organization, deletion_protection: isProtected } = tenant;
-  const navigate = useNavigate();
-  const next: LinkProps =
-    useHasScope("organizations:read") && organization
-      ? { to: "/organizations/$organization", params: { organization } }
-      : { to: "/" };
-  const control = isProtected ? (
-    <Button variant="danger" disabled>
-      Delete tenant
-    </Button>
-  ) : (
-    <ConfirmButton
-      label="Delete tenant"
-      title="Delete this tenant?"
-      name={slug}
-      needs="tenants:delete"
-      send={(api) => api.deleteTenant(id, APPLIED)}
-      done={`Tenant ${slug} deleted.`}
-      onDone={() => navigate({ ...next, replace: true })}
-    >
-      <p>
-        All devices will be disconnected. Credentials, policies, API keys, sessions, queues and retained messages will
-        be permanently deleted.
-      </p>
-      <p>Usage history and the audit log are kept. This month's usage is still charged.</p>
-    </ConfirmButton>
-  );
-  return (
-    <SettingRow title="Deletion" control={control}>
-      Permanently delete this tenant and all its credentials and messages.{" "}
-      {isProtected && "Disable deletion protection first."}
     </SettingRow>
   );
 }

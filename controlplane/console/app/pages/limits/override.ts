@@ -11,7 +11,9 @@ export interface OverrideDraft {
   endsAt: string;
 }
 
-export function draftOf({ limit, unit, source, observe = false, reason, ends_at }: Quota): OverrideDraft {
+export function draftOf(quota: Quota): OverrideDraft {
+  const { unit, source, observe = false, reason, ends_at } = quota;
+  const limit = quota.capped ? quota.uncapped_limit : quota.limit;
   return {
     limit: limit == null ? "" : amountText(limit, unit),
     isUnlimited: limit == null && source === "override",

@@ -5,6 +5,7 @@ import { useList } from "../../api/list";
 import { useFilter, useSearchParam } from "../../api/search";
 import { formatCount } from "../../format/numbers";
 import { useOrganizationLimits } from "../../parts/organizations/limits";
+import { HEALTH_READ } from "../../parts/tenants/health";
 import { NewTenantPanel } from "../../parts/tenants/NewTenantPanel";
 import { TenantTable } from "../../parts/tenants/TenantTable";
 import { NewLink } from "../../ui/NewLink";
@@ -16,8 +17,10 @@ export function OrganizationTenantsPage(): ReactNode {
   const { id } = useOrganization();
   const [q, setQ] = useFilter("q");
   const [isNew, setIsNew] = useSearchParam("new");
-  const list = useList(["listTenants", id, q], (api, options) =>
-    api.listTenants({ ...options, organization: id, q: q.trim() || undefined }),
+  const list = useList(
+    ["listTenants", id, q],
+    (api, options) => api.listTenants({ ...options, organization: id, q: q.trim() || undefined, health: true }),
+    HEALTH_READ,
   );
   const limitsRead = useOrganizationLimits(id);
   const limits = limitsRead.data?.data;
@@ -29,6 +32,7 @@ export function OrganizationTenantsPage(): ReactNode {
   return (
     <Page
       title="Tenants"
+      isLive
       description="Each tenant is an isolated MQTT broker with its own devices, topics and limits."
       actions={
         <NewLink variant="primary" needs="tenants:create">

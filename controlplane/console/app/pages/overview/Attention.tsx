@@ -9,6 +9,7 @@ import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { Time } from "../../ui/Time";
+import { HealthNotices } from "./HealthNotices";
 import { useRefusals } from "./reads";
 
 /** What has not happened again for so long no longer needs attention. */
@@ -21,11 +22,14 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
   const isRecent = (at: string): boolean => now - Date.parse(at) < RECENT_MS;
   const drops = useDrops("reason").data?.drops.filter(({ last_at }) => isRecent(last_at));
   const refusal = useRefusals().data?.data.find(({ last_at }) => isRecent(last_at));
-  const near = fullestFirst(quotas).filter((quota) => !quota.observe && (shareOf(quota) ?? 0) >= NEAR_SHARE);
+  const near = fullestFirst(quotas).filter(
+    (quota) => (quota.capped || !quota.observe) && (shareOf(quota) ?? 0) >= NEAR_SHARE,
+  );
   return (
     <section aria-label="Needs attention" className="flex flex-col gap-2 empty:hidden">
       <DropNotices drops={drops} />
       <StalledIntegrations />
+      <HealthNotices />
       {refusal && (
         <Notice
           tone="warn"

@@ -43,7 +43,7 @@ function NearLimit({ quota }: { quota: Quota }): ReactNode {
         >
           {titleOfLimit(name)}
         </Link>
-        {observe && <Badge>Not enforced</Badge>}
+        {observe && !quota.capped && <Badge>Not enforced</Badge>}
         <span className="ml-auto shrink-0 text-muted">
           <span className="text-ink">{formatAmount(usage ?? 0, unit)}</span> of {formatLimit(limit, unit)}
         </span>

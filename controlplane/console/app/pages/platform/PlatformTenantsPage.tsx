@@ -3,6 +3,7 @@ import type { TenantStatus } from "tessera-sdk";
 import { useList } from "../../api/list";
 import { useFilter, useSearchParam } from "../../api/search";
 import { OrganizationSuggestions } from "../../parts/organizations/OrganizationSuggestions";
+import { HEALTH_READ } from "../../parts/tenants/health";
 import { NewTenantPanel } from "../../parts/tenants/NewTenantPanel";
 import { TenantTable } from "../../parts/tenants/TenantTable";
 import type { Choice } from "../../ui/fields";
@@ -31,10 +32,15 @@ export function PlatformTenantsPage(): ReactNode {
     organization: organization.trim() || undefined,
     status: status || undefined,
   };
-  const list = useList(["listTenants", "platform", query], (api, options) => api.listTenants({ ...query, ...options }));
+  const list = useList(
+    ["listTenants", "platform", query],
+    (api, options) => api.listTenants({ ...query, ...options, health: true }),
+    HEALTH_READ,
+  );
   return (
     <Page
       title="All tenants"
+      isLive
       description="Open a tenant to override its limits, change its plan or suspend it."
       actions={
         <NewLink variant="primary" needs="tenants:create">

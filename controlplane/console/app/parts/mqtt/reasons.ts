@@ -1,5 +1,8 @@
 import { sentence, visible } from "../../format/text";
 
+/** The broker also uses it for a suspended tenant. Only its Reason String tells which is meant. */
+const BANNED = 0x8a;
+
 /** What the reason codes of MQTT 5 mean, whichever packet has them. */
 const REASONS: ReadonlyMap<number, string> = new Map([
   [0x00, "The broker closed the connection"],
@@ -13,7 +16,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [0x87, "Not authorized"],
   [0x88, "The broker is unavailable"],
   [0x89, "The broker is busy"],
-  [0x8a, "This client is banned"],
+  [BANNED, "This client is banned, or its tenant is suspended"],
   [0x8b, "The broker is shutting down"],
   [0x8c, "Unsupported authentication method"],
   [0x8d, "Keep-alive timeout"],
@@ -40,7 +43,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [0xa2, "Wildcards are turned off for this tenant"],
 ]);
 
-/** "This client is banned." Only a code that has no words is shown as a number. */
+/** "Not authorized." Only a code that has no words is shown as a number. */
 export function describeReason(code: number): string {
   return `${REASONS.get(code) ?? `Unknown reason code ${code}`}.`;
 }
@@ -51,7 +54,8 @@ export class MqttRefusal extends Error {
 
   /** @param detail The packet's Reason String. */
   constructor(code: number, detail?: string) {
-    super(detail ? `${describeReason(code)} ${sentence(visible(detail))}` : describeReason(code));
+    const words = [(code !== BANNED || !detail) && describeReason(code), detail && sentence(visible(detail))];
+    super(words.filter(Boolean).join(" "));
     this.code = code;
   }
 }

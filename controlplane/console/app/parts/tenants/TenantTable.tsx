@@ -11,6 +11,7 @@ import type { Column } from "../../ui/Table";
 import { Time } from "../../ui/Time";
 import { LabelBadges } from "../labels/LabelBadges";
 import { OrganizationSlug } from "../organizations/OrganizationSlug";
+import { HealthStatus } from "./HealthStatus";
 
 const OWNER: Column<Tenant> = {
   title: "Organization",
@@ -18,16 +19,16 @@ const OWNER: Column<Tenant> = {
   cell: ({ organization }) => (organization ? <OrganizationSlug id={organization} /> : <None />),
 };
 
-const COLUMNS: readonly Column<Tenant>[] = [
-  { title: "Name", cell: ({ slug }) => <Mono text={slug} /> },
-  OWNER,
-  { title: "Status", width: "w-32", cell: (tenant) => <TenantState tenant={tenant} /> },
+const NAME: Column<Tenant> = { title: "Name", cell: ({ slug }) => <Mono text={slug} /> };
+
+const LAST_COLUMNS: readonly Column<Tenant>[] = [
   { title: "Plan", width: "w-36", from: "sm", cell: ({ plan, spread }) => (spread ? `${plan}, spread` : plan) },
   { title: "Labels", from: "lg", cell: ({ labels }) => <LabelBadges labels={labels} /> },
   { title: "Created", width: "w-32", from: "md", cell: ({ created_at }) => <Time at={created_at} /> },
 ];
 
 interface Props {
+  /** Read it with `health`. */
   list: List<Tenant>;
   isFiltered: boolean;
   showsOwner?: boolean;
@@ -36,12 +37,17 @@ interface Props {
 }
 
 export function TenantTable({ list, isFiltered, showsOwner = false, emptyAction }: Props): ReactNode {
+  const status: Column<Tenant> = {
+    title: "Status",
+    width: "w-32",
+    cell: (tenant) => <TenantState tenant={tenant} isOutdated={list.read.isError} />,
+  };
   return (
     <ListTable
       label="Tenants"
       list={list}
       isFiltered={isFiltered}
-      columns={COLUMNS.filter((column) => showsOwner || column !== OWNER)}
+      columns={[NAME, ...(showsOwner ? [OWNER] : []), status, ...LAST_COLUMNS]}
       rowKey={({ id }) => id}
       rowLink={({ slug }) => ({ to: "/tenants/$tenant", params: { tenant: slug } })}
       empty={
@@ -53,6 +59,7 @@ export function TenantTable({ list, isFiltered, showsOwner = false, emptyAction 
   );
 }
 
-function TenantState({ tenant }: { tenant: Tenant }): ReactNode {
-  return tenant.status === "active" ? <Status tone="good">Active</Status> : <Status tone="warn">Suspended</Status>;
+function TenantState({ tenant: { status, health }, isOutdated }: { tenant: Tenant; isOutdated: boolean }): ReactNode {
+  if (health) return <HealthStatus health={isOutdated ? undefined : health} />;
+  return status === "active" ? <Status tone="neutral">Active</Status> : <Status tone="warn">Suspended</Status>;
 }

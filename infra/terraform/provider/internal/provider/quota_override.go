@@ -55,6 +55,11 @@ func (q *quotaOverride) read(ctx context.Context, op operation) (string, error) 
 	}
 	overrides := slices.DeleteFunc(found.Data, func(quota tessera.Quota) bool { return quota.Source != tessera.QuotaSourceOverride })
 	q.Limits = limitsOfQuotas(overrides)
+	for _, quota := range overrides {
+		if quota.Capped {
+			q.Limits[quota.Name] = quota.UncappedLimit
+		}
+	}
 	if len(overrides) > 0 {
 		q.Reason = nilIfZero(overrides[0].Reason)
 	}
@@ -63,15 +68,15 @@ func (q *quotaOverride) read(ctx context.Context, op operation) (string, error) 
 
 func (q *quotaOverride) create(ctx context.Context, op operation) error {
 	current := quotaOverride{TenantID: q.TenantID}
-	etag, err := current.read(ctx, op)
-	if err != nil {
+	if _, err := current.read(ctx, op); err != nil {
 		return err
 	}
 	// They would be removed although the plan has not shown them.
 	if len(current.Limits) > 0 {
 		return errors.New("the tenant has overrides: import them")
 	}
-	return q.update(ctx, op, current, etag)
+	// Any ETag will do, because caps that the same apply creates change it.
+	return q.update(ctx, op, current, "*")
 }
 
 func (q *quotaOverride) update(ctx context.Context, op operation, _ quotaOverride, etag string) error {
