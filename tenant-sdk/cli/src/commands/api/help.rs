@@ -75,12 +75,25 @@ pub(super) fn of(operation: Operation) -> String {
             .split("\n\n")
             .map(|paragraph| wrapped(paragraph, "")),
     );
-    let route = format!("{} {}", operation.method.to_uppercase(), operation.path);
-    sections.push(format!("Usage: {usage}\nRoute: {route}\n"));
+    sections.push(format!("Usage: {usage}\n{}", route(operation)));
     sections.push(names.iter().map(Name::help).collect());
     sections.push(remarks(operation));
     sections.retain(|section| !section.is_empty());
     sections.join("\n")
+}
+
+/// A path has no spaces, so one that is too long continues after a slash.
+fn route(operation: Operation) -> String {
+    let mut text = String::new();
+    let mut line = format!("Route: {} ", operation.method.to_uppercase());
+    for part in operation.path.split_inclusive('/') {
+        if line.len() + part.len() > COLUMNS_DEFAULT {
+            text += &format!("{line}\n");
+            line = "  ".to_owned();
+        }
+        line += part;
+    }
+    format!("{text}{line}\n")
 }
 
 /// Gives the command `api` a subcommand for each operation, with its names as values. Only for completions.

@@ -70,7 +70,8 @@ fn every_operation_can_be_called_with_every_parameter_and_member() {
             request.if_none_match.is_some(),
             operation.parameter(IF_NONE_MATCH).is_some()
         );
-        assert!(help::of(operation).contains(operation.path));
+        let with_whole_route = help::of(operation).replace("/\n  ", "/");
+        assert!(with_whole_route.contains(operation.path));
     }
 }
 
