@@ -38,7 +38,7 @@ create index tenants_by_template_retry on tenants (organization_id, template_ret
 
 -- A copy is always one of the template that its tenant has.
 alter table tenant_objects add column is_copy boolean not null default false;
-alter table integrations add column if not exists template_id bytea;
+alter table integrations add column template_id bytea;
 
 -- Organizations with tenants that may lack a change of their template. The one that has been due for longest is next.
 create table template_rollouts (

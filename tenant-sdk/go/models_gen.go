@@ -47,7 +47,9 @@ type APIKeyCreate struct {
 	// For people. 1 to 128 characters.
 	Name string `json:"name"`
 	// `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer` under the
-	// platform.
+	// platform. Under an organization also `backend`, for a program that creates and manages its tenants and templates.
+	// That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`, `tenants:delete` and
+	// `tenants:control`.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
 	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
@@ -237,6 +239,25 @@ type BrowserSignInCodes struct {
 type BrowserSignInFinish struct {
 	// The `token` from the beginning.
 	Token Secret `json:"token"`
+}
+
+// Caps has values by name of the quota.
+type Caps map[string]int64
+
+// CapsChanges has values by name of the quota.
+type CapsChanges map[string]*int64
+
+// CapsPatch is the body of PATCH /v1/tenants/{tenant}/caps: a cap that is absent stays, and one that is null is
+// removed.
+type CapsPatch struct {
+	// By name of the quota.
+	Caps CapsChanges `json:"caps"`
+}
+
+// CapsPut is the body of PUT /v1/tenants/{tenant}/caps: these are all of the tenant's own caps.
+type CapsPut struct {
+	// By name of the quota.
+	Caps Caps `json:"caps"`
 }
 
 // CertificateAuthority says who issues certificates for devices.
@@ -994,6 +1015,43 @@ type HTTPTarget struct {
 	URL string `json:"url"`
 }
 
+// HealthProblem is one problem of a tenant.
+type HealthProblem struct {
+	// What is wrong, in words for people.
+	Detail string `json:"detail"`
+	// What it is about.
+	Kind HealthProblemKind `json:"kind"`
+}
+
+// HealthProblemKind says what a problem of a tenant is about. More kinds may come in v1.
+type HealthProblemKind string
+
+// The values of [HealthProblemKind]. A newer server may send others.
+const (
+	HealthProblemKindSuspended              HealthProblemKind = "suspended"
+	HealthProblemKindNoReports              HealthProblemKind = "no_reports"
+	HealthProblemKindNoWorker               HealthProblemKind = "no_worker"
+	HealthProblemKindIntegrationFailing     HealthProblemKind = "integration_failing"
+	HealthProblemKindDropping               HealthProblemKind = "dropping"
+	HealthProblemKindTemplateError          HealthProblemKind = "template_error"
+	HealthProblemKindDeadLetters            HealthProblemKind = "dead_letters"
+	HealthProblemKindIntegrationPaused      HealthProblemKind = "integration_paused"
+	HealthProblemKindIntegrationUnconfirmed HealthProblemKind = "integration_unconfirmed"
+	HealthProblemKindNearLimit              HealthProblemKind = "near_limit"
+	HealthProblemKindUnknown                HealthProblemKind = "unknown"
+)
+
+// HealthState says what the problems of a tenant amount to. More states may come in v1.
+type HealthState string
+
+// The values of [HealthState]. A newer server may send others.
+const (
+	HealthStateFailing HealthState = "failing"
+	HealthStateWarning HealthState = "warning"
+	HealthStateHealthy HealthState = "healthy"
+	HealthStateUnknown HealthState = "unknown"
+)
+
 // Identity is an account at an identity provider with which a user can sign in.
 type Identity struct {
 	// When it was joined to the user.
@@ -1119,7 +1177,7 @@ type IntegrationBatch struct {
 	Integration string `json:"integration"`
 	// The messages, the oldest first.
 	Messages []IntegrationMessage `json:"messages"`
-	// The slug of the tenant.
+	// The slug of the tenant. It is empty for a template's integration, whose batches have the messages of many tenants.
 	Tenant string `json:"tenant"`
 }
 
@@ -1160,6 +1218,10 @@ type IntegrationMessage struct {
 	ResponseTopic string `json:"response_topic,omitzero"`
 	// Whether it was published as a retained message.
 	Retain bool `json:"retain"`
+	// The slug of its tenant. Only workers before 0.5.0 leave it out.
+	Tenant string `json:"tenant,omitzero"`
+	// The id of its tenant. Only workers before 0.5.0 leave it out.
+	TenantID string `json:"tenant_id,omitzero"`
 	// When it was published.
 	Time time.Time `json:"time"`
 	// Its topic.
@@ -1326,8 +1388,11 @@ type Invoice struct {
 	CreditLeft *int64 `json:"credit_left,omitzero"`
 	// A code of ISO 4217; null while no plan has had prices.
 	Currency string `json:"currency,omitzero"`
-	// The total at the end of the month if usage goes on at its average rate; null once the month has ended.
+	// The total at the end of the month if usage goes on at its average rate; null once the month has ended. A tenant
+	// counts with its usage so far until a day has passed since its first usage of the month.
 	Forecast *int64 `json:"forecast,omitzero"`
+	// Whether no tenant has a day of usage yet. Then `forecast` only repeats `total`, and should not be shown.
+	ForecastPending bool `json:"forecast_pending,omitzero"`
 	// Five for each tenant and each period with one plan. Lists of payers and of months leave them out.
 	Lines []InvoiceLine `json:"lines,omitzero"`
 	// A calendar month in UTC, such as `2027-01`.
@@ -1345,6 +1410,8 @@ type Invoice struct {
 	Slug string `json:"slug,omitzero"`
 	// Whether it can still change.
 	Status InvoiceStatus `json:"status"`
+	// The tenants that cost the most, if the parameter `summary` asks for them.
+	Summary *InvoiceSummary `json:"summary,omitzero"`
 	// Null in the invoice of a whole organization.
 	Tenant string `json:"tenant,omitzero"`
 	// What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`.
@@ -1379,7 +1446,7 @@ type InvoiceLine struct {
 	Tenant string `json:"tenant"`
 	// Its slug in that month.
 	TenantSlug string `json:"tenant_slug"`
-	// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a base
+	// What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A prorated base
 	// price is in `seconds`.
 	Unit string `json:"unit"`
 	// What was used.
@@ -1398,6 +1465,8 @@ type InvoiceParty struct {
 	Note string `json:"note,omitzero"`
 	// Such as a VAT number.
 	TaxID string `json:"tax_id,omitzero"`
+	// Only of a buyer: what the invoice says about tax. Without it, the invoice says that it includes no tax.
+	TaxNote string `json:"tax_note,omitzero"`
 }
 
 // InvoiceStatus says whether an invoice can still change.
@@ -1408,6 +1477,48 @@ const (
 	InvoiceStatusPreview InvoiceStatus = "preview"
 	InvoiceStatusClosed  InvoiceStatus = "closed"
 )
+
+// InvoiceSummary is an invoice by tenant. What the listed tenants leave of the invoice's sums belongs to the others.
+type InvoiceSummary struct {
+	// How many tenants the invoice has.
+	TenantCount int64 `json:"tenant_count"`
+	// Those that cost the most, in that order.
+	Tenants []InvoiceTenant `json:"tenants"`
+}
+
+// InvoiceTenant is the sums of one tenant's lines, before spend limits and credits.
+type InvoiceTenant struct {
+	// The sum of its base prices, in millionths.
+	BaseCharges int64 `json:"base_charges"`
+	// Its last plan in that month.
+	Plan string `json:"plan"`
+	// `ten_…`
+	Tenant string `json:"tenant"`
+	// Its slug in that month.
+	TenantSlug string `json:"tenant_slug"`
+	// The sum of its other lines, in millionths.
+	UsageCharges int64 `json:"usage_charges"`
+}
+
+// InvoiceTotals is the sums of all payers' invoices in one month, in millionths.
+type InvoiceTotals struct {
+	// The sum of the base prices.
+	BaseCharges int64 `json:"base_charges"`
+	// What credits pay.
+	Credit int64 `json:"credit"`
+	// A code of ISO 4217; null while no plan has had prices.
+	Currency string `json:"currency,omitzero"`
+	// How many payers have an invoice.
+	InvoiceCount int64 `json:"invoice_count"`
+	// A calendar month in UTC, such as `2027-01`.
+	Month string `json:"month"`
+	// What is to be collected.
+	Total int64 `json:"total"`
+	// The sum of all other lines.
+	UsageCharges int64 `json:"usage_charges"`
+	// What spend limits waive.
+	Waived int64 `json:"waived"`
+}
 
 // KafkaTarget is a Kafka topic that gets a record for each message, with the MQTT topic as its key.
 type KafkaTarget struct {
@@ -1761,6 +1872,18 @@ type MessageError struct {
 	Status int64 `json:"status"`
 }
 
+// MessageOrigin says where a message of an integration came from.
+type MessageOrigin struct {
+	// The client ID of its publisher.
+	ClientID string `json:"client_id,omitzero"`
+	// The id that the target gets with the message.
+	ID string `json:"id"`
+	// When it was published.
+	Time time.Time `json:"time"`
+	// The username of its publisher.
+	Username string `json:"username,omitzero"`
+}
+
 // NearLimit is a quota of which a tenant uses 80 percent or more.
 type NearLimit struct {
 	// The name of the quota.
@@ -1922,6 +2045,9 @@ type ObjectInfo struct {
 	CreatedAt time.Time `json:"created_at"`
 	// `obj_…`
 	ID string `json:"id"`
+	// The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant sees
+	// neither its address, its keys, nor what its receiver responds.
+	ManagedBy string `json:"managed_by,omitzero"`
 	// Its name, unique among the tenant's objects of its type.
 	Name string `json:"name"`
 	// The number in its `ETag`.
@@ -2022,6 +2148,8 @@ type Organization struct {
 	SuspensionReason string `json:"suspension_reason,omitzero"`
 	// Its tax id for invoices, such as a VAT number.
 	TaxID string `json:"tax_id,omitzero"`
+	// What its invoices say about tax. Only the platform sets it.
+	TaxNote string `json:"tax_note,omitzero"`
 }
 
 // OrganizationCreate is the body of POST /v1/organizations.
@@ -2040,7 +2168,9 @@ type OrganizationKeyCreate struct {
 	// For people. 1 to 128 characters.
 	Name string `json:"name"`
 	// `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer` under the
-	// platform.
+	// platform. Under an organization also `backend`, for a program that creates and manages its tenants and templates.
+	// That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`, `tenants:delete` and
+	// `tenants:control`.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
 	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
@@ -2062,6 +2192,16 @@ type OrganizationLimits struct {
 	Revision int64 `json:"revision"`
 	// Tenants at most; null is unlimited.
 	Tenants *int64 `json:"tenants,omitzero"`
+}
+
+// OrganizationLimitsPatch is the body of PATCH /v1/platform/organizations/{organization}/limits. What is absent stays.
+type OrganizationLimitsPatch struct {
+	// Members at most; null is unlimited.
+	Members Nullable[int] `json:"members,omitzero"`
+	// The plans that it may choose for its tenants.
+	Plans []string `json:"plans,omitzero"`
+	// Tenants at most; null is unlimited.
+	Tenants Nullable[int] `json:"tenants,omitzero"`
 }
 
 // OrganizationLimitsPut is the body of PUT /v1/platform/organizations/{organization}/limits. What is absent becomes as
@@ -2127,6 +2267,25 @@ type PlanChange struct {
 	Quotas PlanQuotas `json:"quotas,omitzero"`
 }
 
+// PlanChangeCharges says how a change of plan at this second would alter the running month's invoice, in millionths.
+//
+// A tenant without usage is priced as if it had some. An organization's spend limit and its credits are not applied.
+type PlanChangeCharges struct {
+	// The `base_charges` that the tenant's invoice would have: each plan's base price, prorated.
+	BaseCharges int64 `json:"base_charges"`
+	// What earlier usage would cost more, because the month would include less. `increase` and `decrease` take it into
+	// account.
+	ChargedBack int64 `json:"charged_back"`
+	// A code of ISO 4217.
+	Currency string `json:"currency"`
+	// By how much it would fall.
+	Decrease int64 `json:"decrease"`
+	// By how much the payer's total would rise. This includes a deleted tenant that the tenant would continue.
+	Increase int64 `json:"increase"`
+	// The running month, such as `2027-01`.
+	Month string `json:"month"`
+}
+
 // PlanLimit says what a plan grants of one quota.
 type PlanLimit struct {
 	// How much; null is unlimited.
@@ -2145,6 +2304,9 @@ type PlanMove struct {
 
 // PlanPreview says what a change of plan would mean for a tenant.
 type PlanPreview struct {
+	// What the change would cost in the running month. It is absent for the tenant's own plan, and while no plan has had
+	// prices.
+	Charges *PlanChangeCharges `json:"charges,omitzero"`
 	// The quotas that would be lower. One that the operator has overridden stays as it is.
 	LoweredQuotas []LoweredQuota `json:"lowered_quotas"`
 	// The slug of the plan.
@@ -2193,7 +2355,9 @@ type PlatformKeyCreate struct {
 	// For people. 1 to 128 characters.
 	Name string `json:"name"`
 	// `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer` under the
-	// platform.
+	// platform. Under an organization also `backend`, for a program that creates and manages its tenants and templates.
+	// That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`, `tenants:delete` and
+	// `tenants:control`.
 	Role Role `json:"role"`
 	// Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization may
 	// also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
@@ -2241,6 +2405,8 @@ type PolicyDecision struct {
 	Reason string `json:"reason"`
 	// The statement that decides; absent if none does.
 	Statement *PolicyStatement `json:"statement,omitzero"`
+	// The labels and claims that the policy uses; absent if there are none.
+	Variables []PolicyVariable `json:"variables,omitzero"`
 }
 
 // PolicyEffect says what a statement does.
@@ -2290,7 +2456,9 @@ type PolicyStatement struct {
 	// Which of the two.
 	Effect PolicyEffect `json:"effect"`
 	// 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which stand
-	// for the device's own.
+	// for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its token. Such
+	// a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one, an allowed filter
+	// matches nothing, and a denied one everything from that level on.
 	Topics []string `json:"topics,omitzero"`
 }
 
@@ -2298,10 +2466,14 @@ type PolicyStatement struct {
 type PolicyTest struct {
 	// What it wants to do.
 	Action PolicyAction `json:"action"`
+	// What `{claim.NAME}` stands for.
+	Claims map[string]string `json:"claims,omitzero"`
 	// The client identifier of the device; its user name if it is absent.
 	ClientID *string `json:"client_id,omitzero"`
 	// The id or user name of a credential.
 	Credential *string `json:"credential,omitzero"`
+	// What `{label.NAME}` stands for. These take precedence over the labels of the credential.
+	Labels map[string]string `json:"labels,omitzero"`
 	// Statements that are not saved, in place of `policy_name`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of that of the credential. Without a credential, `username` says who asks.
@@ -2310,6 +2482,14 @@ type PolicyTest struct {
 	Topic *string `json:"topic,omitzero"`
 	// The user name of the device, if no credential is named.
 	Username *string `json:"username,omitzero"`
+}
+
+// PolicyVariable is a label or claim in a policy, and what it stands for.
+type PolicyVariable struct {
+	// As it stands in the policy, such as `{label.site}`.
+	Name string `json:"name"`
+	// Null if the device has none, or one that cannot be a topic level.
+	Value string `json:"value"`
 }
 
 // PostgresqlTarget is a table in PostgreSQL that gets a row for each message.
@@ -2418,6 +2598,38 @@ type PurgeResult struct {
 	NextCursor string `json:"next_cursor,omitzero"`
 }
 
+// Queue is a queue in which messages wait.
+type Queue struct {
+	// Their stored size.
+	Bytes int64 `json:"bytes"`
+	// The client identifier of a session.
+	ClientID string `json:"client_id,omitzero"`
+	// The filter of a shared subscription, such as `$share/workers/jobs/#`.
+	Filter string `json:"filter,omitzero"`
+	// An opaque text that names it in paths.
+	ID string `json:"id"`
+	// The name of the integration that has this backlog or these dead letters. Absent if the tenant no longer has it.
+	Integration string `json:"integration,omitzero"`
+	// Whose it is.
+	Kind QueueKind `json:"kind"`
+	// The `sequence` of its newest message.
+	LastSequence int64 `json:"last_sequence"`
+	// How many messages it has, including expired ones that are not removed yet.
+	Messages int64 `json:"messages"`
+}
+
+// QueueKind is whose a queue is.
+type QueueKind string
+
+// The values of [QueueKind]. A newer server may send others.
+const (
+	QueueKindSession            QueueKind = "session"
+	QueueKindSharedSubscription QueueKind = "shared_subscription"
+	QueueKindBacklog            QueueKind = "backlog"
+	QueueKindDeadLetters        QueueKind = "dead_letters"
+	QueueKindUnknown            QueueKind = "unknown"
+)
+
 // QueueOverflow says what happens when the queue of a persistent session is full.
 type QueueOverflow string
 
@@ -2428,10 +2640,16 @@ const (
 	QueueOverflowRefusePublisher QueueOverflow = "refuse_publisher"
 )
 
-// QueuedMessage is a message that waits for a client, or that the client has not acknowledged.
+// QueuedMessage is a message that waits in a queue, or that its receiver has not acknowledged.
 type QueuedMessage struct {
 	StoredMessage
-	// Its number in the session. Later messages have higher ones.
+	// Among dead letters: why the target has rejected it. For people.
+	Error string `json:"error,omitzero"`
+	// In a backlog and among dead letters: where it came from.
+	Origin *MessageOrigin `json:"origin,omitzero"`
+	// Whether it is delivered with the RETAIN flag. Absent in the list of a client's queue.
+	Retain bool `json:"retain,omitzero"`
+	// Its number in the queue. Later messages have higher ones.
 	Sequence int64 `json:"sequence"`
 }
 
@@ -2439,6 +2657,8 @@ type QueuedMessage struct {
 type Quota struct {
 	// What a device sees at the limit.
 	AtLimit AtLimit `json:"at_limit"`
+	// Whether `limit` is a cap of the tenant or its template. A cap is enforced in spite of `observe`.
+	Capped bool `json:"capped,omitzero"`
 	// One sentence for people.
 	Description string `json:"description"`
 	// When the override ends; null if there is none, or it stays.
@@ -2461,8 +2681,10 @@ type Quota struct {
 	ReportedAt time.Time `json:"reported_at,omitzero"`
 	// Whose total it bounds.
 	Scope string `json:"scope"`
-	// Where the effective value comes from.
+	// Where the value comes from, before any cap.
 	Source QuotaSource `json:"source"`
+	// If it is capped: what the plan or the override grants. Absent if that is unlimited.
+	UncappedLimit *int64 `json:"uncapped_limit,omitzero"`
 	// What it counts.
 	Unit string `json:"unit"`
 	// What is used of it; null if that is not measured.
@@ -2712,6 +2934,7 @@ const (
 	RolePlatformViewer Role = "platform-viewer"
 	RoleTenantAdmin    Role = "tenant-admin"
 	RoleTenantViewer   Role = "tenant-viewer"
+	RoleBackend        Role = "backend"
 )
 
 // SASLMechanism says how an integration logs in to Kafka.
@@ -2834,6 +3057,9 @@ const (
 	SessionHandoverCredentialsAndAuthorities SessionHandover = "credentials_and_authorities"
 	SessionHandoverAllLogins                 SessionHandover = "all_logins"
 )
+
+// SettingChoices is values for some settings, by name.
+type SettingChoices map[string]string
 
 // SharedPolicy is a policy that credentials share.
 type SharedPolicy struct {
@@ -3033,7 +3259,7 @@ type StoredMessage struct {
 	Topic string `json:"topic"`
 	// The User Properties of MQTT 5, in their order.
 	UserProperties []UserProperty `json:"user_properties,omitzero"`
-	// An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile.
+	// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile.
 	Version string `json:"version"`
 }
 
@@ -3059,11 +3285,87 @@ type SuspensionCause string
 const (
 	SuspensionCauseOperator               SuspensionCause = "operator"
 	SuspensionCauseOrganizationSuspended  SuspensionCause = "organization_suspended"
+	SuspensionCauseOwner                  SuspensionCause = "owner"
 	SuspensionCauseSpendLimit             SuspensionCause = "spend_limit"
 	SuspensionCauseOrganizationSpendLimit SuspensionCause = "organization_spend_limit"
 	SuspensionCauseCreditLimit            SuspensionCause = "credit_limit"
 	SuspensionCauseUnknown                SuspensionCause = "unknown"
 )
+
+// TaxNotePut is the body of PUT /v1/platform/organizations/{organization}/tax-note.
+type TaxNotePut struct {
+	// What the organization's invoices say about tax; null removes it.
+	TaxNote *string `json:"tax_note"`
+}
+
+// Template says what each tenant with this template gets a copy of.
+type Template struct {
+	Versioned
+	ObjectInfo
+	// Whether a copy takes over what a tenant has under the same name.
+	Adopt bool `json:"adopt"`
+	// Upper bounds on the quotas of each tenant, by name of the quota.
+	Caps map[string]int64 `json:"caps"`
+	// Its event webhooks, by name. Each has its `secret` only when that is new.
+	EventWebhooks map[string]EventWebhook `json:"event_webhooks"`
+	// Its integrations, by name. Each has its `signing_secret` only when that is new.
+	Integrations map[string]Integration `json:"integrations"`
+	// Its shared policies, by name.
+	Policies map[string]SharedPolicy `json:"policies"`
+	// Settings that its tenants have and cannot change, by name.
+	Settings map[string]string `json:"settings"`
+	// Its token issuers, by name. Their `audience` is `tessera:{tenant}`; a copy has the slug of its tenant there.
+	TokenIssuers map[string]TokenIssuer `json:"token_issuers"`
+}
+
+// TemplateFailure is a tenant that could not take the last change of its template.
+type TemplateFailure struct {
+	// Since when it fails.
+	FailedAt time.Time `json:"failed_at"`
+	// What is in the way, and what to do. For people.
+	Reason string `json:"reason"`
+	// When it is tried again.
+	RetryAt time.Time `json:"retry_at"`
+	// The slug of the tenant.
+	Tenant string `json:"tenant"`
+	// Its id.
+	TenantID string `json:"tenant_id"`
+}
+
+// TemplatePut is the body of PUT /v1/organizations/{organization}/templates/{template}.
+type TemplatePut struct {
+	// Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails.
+	Adopt *bool `json:"adopt,omitzero"`
+	// Upper bounds on the quotas of each tenant, by name of the quota.
+	Caps Caps `json:"caps,omitzero"`
+	// At most 8 event webhooks, by name. All copies sign with the same secret. An event's `source` names its tenant.
+	EventWebhooks map[string]EventWebhookPut `json:"event_webhooks,omitzero"`
+	// At most 8 integrations, by name, each with one consumer and no MQTT target. If `paused` is given, each change of the
+	// template pauses or resumes all copies.
+	Integrations map[string]IntegrationPut `json:"integrations,omitzero"`
+	// At most 32 shared policies, by name.
+	Policies map[string]PolicyPut `json:"policies,omitzero"`
+	// Settings that its tenants have and cannot change, by name. One that is removed keeps its value in each tenant.
+	Settings SettingChoices `json:"settings,omitzero"`
+	// At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a token
+	// opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name` names one of
+	// `policies`.
+	TokenIssuers map[string]TokenIssuerPut `json:"token_issuers,omitzero"`
+}
+
+// TemplateStatus says how far the last change of a template has reached its tenants.
+type TemplateStatus struct {
+	// How many tenants have it.
+	Applied int64 `json:"applied"`
+	// How many tenants could not take it. They are unchanged, and are tried again.
+	Failed int64 `json:"failed"`
+	// The first 20 of those, by slug. `…/failures` lists all.
+	Failures []TemplateFailure `json:"failures"`
+	// How many tenants have not had their turn yet.
+	Pending int64 `json:"pending"`
+	// The revision of the template that the counts are about.
+	Revision int64 `json:"revision"`
+}
 
 // Tenant is a tenant.
 type Tenant struct {
@@ -3076,10 +3378,14 @@ type Tenant struct {
 	CreatedAt time.Time `json:"created_at"`
 	// While it is true, a request to delete the tenant is refused.
 	DeletionProtection bool `json:"deletion_protection,omitzero"`
+	// In a list with `?health=true`, for callers with the scope `quotas:read`.
+	Health *TenantHealth `json:"health,omitzero"`
 	// `ten_…`
 	ID string `json:"id"`
 	// Labels that the caller chose, by name.
 	Labels map[string]string `json:"labels"`
+	// The names of the settings that it has from its template, and that can be changed only there.
+	ManagedSettings []string `json:"managed_settings,omitzero"`
 	// The organization that owns it.
 	Organization string `json:"organization,omitzero"`
 	// The plan that grants its quotas.
@@ -3094,10 +3400,29 @@ type Tenant struct {
 	Spread bool `json:"spread,omitzero"`
 	// Whether it serves devices.
 	Status TenantStatus `json:"status"`
+	// Whether its own organization has suspended it, whatever else has.
+	SuspendedByOwner bool `json:"suspended_by_owner,omitzero"`
 	// Why it is suspended; absent while it is active. If there are several causes, this is the first that its type lists.
 	SuspendedFor SuspensionCause `json:"suspended_for,omitzero"`
+	// The name of its template, if it has one.
+	Template string `json:"template,omitzero"`
 	// When it was last changed.
 	UpdatedAt time.Time `json:"updated_at"`
+}
+
+// TenantCaps is the caps of a tenant. The lowest of its quota, its template's cap and its own cap applies.
+type TenantCaps struct {
+	Versioned
+	// After a write with `?wait=applied`.
+	Applied *Applied `json:"applied,omitzero"`
+	// Its own, by name of the quota.
+	Caps map[string]int64 `json:"caps"`
+	// The number of the configuration change that nodes get for them.
+	ConfigRevision int64 `json:"config_revision"`
+	// The number in the `ETag`, which is that of its quotas.
+	Revision int64 `json:"revision"`
+	// Those of its template, by name of the quota.
+	TemplateCaps map[string]int64 `json:"template_caps"`
 }
 
 // TenantCreate is the body of POST /v1/tenants.
@@ -3106,15 +3431,20 @@ type TenantCreate struct {
 	DeletionProtection *bool `json:"deletion_protection,omitzero"`
 	// At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256 characters.
 	Labels map[string]string `json:"labels,omitzero"`
-	// The id or slug of the organization that owns it. Only the platform may leave it out.
+	// The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the
+	// platform does, the tenant has none.
 	Organization *string `json:"organization,omitzero"`
 	// The slug of a plan.
 	Plan string `json:"plan"`
+	// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+	Settings SettingChoices `json:"settings,omitzero"`
 	// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
 	Slug string `json:"slug"`
 	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
 	// be undone.
 	Spread *bool `json:"spread,omitzero"`
+	// The name of a template of its organization. The tenant has its copies from the start.
+	Template *string `json:"template,omitzero"`
 }
 
 // TenantEnsure is the body of PUT /v1/tenants/{slug}: creates the tenant, or returns the one that has the slug,
@@ -3124,13 +3454,36 @@ type TenantEnsure struct {
 	DeletionProtection *bool `json:"deletion_protection,omitzero"`
 	// As in `POST /v1/tenants`.
 	Labels map[string]string `json:"labels,omitzero"`
-	// The id or slug of the organization that owns it. Only the platform may leave it out.
+	// The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the
+	// platform does, the tenant has none.
 	Organization *string `json:"organization,omitzero"`
 	// The slug of a plan.
 	Plan string `json:"plan"`
+	// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+	Settings SettingChoices `json:"settings,omitzero"`
 	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
 	// be undone.
 	Spread *bool `json:"spread,omitzero"`
+	// The name of a template of its organization. The tenant has its copies from the start.
+	Template *string `json:"template,omitzero"`
+}
+
+// TenantHealth says whether a tenant is in trouble, according to the last reports of nodes and integration workers.
+type TenantHealth struct {
+	// How many of them are known to deliver.
+	ActiveIntegrations int64 `json:"active_integrations"`
+	// Its connections, up to a minute ago. Null while no node reports.
+	Connections *int64 `json:"connections,omitzero"`
+	// The tenant's id.
+	ID string `json:"id"`
+	// How many integrations it has.
+	Integrations int64 `json:"integrations"`
+	// Its problems, the worst first. Empty if it is healthy.
+	Problems []HealthProblem `json:"problems"`
+	// Its slug.
+	Slug string `json:"slug"`
+	// What its problems amount to.
+	State HealthState `json:"state"`
 }
 
 // TenantNode is one tenant's load on one node. The figures are 0 if the node does not answer.
@@ -3173,6 +3526,8 @@ type TenantPatch struct {
 	Plan *string `json:"plan,omitzero"`
 	// Settings to change, by name; one that is null goes back to its default.
 	Settings *TenantSettingsPatch `json:"settings,omitzero"`
+	// The name of a template of its organization, or null to leave the one that it has. A key of the tenant cannot set it.
+	Template Nullable[string] `json:"template,omitzero"`
 }
 
 // TenantPlacement says where a tenant is in its cluster.
@@ -3315,6 +3670,9 @@ type TokenIssuer struct {
 	PolicyName string `json:"policy_name,omitzero"`
 	// The claim that is the device's user name; `sub` if it is absent.
 	UsernameClaim string `json:"username_claim,omitzero"`
+	// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the policy
+	// uses a claim that is added here or removed, connected devices have to connect again.
+	VariableClaims []string `json:"variable_claims,omitzero"`
 	// What is unsafe about it, and what to do. For people.
 	Warnings []string `json:"warnings,omitzero"`
 }
@@ -3347,6 +3705,9 @@ type TokenIssuerPut struct {
 	PolicyName *string `json:"policy_name,omitzero"`
 	// The claim that is the device's user name; `sub` if it is absent.
 	UsernameClaim *string `json:"username_claim,omitzero"`
+	// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the policy
+	// uses a claim that is added here or removed, connected devices have to connect again.
+	VariableClaims []string `json:"variable_claims,omitzero"`
 }
 
 // TraceRecord is one thing that a trace shows. Members that do not apply are absent.
@@ -3382,6 +3743,15 @@ type TraceRecord struct {
 	Retain *bool `json:"retain,omitzero"`
 	// The topic of the message. One of more than 1,024 bytes is cut, and ends with `…`.
 	Topic string `json:"topic,omitzero"`
+}
+
+// UndeliveredMessages is the messages that a deletion of the tenant would discard: those in the queues of devices and
+// of shared subscriptions, and the backlogs and dead letters of integrations. Retained messages do not count.
+type UndeliveredMessages struct {
+	// Their stored size.
+	Bytes int64 `json:"bytes"`
+	// How many. A message in two queues counts twice.
+	Messages int64 `json:"messages"`
 }
 
 // UnknownTenant is a tenant that nodes have data of and that the control plane does not know: its database was

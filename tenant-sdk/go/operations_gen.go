@@ -277,7 +277,8 @@ func (c *Client) CreateAPIKey(ctx context.Context, tenant string, body APIKeyCre
 
 // CreateOrganizationAPIKey creates an API key of an organization. Its secret is shown here only.
 //
-// The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes` say so.
+// The key has its role in all tenants of the organization. It creates and deletes tenants only with the role
+// `backend`, or if its `scopes` say so.
 //
 // It calls POST /v1/organizations/{organization}/api-keys. Options: [WaitApplied], [IdempotencyKey].
 //
@@ -937,12 +938,15 @@ type GetOrganizationInvoiceParams struct {
 	Limit *int64
 	// The `next_cursor` of the response before.
 	Cursor string
+	// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+	Summary *int64
 }
 
 func (p GetOrganizationInvoiceParams) apply(r *request) error {
 	setUnlessZero(r.query, "plan", p.Plan)
 	setUnlessNil(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
+	setUnlessNil(r.query, "summary", p.Summary)
 	return r.requireOperation("GetOrganizationInvoice")
 }
 
@@ -995,15 +999,18 @@ func (c *Client) GetPlatformInvoice(ctx context.Context, number string, opts ...
 
 // GetPlatformInvoiceParams is the [Option] with the optional parameters of [Client.GetPlatformInvoice].
 type GetPlatformInvoiceParams struct {
-	// Items at most: 1 to 500, 50 unless given.
+	// The lines of so many tenants at most: 1 to 500, 50 unless given.
 	Limit *int64
-	// The `next_cursor` of the page before.
+	// The `next_cursor` of the response before.
 	Cursor string
+	// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+	Summary *int64
 }
 
 func (p GetPlatformInvoiceParams) apply(r *request) error {
 	setUnlessNil(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
+	setUnlessNil(r.query, "summary", p.Summary)
 	return r.requireOperation("GetPlatformInvoice")
 }
 
@@ -1019,6 +1026,29 @@ func (c *Client) GetPlatformInvoiceCSV(ctx context.Context, number string, opts 
 		path:      []string{"v1", "platform", "invoices", number, "lines.csv"},
 		traits:    repeatable,
 	}, opts)
+}
+
+// GetPlatformInvoiceTotals gets the sums of all payers' invoices in a month.
+//
+// It calls GET /v1/platform/invoice-totals. Options: [GetPlatformInvoiceTotalsParams].
+func (c *Client) GetPlatformInvoiceTotals(ctx context.Context, opts ...Option) (*InvoiceTotals, error) {
+	return call[InvoiceTotals](ctx, c.transport, request{
+		operation: "GetPlatformInvoiceTotals",
+		method:    http.MethodGet,
+		path:      []string{"v1", "platform", "invoice-totals"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetPlatformInvoiceTotalsParams is the [Option] with the optional parameters of [Client.GetPlatformInvoiceTotals].
+type GetPlatformInvoiceTotalsParams struct {
+	// Such as `2027-01`; the running one unless given.
+	Month string
+}
+
+func (p GetPlatformInvoiceTotalsParams) apply(r *request) error {
+	setUnlessZero(r.query, "month", p.Month)
+	return r.requireOperation("GetPlatformInvoiceTotals")
 }
 
 // GetSeller gets who issues the invoices.
@@ -1268,6 +1298,24 @@ func (c *Client) PutSeller(ctx context.Context, body SellerPut, opts ...Option) 
 		operation: "PutSeller",
 		method:    http.MethodPut,
 		path:      []string{"v1", "platform", "seller"},
+		body:      body,
+		traits:    repeatable | takesIfMatch,
+	}, opts)
+}
+
+// PutTaxNote sets what the invoices of an organization say about tax.
+//
+// Tessera computes no tax, so the note changes no amount. Without one, an invoice says that it includes no tax. Closed
+// invoices keep the note that they have.
+//
+// It calls PUT /v1/platform/organizations/{organization}/tax-note. Options: [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PutTaxNote(ctx context.Context, organization string, body TaxNotePut, opts ...Option) (*Organization, error) {
+	return call[Organization](ctx, c.transport, request{
+		operation: "PutTaxNote",
+		method:    http.MethodPut,
+		path:      []string{"v1", "platform", "organizations", organization, "tax-note"},
 		body:      body,
 		traits:    repeatable | takesIfMatch,
 	}, opts)
@@ -1644,6 +1692,99 @@ func (c *Client) GetClientByQuery(ctx context.Context, tenant string, clientID s
 	}, opts)
 }
 
+// GetMessageInQueue gets a message in any queue, with up to 256 KiB of its payload.
+//
+// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
+// cluster's level is below 6.
+//
+// It calls GET /v1/tenants/{tenant}/queues/{queue}/message. Options: [GetMessageInQueueParams].
+//
+//   - tenant: Its id or slug.
+//   - queue: Its `id` in the list of queues.
+//   - sequence: The `sequence` of the message.
+func (c *Client) GetMessageInQueue(ctx context.Context, tenant string, queue string, sequence int64, opts ...Option) (*QueuedMessage, error) {
+	return call[QueuedMessage](ctx, c.transport, request{
+		operation: "GetMessageInQueue",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "queues", queue, "message"},
+		query:     url.Values{"sequence": {queryText(sequence)}},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetMessageInQueueParams is the [Option] with the optional parameters of [Client.GetMessageInQueue].
+type GetMessageInQueueParams struct {
+	// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+	Offset *int64
+}
+
+func (p GetMessageInQueueParams) apply(r *request) error {
+	setUnlessNil(r.query, "offset", p.Offset)
+	return r.requireOperation("GetMessageInQueue")
+}
+
+// GetQueuedMessage gets a message in a client's queue, with up to 256 KiB of its payload.
+//
+// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
+// cluster's level is below 6.
+//
+// It calls GET /v1/tenants/{tenant}/clients/{client_id}/queue/message. Options: [GetQueuedMessageParams].
+//
+//   - tenant: Its id or slug.
+//   - clientID: Its client identifier.
+//   - sequence: The `sequence` of the message.
+func (c *Client) GetQueuedMessage(ctx context.Context, tenant string, clientID string, sequence int64, opts ...Option) (*QueuedMessage, error) {
+	return call[QueuedMessage](ctx, c.transport, request{
+		operation: "GetQueuedMessage",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "clients", clientID, "queue", "message"},
+		query:     url.Values{"sequence": {queryText(sequence)}},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetQueuedMessageParams is the [Option] with the optional parameters of [Client.GetQueuedMessage].
+type GetQueuedMessageParams struct {
+	// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+	Offset *int64
+}
+
+func (p GetQueuedMessageParams) apply(r *request) error {
+	setUnlessNil(r.query, "offset", p.Offset)
+	return r.requireOperation("GetQueuedMessage")
+}
+
+// GetQueuedMessageByQuery gets a message in a client's queue, with up to 256 KiB of its payload.
+//
+// The same as `get_queued_message`, with the names in the query. Use it for names that others chose: HTTP libraries
+// and proxies change a path that has `.` or `..` in it.
+//
+// It calls GET /v1/tenants/{tenant}/client/queue/message. Options: [GetQueuedMessageByQueryParams].
+//
+//   - tenant: Its id or slug.
+//   - clientID: Its client identifier.
+//   - sequence: The `sequence` of the message.
+func (c *Client) GetQueuedMessageByQuery(ctx context.Context, tenant string, clientID string, sequence int64, opts ...Option) (*QueuedMessage, error) {
+	return call[QueuedMessage](ctx, c.transport, request{
+		operation: "GetQueuedMessageByQuery",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "client", "queue", "message"},
+		query:     url.Values{"client_id": {queryText(clientID)}, "sequence": {queryText(sequence)}},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetQueuedMessageByQueryParams is the [Option] with the optional parameters of [Client.GetQueuedMessageByQuery].
+type GetQueuedMessageByQueryParams struct {
+	// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+	Offset *int64
+}
+
+func (p GetQueuedMessageByQueryParams) apply(r *request) error {
+	setUnlessNil(r.query, "offset", p.Offset)
+	return r.requireOperation("GetQueuedMessageByQuery")
+}
+
 // GetReceivers tells which clients have a subscription that matches a topic, connected or not.
 //
 // It counts all of them, and names the first 100. Nothing is published, and policies are not considered.
@@ -1712,11 +1853,44 @@ func (p ListClientsParams) apply(r *request) error {
 	return r.requireOperation("ListClients")
 }
 
+// ListMessagesInQueue lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
+//
+// Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if
+// the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+//
+// It calls GET /v1/tenants/{tenant}/queues/{queue}/messages. Options: [ListMessagesInQueueParams].
+//
+//   - tenant: Its id or slug.
+//   - queue: Its `id` in the list of queues.
+func (c *Client) ListMessagesInQueue(ctx context.Context, tenant string, queue string, opts ...Option) List[QueuedMessage] {
+	return newList[QueuedMessage](ctx, c.transport, request{
+		operation: "ListMessagesInQueue",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "queues", queue, "messages"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListMessagesInQueueParams is the [Option] with the optional parameters of [Client.ListMessagesInQueue].
+type ListMessagesInQueueParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListMessagesInQueueParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListMessagesInQueue")
+}
+
 // ListQueuedMessages lists the messages in a client's queue, the oldest first, each with the first 1 KiB of its
 // payload.
 //
 // These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A page
 // ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored session.
+// `get_queued_message` has the rest of a longer payload.
 //
 // It calls GET /v1/tenants/{tenant}/clients/{client_id}/queue. Options: [ListQueuedMessagesParams].
 //
@@ -1777,6 +1951,37 @@ func (p ListQueuedMessagesByQueryParams) apply(r *request) error {
 	setUnlessZero(r.query, "limit", p.Limit)
 	setUnlessZero(r.query, "cursor", p.Cursor)
 	return r.requireOperation("ListQueuedMessagesByQuery")
+}
+
+// ListQueues lists the queues of a tenant in which messages wait.
+//
+// They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one page,
+// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below 6.
+//
+// It calls GET /v1/tenants/{tenant}/queues. Options: [ListQueuesParams].
+//
+//   - tenant: Its id or slug.
+func (c *Client) ListQueues(ctx context.Context, tenant string, opts ...Option) List[Queue] {
+	return newList[Queue](ctx, c.transport, request{
+		operation: "ListQueues",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "queues"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListQueuesParams is the [Option] with the optional parameters of [Client.ListQueues].
+type ListQueuesParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListQueuesParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListQueues")
 }
 
 // ListSubscriptions lists a client's subscriptions, the shorter topic filters first.
@@ -2183,7 +2388,8 @@ func (p ListCredentialsParams) apply(r *request) error {
 //
 // This applies at once, also to connected devices. A device with a subscription that is denied now is disconnected,
 // and its session loses that subscription. Queued and retained messages and wills are delivered only if their writer
-// may publish them at that time, and their reader may subscribe to their topic.
+// may publish them at that time, and their reader may subscribe to their topic. That also holds after a change of a
+// label that the policy uses.
 //
 // After a new password the one before stays valid until the next change, so that no device is cut off.
 //
@@ -2712,6 +2918,36 @@ func (c *Client) DeleteIntegration(ctx context.Context, tenant string, integrati
 	}, opts)
 }
 
+// GetDeadLetter gets a dead letter with its properties, and up to 256 KiB of its payload.
+//
+// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+//
+// It calls GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message. Options: [GetDeadLetterParams].
+//
+//   - tenant: Its id or slug.
+//   - integration: Its name.
+//   - sequence: The `sequence` of the message.
+func (c *Client) GetDeadLetter(ctx context.Context, tenant string, integration string, sequence int64, opts ...Option) (*QueuedMessage, error) {
+	return call[QueuedMessage](ctx, c.transport, request{
+		operation: "GetDeadLetter",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "integrations", integration, "dead-letters", "message"},
+		query:     url.Values{"sequence": {queryText(sequence)}},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetDeadLetterParams is the [Option] with the optional parameters of [Client.GetDeadLetter].
+type GetDeadLetterParams struct {
+	// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+	Offset *int64
+}
+
+func (p GetDeadLetterParams) apply(r *request) error {
+	setUnlessNil(r.query, "offset", p.Offset)
+	return r.requireOperation("GetDeadLetter")
+}
+
 // GetIntegration gets an integration, without its secrets.
 //
 // It calls GET /v1/tenants/{tenant}/integrations/{integration}.
@@ -2747,7 +2983,8 @@ func (c *Client) GetIntegrationStatus(ctx context.Context, tenant string, integr
 
 // ListDeadLetters lists the messages that the target of an integration has rejected, the oldest first.
 //
-// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. Each letter has the first 1 KiB of its
+// payload, and `get_dead_letter` has all of it.
 //
 // It calls GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters. Options: [ListDeadLettersParams].
 //
@@ -3299,6 +3536,41 @@ func (p ListOrganizationsParams) apply(r *request) error {
 	return r.requireOperation("ListOrganizations")
 }
 
+// ListTenantHealth lists the health of an organization's tenants, problems first.
+//
+// The order is `failing`, `warning` and `healthy`, each by slug. A tenant whose state changes between two pages may be
+// listed twice, or not at all. With over 10,000 tenants, a page may be short or empty and yet have a `next_cursor`. It
+// needs the scopes `tenants:read` and `quotas:read`.
+//
+// It calls GET /v1/organizations/{organization}/tenant-health. Options: [ListTenantHealthParams].
+//
+//   - organization: Its id or slug.
+func (c *Client) ListTenantHealth(ctx context.Context, organization string, opts ...Option) List[TenantHealth] {
+	return newList[TenantHealth](ctx, c.transport, request{
+		operation: "ListTenantHealth",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "tenant-health"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListTenantHealthParams is the [Option] with the optional parameters of [Client.ListTenantHealth].
+type ListTenantHealthParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+	// Only those that have a problem, or only those that have none.
+	Problem *bool
+}
+
+func (p ListTenantHealthParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	setUnlessNil(r.query, "problem", p.Problem)
+	return r.requireOperation("ListTenantHealth")
+}
+
 // PatchOrganization changes an organization's name or its address for bills.
 //
 // It calls PATCH /v1/organizations/{organization}. Options: [WaitApplied], [IfMatch].
@@ -3314,7 +3586,24 @@ func (c *Client) PatchOrganization(ctx context.Context, organization string, bod
 	}, opts)
 }
 
-// PutOrganizationLimits sets the limits of an organization.
+// PatchOrganizationLimits changes some limits of an organization, and keeps the others.
+//
+// A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
+//
+// It calls PATCH /v1/platform/organizations/{organization}/limits. Options: [WaitApplied], [IfMatch].
+//
+//   - organization: Its id or slug.
+func (c *Client) PatchOrganizationLimits(ctx context.Context, organization string, body OrganizationLimitsPatch, opts ...Option) (*OrganizationLimits, error) {
+	return call[OrganizationLimits](ctx, c.transport, request{
+		operation: "PatchOrganizationLimits",
+		method:    http.MethodPatch,
+		path:      []string{"v1", "platform", "organizations", organization, "limits"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
+// PutOrganizationLimits replaces all limits of an organization.
 //
 // A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
 //
@@ -3888,6 +4177,20 @@ func (c *Client) TestPolicy(ctx context.Context, tenant string, body PolicyTest,
 	}, opts)
 }
 
+// GetCaps gets the caps that an organization has put on a tenant's limits.
+//
+// It calls GET /v1/tenants/{tenant}/caps.
+//
+//   - tenant: Its id or slug.
+func (c *Client) GetCaps(ctx context.Context, tenant string, opts ...Option) (*TenantCaps, error) {
+	return call[TenantCaps](ctx, c.transport, request{
+		operation: "GetCaps",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "caps"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // GetQuotas gets a tenant's quotas, as they are in effect.
 //
 // It calls GET /v1/tenants/{tenant}/quotas.
@@ -3942,6 +4245,23 @@ func (p ListNearLimitsParams) apply(r *request) error {
 	return r.requireOperation("ListNearLimits")
 }
 
+// PatchCaps sets or removes some of a tenant's own caps, and keeps the others.
+//
+// It needs the scope `tenants:control`, which no key of a tenant has.
+//
+// It calls PATCH /v1/tenants/{tenant}/caps. Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+func (c *Client) PatchCaps(ctx context.Context, tenant string, body CapsPatch, opts ...Option) (*TenantCaps, error) {
+	return call[TenantCaps](ctx, c.transport, request{
+		operation: "PatchCaps",
+		method:    http.MethodPatch,
+		path:      []string{"v1", "tenants", tenant, "caps"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
 // PatchQuotas changes some overrides of a tenant's quotas.
 //
 // A merge patch over the names of quotas: a name that is absent stays, `null` removes its override, which gives the
@@ -3959,6 +4279,24 @@ func (c *Client) PatchQuotas(ctx context.Context, tenant string, ifMatch string,
 		body:      body,
 		traits:    repeatable | takesWait | takesIfMatch,
 	}, append([]Option{IfMatch(ifMatch)}, opts...))
+}
+
+// PutCaps replaces a tenant's own caps.
+//
+// The lowest of the quota, the template's cap and this cap applies, so a cap above the quota has no effect. Caps stay
+// when the plan changes, and they change no price. It needs the scope `tenants:control`, which no key of a tenant has.
+//
+// It calls PUT /v1/tenants/{tenant}/caps. Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+func (c *Client) PutCaps(ctx context.Context, tenant string, body CapsPut, opts ...Option) (*TenantCaps, error) {
+	return call[TenantCaps](ctx, c.transport, request{
+		operation: "PutCaps",
+		method:    http.MethodPut,
+		path:      []string{"v1", "tenants", tenant, "caps"},
+		body:      body,
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
 }
 
 // PutPlanVersion moves a tenant to another version of its plan. Its overrides stay.
@@ -4337,10 +4675,262 @@ func (c *Client) UseLink(ctx context.Context, body LinkUse, opts ...Option) (*Me
 	}, opts)
 }
 
+// DeleteTemplate deletes a template.
+//
+// 409 `template_conflict` while a tenant has it. It needs the same scopes as a change.
+//
+// It calls DELETE /v1/organizations/{organization}/templates/{template}. Options: [WaitApplied], [IfMatch].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+func (c *Client) DeleteTemplate(ctx context.Context, organization string, template string, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "DeleteTemplate",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "organizations", organization, "templates", template},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
+// GetTemplate gets a template, without its secrets.
+//
+// It needs the scopes `tenants:read` and `credentials:read`.
+//
+// It calls GET /v1/organizations/{organization}/templates/{template}.
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+func (c *Client) GetTemplate(ctx context.Context, organization string, template string, opts ...Option) (*Template, error) {
+	return call[Template](ctx, c.transport, request{
+		operation: "GetTemplate",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "templates", template},
+		traits:    repeatable,
+	}, opts)
+}
+
+// GetTemplateStatus tells how many tenants have the last change of a template, and why others could not take it.
+//
+// The change is everywhere when `pending` and `failed` are 0. A failed tenant is tried again after as long as it has
+// been failing, and at least every 15 minutes.
+//
+// It calls GET /v1/organizations/{organization}/templates/{template}/status.
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+func (c *Client) GetTemplateStatus(ctx context.Context, organization string, template string, opts ...Option) (*TemplateStatus, error) {
+	return call[TemplateStatus](ctx, c.transport, request{
+		operation: "GetTemplateStatus",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "templates", template, "status"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListTemplateFailures lists the tenants that could not take the last change of a template, by slug, each with the
+// reason.
+//
+// It calls GET /v1/organizations/{organization}/templates/{template}/failures. Options: [ListTemplateFailuresParams].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+func (c *Client) ListTemplateFailures(ctx context.Context, organization string, template string, opts ...Option) List[TemplateFailure] {
+	return newList[TemplateFailure](ctx, c.transport, request{
+		operation: "ListTemplateFailures",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "templates", template, "failures"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListTemplateFailuresParams is the [Option] with the optional parameters of [Client.ListTemplateFailures].
+type ListTemplateFailuresParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListTemplateFailuresParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListTemplateFailures")
+}
+
+// ListTemplates lists the templates of an organization, by name.
+//
+// It needs the scopes `tenants:read` and `credentials:read`.
+//
+// It calls GET /v1/organizations/{organization}/templates. Options: [ListTemplatesParams].
+//
+//   - organization: Its id or slug.
+func (c *Client) ListTemplates(ctx context.Context, organization string, opts ...Option) List[Template] {
+	return newList[Template](ctx, c.transport, request{
+		operation: "ListTemplates",
+		method:    http.MethodGet,
+		path:      []string{"v1", "organizations", organization, "templates"},
+		traits:    repeatable,
+	}, opts)
+}
+
+// ListTemplatesParams is the [Option] with the optional parameters of [Client.ListTemplates].
+type ListTemplatesParams struct {
+	// The most items of one page: 1 to 500. Default: 500.
+	Limit int
+	// The `next_cursor` of the page before.
+	Cursor string
+}
+
+func (p ListTemplatesParams) apply(r *request) error {
+	setUnlessZero(r.query, "limit", p.Limit)
+	setUnlessZero(r.query, "cursor", p.Cursor)
+	return r.requireOperation("ListTemplates")
+}
+
+// PutTemplate creates a template, or replaces it whole.
+//
+// The change then reaches its tenants in the background, one after the other; the template's status tells how far.
+// Writing it unchanged tries the failed ones again. Secrets that are omitted are kept, as for a tenant's own objects.
+// A new signing secret is shown here only, and serves all copies.
+//
+// It needs `tenants:write`, and the scopes for what it has or had: `credentials:write` for policies and token issuers,
+// `messages:read` for integrations, and `tenants:control` for caps. 409 `template_conflict`: it has tenants, and would
+// lose an integration without `force`. An organization has at most 32 templates.
+//
+// It calls PUT /v1/organizations/{organization}/templates/{template}. Options: [PutTemplateParams], [WaitApplied],
+// [IfMatch], [IfNoneMatch].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+func (c *Client) PutTemplate(ctx context.Context, organization string, template string, body TemplatePut, opts ...Option) (*Template, error) {
+	return call[Template](ctx, c.transport, request{
+		operation: "PutTemplate",
+		method:    http.MethodPut,
+		path:      []string{"v1", "organizations", organization, "templates", template},
+		body:      body,
+		traits:    takesWait | takesIfMatch | takesIfNoneMatch,
+	}, opts)
+}
+
+// PutTemplateParams is the [Option] with the optional parameters of [Client.PutTemplate].
+type PutTemplateParams struct {
+	// With `true`, the write may delete copies of a template's integrations, with their backlogs and dead letters.
+	Force *bool
+}
+
+func (p PutTemplateParams) apply(r *request) error {
+	setUnlessNil(r.query, "force", p.Force)
+	return r.requireOperation("PutTemplate")
+}
+
+// RotateTemplateEventWebhook gives a template's event webhook a new secret, which is shown here only.
+//
+// Copies sign with the former secret alone until the change has reached them. So let the receiver accept both until
+// the template's status has no pending or failed tenant.
+//
+// It calls POST /v1/organizations/{organization}/templates/{template}/event-webhooks/{event_webhook}/rotate. Options:
+// [RotateTemplateEventWebhookParams], [WaitApplied], [IfMatch], [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+//   - eventWebhook: Its name.
+func (c *Client) RotateTemplateEventWebhook(ctx context.Context, organization string, template string, eventWebhook string, opts ...Option) (*Template, error) {
+	return call[Template](ctx, c.transport, request{
+		operation: "RotateTemplateEventWebhook",
+		method:    http.MethodPost,
+		path:      []string{"v1", "organizations", organization, "templates", template, "event-webhooks", eventWebhook, "rotate"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// RotateTemplateEventWebhookParams is the [Option] with the optional parameters of [Client.RotateTemplateEventWebhook].
+type RotateTemplateEventWebhookParams struct {
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
+	// node is not upgraded.
+	OverlapSeconds *int64
+}
+
+func (p RotateTemplateEventWebhookParams) apply(r *request) error {
+	setUnlessNil(r.query, "overlap_seconds", p.OverlapSeconds)
+	return r.requireOperation("RotateTemplateEventWebhook")
+}
+
+// RotateTemplateIntegration gives a template's HTTP integration a new signing secret, which is shown here only.
+//
+// Copies sign with the former secret alone until the change has reached them. So let the receiver accept both until
+// the template's status has no pending or failed tenant. 409 `integration_conflict`: it has another type of target.
+//
+// It calls POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/rotate. Options:
+// [RotateTemplateIntegrationParams], [WaitApplied], [IfMatch], [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+//   - integration: Its name.
+func (c *Client) RotateTemplateIntegration(ctx context.Context, organization string, template string, integration string, opts ...Option) (*Template, error) {
+	return call[Template](ctx, c.transport, request{
+		operation: "RotateTemplateIntegration",
+		method:    http.MethodPost,
+		path:      []string{"v1", "organizations", organization, "templates", template, "integrations", integration, "rotate"},
+		traits:    repeatable | takesWait | takesIfMatch | takesIdempotencyKey,
+	}, opts)
+}
+
+// RotateTemplateIntegrationParams is the [Option] with the optional parameters of [Client.RotateTemplateIntegration].
+type RotateTemplateIntegrationParams struct {
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
+	// node is not upgraded.
+	OverlapSeconds *int64
+}
+
+func (p RotateTemplateIntegrationParams) apply(r *request) error {
+	setUnlessNil(r.query, "overlap_seconds", p.OverlapSeconds)
+	return r.requireOperation("RotateTemplateIntegration")
+}
+
+// TestTemplateIntegration tests the target of a template's integration, without delivering a message.
+//
+// It needs no tenant. The status is 200 also if the test has failed: see `ok`. 429: too many tests are running. 503
+// `no_worker`: no worker is running.
+//
+// It calls POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/test. Options:
+// [IdempotencyKey].
+//
+//   - organization: Its id or slug.
+//   - template: Its name.
+//   - integration: Its name.
+func (c *Client) TestTemplateIntegration(ctx context.Context, organization string, template string, integration string, opts ...Option) (*IntegrationTest, error) {
+	return call[IntegrationTest](ctx, c.transport, request{
+		operation: "TestTemplateIntegration",
+		method:    http.MethodPost,
+		path:      []string{"v1", "organizations", organization, "templates", template, "integrations", integration, "test"},
+		traits:    repeatable | takesIdempotencyKey,
+	}, opts)
+}
+
+// CountUndeliveredMessages counts the messages that a deletion of the tenant would discard.
+//
+// A node is asked, and the count includes all that was acknowledged before the request. 503 `nodes_unavailable`: none
+// has responded.
+//
+// It calls GET /v1/tenants/{tenant}/undelivered.
+//
+//   - tenant: Its id or slug.
+func (c *Client) CountUndeliveredMessages(ctx context.Context, tenant string, opts ...Option) (*UndeliveredMessages, error) {
+	return call[UndeliveredMessages](ctx, c.transport, request{
+		operation: "CountUndeliveredMessages",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "undelivered"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // CreateTenant creates a tenant.
 //
-// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
+// With a `template`, it works at once: `wait=applied` then also waits up to eight seconds until its integrations have
+// subscribed, if a worker is running. If the template does not fit the plan's limits, no tenant is created.
+//
+// A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as many
+// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
 // `suspended` while the organization is suspended.
 //
 // It calls POST /v1/tenants. Options: [WaitApplied], [IdempotencyKey].
@@ -4370,16 +4960,32 @@ func (c *Client) DeleteCustomDomain(ctx context.Context, tenant string, domain s
 	}, opts)
 }
 
+// DeleteOwnerSuspension lifts the organization's own suspension of a tenant.
+//
+// The tenant stays suspended if the operator or a spend limit has stopped it too: see `suspended_for` in the response.
+//
+// It calls DELETE /v1/tenants/{tenant}/owner-suspension. Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+func (c *Client) DeleteOwnerSuspension(ctx context.Context, tenant string, opts ...Option) (*Tenant, error) {
+	return call[Tenant](ctx, c.transport, request{
+		operation: "DeleteOwnerSuspension",
+		method:    http.MethodDelete,
+		path:      []string{"v1", "tenants", tenant, "owner-suspension"},
+		traits:    takesWait | takesIfMatch,
+	}, opts)
+}
+
 // DeleteTenant deletes a tenant and everything in it.
 //
-// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
-// sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-// `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended` while the operator
-// has suspended the tenant or its organization. If devices could ever log in, its slug stays reserved for its
-// organization.
+// At once and for good: its credentials, keys and quotas. Undelivered messages are discarded, unless `if_drained` is
+// set. The nodes refuse its devices at once, and then remove its sessions, queues, retained messages and routes;
+// `Location` names the operation that tells when nothing is left. 409 `deletion_protected` while the tenant has
+// `deletion_protection`. A customer gets 403 `suspended` while the operator has suspended the tenant or its
+// organization. If devices could ever log in, its slug stays reserved for its organization.
 //
-// It calls DELETE /v1/tenants/{tenant}. The result is nil if the response has no body. Options: [WaitApplied],
-// [IfMatch].
+// It calls DELETE /v1/tenants/{tenant}. The result is nil if the response has no body. Options: [DeleteTenantParams],
+// [WaitApplied], [IfMatch].
 //
 //   - tenant: Its id or slug.
 func (c *Client) DeleteTenant(ctx context.Context, tenant string, opts ...Option) (*WriteAccepted, error) {
@@ -4389,6 +4995,18 @@ func (c *Client) DeleteTenant(ctx context.Context, tenant string, opts ...Option
 		path:      []string{"v1", "tenants", tenant},
 		traits:    takesWait | takesIfMatch,
 	}, opts)
+}
+
+// DeleteTenantParams is the [Option] with the optional parameters of [Client.DeleteTenant].
+type DeleteTenantParams struct {
+	// Refuses with 409 `not_drained` while the tenant has undelivered messages, and with 503 `nodes_unavailable` while
+	// they cannot be counted. Suspend the tenant first, so that none arrives between the count and the deletion.
+	IfDrained *bool
+}
+
+func (p DeleteTenantParams) apply(r *request) error {
+	setUnlessNil(r.query, "if_drained", p.IfDrained)
+	return r.requireOperation("DeleteTenant")
 }
 
 // EnsureTenant creates a tenant, or returns the one that has the slug, unchanged.
@@ -4449,6 +5067,22 @@ func (c *Client) GetTenant(ctx context.Context, tenant string, opts ...Option) (
 	}, opts)
 }
 
+// GetTenantHealth tells whether a tenant's messages arrive, and what is wrong if they do not.
+//
+// It needs the scopes `tenants:read` and `quotas:read`.
+//
+// It calls GET /v1/tenants/{tenant}/health.
+//
+//   - tenant: Its id or slug.
+func (c *Client) GetTenantHealth(ctx context.Context, tenant string, opts ...Option) (*TenantHealth, error) {
+	return call[TenantHealth](ctx, c.transport, request{
+		operation: "GetTenantHealth",
+		method:    http.MethodGet,
+		path:      []string{"v1", "tenants", tenant, "health"},
+		traits:    repeatable,
+	}, opts)
+}
+
 // ListCustomDomains lists the custom domains of a tenant, by name.
 //
 // It calls GET /v1/tenants/{tenant}/domains. Options: [ListCustomDomainsParams].
@@ -4503,6 +5137,8 @@ type ListTenantsParams struct {
 	Label string
 	// Only those of this organization: its id or slug.
 	Organization string
+	// Adds the `health` of each tenant.
+	Health *bool
 }
 
 func (p ListTenantsParams) apply(r *request) error {
@@ -4512,17 +5148,23 @@ func (p ListTenantsParams) apply(r *request) error {
 	setUnlessZero(r.query, "q", p.Q)
 	setUnlessZero(r.query, "label", p.Label)
 	setUnlessZero(r.query, "organization", p.Organization)
+	setUnlessNil(r.query, "health", p.Health)
 	return r.requireOperation("ListTenants")
 }
 
-// PatchTenant changes a tenant's plan, labels, settings or protection against deletion.
+// PatchTenant changes a tenant's plan, labels, settings, template or protection against deletion.
 //
 // A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
 // tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
 // plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
 // devices.
 //
-// It calls PATCH /v1/tenants/{tenant}. Options: [WaitApplied], [IfMatch].
+// A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant that
+// leaves a template keeps its policies and settings, and loses its caps and the other copies. 409 `template_conflict`:
+// a name is taken, or an integration would be deleted without `force`. 409 `managed_by_template`: the template has
+// another value for a setting.
+//
+// It calls PATCH /v1/tenants/{tenant}. Options: [PatchTenantParams], [WaitApplied], [IfMatch].
 //
 //   - tenant: Its id or slug.
 func (c *Client) PatchTenant(ctx context.Context, tenant string, body TenantPatch, opts ...Option) (*Tenant, error) {
@@ -4533,6 +5175,17 @@ func (c *Client) PatchTenant(ctx context.Context, tenant string, body TenantPatc
 		body:      body,
 		traits:    repeatable | takesWait | takesIfMatch,
 	}, opts)
+}
+
+// PatchTenantParams is the [Option] with the optional parameters of [Client.PatchTenant].
+type PatchTenantParams struct {
+	// With `true`, the write may delete copies of a template's integrations, with their backlogs and dead letters.
+	Force *bool
+}
+
+func (p PatchTenantParams) apply(r *request) error {
+	setUnlessNil(r.query, "force", p.Force)
+	return r.requireOperation("PatchTenant")
 }
 
 // PutCustomDomain creates one of the custom domains, or replaces it whole.
@@ -4551,9 +5204,27 @@ func (c *Client) PutCustomDomain(ctx context.Context, tenant string, domain stri
 	}, opts)
 }
 
+// PutOwnerSuspension suspends a tenant on behalf of its organization.
+//
+// Its devices are refused and disconnected, and its integrations stop. What it has stored is kept, and its base price
+// is still charged. It needs the scope `tenants:control`, which no key of a tenant has.
+//
+// It calls PUT /v1/tenants/{tenant}/owner-suspension. Options: [WaitApplied], [IfMatch].
+//
+//   - tenant: Its id or slug.
+func (c *Client) PutOwnerSuspension(ctx context.Context, tenant string, opts ...Option) (*Tenant, error) {
+	return call[Tenant](ctx, c.transport, request{
+		operation: "PutOwnerSuspension",
+		method:    http.MethodPut,
+		path:      []string{"v1", "tenants", tenant, "owner-suspension"},
+		traits:    repeatable | takesWait | takesIfMatch,
+	}, opts)
+}
+
 // PutTenantOrganization gives a tenant to an organization, or takes it from one.
 //
-// The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+// The limits of the organization do not apply. The tenant keeps its own API keys and credentials. 409
+// `template_conflict` while it has a template.
 //
 // It calls PUT /v1/platform/tenants/{tenant}/organization. Options: [WaitApplied], [IfMatch].
 //
@@ -4570,6 +5241,8 @@ func (c *Client) PutTenantOrganization(ctx context.Context, tenant string, body 
 
 // ResumeTenant resumes a suspended tenant.
 //
+// It lifts only the operator's suspension. An organization uses `delete_owner_suspension`.
+//
 // It calls POST /v1/tenants/{tenant}/resume. Options: [WaitApplied], [IfMatch], [IdempotencyKey].
 //
 //   - tenant: Its id or slug.
@@ -4583,6 +5256,8 @@ func (c *Client) ResumeTenant(ctx context.Context, tenant string, opts ...Option
 }
 
 // SuspendTenant suspends a tenant: its devices are refused and disconnected; what it stored is kept.
+//
+// Only the operator may. An organization uses `put_owner_suspension`.
 //
 // It calls POST /v1/tenants/{tenant}/suspend. Options: [WaitApplied], [IfMatch], [IdempotencyKey].
 //

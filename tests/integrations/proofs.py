@@ -222,6 +222,28 @@ def kafka_limits(world: World) -> None:
     integration.assert_sum(410)
 
 
+def kafka_template(world: World) -> None:
+    """The tenants of a template write to one Kafka topic through a crash of it, each with its own keys, headers and order."""
+    kafka, template = world.kafka, "/v1/organizations/demo/templates/stream"
+    kafka.create("customers", {})
+    world.dev.api("PUT", template, {"integrations": {"stream": {"filters": ["up/#"], "target": kafka.target("customers")}}})
+    tenants = [Tenant(world.dev, f"customer-{index}") for index in range(5)]
+    for tenant in tenants:
+        world.dev.api("PATCH", f"{tenant.path}?wait=applied", {"template": "stream"})
+    devices = [tenant.device() for tenant in tenants]
+    for change in (kafka.kill, kafka.start):
+        for device in devices:
+            device.publish("up", 100)
+        change()
+    for tenant, device in zip(tenants, devices, strict=True):
+        device.wait()
+        Integration(world.dev, f"{tenant.path}/integrations/stream", {}).wait_for(delivered=200, dead_letters=0, state="active")
+    records = kafka.keys_and_headers("customers")
+    for tenant in tenants:
+        keys = [key for key, headers in records if f"tenant={tenant.slug}" in headers]
+        assert list(dict.fromkeys(keys)) == [f"{tenant.slug}/up/{number}" for number in range(200)]
+
+
 def assert_test_fails(tenant: Tenant, name: str, target: Json, *words: str) -> None:
     """The error must have one of the words."""
     outcome = tenant.put(name, target).post("test")
@@ -293,8 +315,8 @@ def secrets(world: World) -> None:
 
 def main(binary: str, *chosen: str) -> None:
     of_bridges = (odd_properties, many_retained, lost_session, shared_login, huge_message, version_3)
-    of_all = (mistakes, poison, overflow, qos_0, kafka_limits, forbidden_network, silence, frozen_node, kills, secrets)
-    proofs = {proof.__name__: proof for proof in (*of_bridges, *of_all)}
+    of_all = (mistakes, poison, overflow, qos_0, forbidden_network, silence, frozen_node, kills, secrets)
+    proofs = {proof.__name__: proof for proof in (*of_bridges, kafka_limits, kafka_template, *of_all)}
     make_certificate()
     Path("dev").mkdir()
     with Installation(Path(binary), Path.cwd() / "dev", "--nodes", "3") as dev:

@@ -245,6 +245,10 @@ class Kafka(Server):
     def numbers(self, name: str) -> list[int]:
         return [number_of(key) for key in run("kcat", "-b", self.plain, "-m", "60", "-Ceq", "-t", name, "-f", "%k ").split()]
 
+    def keys_and_headers(self, name: str) -> list[tuple[str, list[str]]]:
+        lines = run("kcat", "-b", self.plain, "-m", "60", "-Ceq", "-t", name, "-f", "%k,%h\n").splitlines()
+        return [(key, headers) for key, *headers in (line.split(",") for line in lines)]
+
 
 class Mosquitto(Server):
     """It keeps messages in memory, but logs each one before its PUBACK. So its log tells what it took before a kill."""

@@ -293,6 +293,14 @@ pub struct DeadLetterResend {
 pub struct IntegrationMessage {
     /// Its id, which is the same if it is delivered again.
     pub id: String,
+    /// The slug of its tenant. Only workers before 0.5.0 leave it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub tenant: Option<String>,
+    /// The id of its tenant. Only workers before 0.5.0 leave it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub tenant_id: Option<String>,
     /// When it was published.
     #[serde(with = "time::serde::rfc3339")]
     pub time: OffsetDateTime,
@@ -340,6 +348,8 @@ impl IntegrationMessage {
     pub const fn new(id: String, time: OffsetDateTime, topic: String) -> Self {
         Self {
             id,
+            tenant: None,
+            tenant_id: None,
             time,
             topic,
             qos: 0,
@@ -360,7 +370,7 @@ impl IntegrationMessage {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct IntegrationBatch {
-    /// The slug of the tenant.
+    /// The slug of the tenant. It is empty for a template's integration, whose batches have the messages of many tenants.
     pub tenant: String,
     /// The name of the integration.
     pub integration: String,

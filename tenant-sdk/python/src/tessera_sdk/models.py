@@ -44,7 +44,7 @@ class AffectedConnection(TypedDict):
     """Its user name."""
 
 
-Role: TypeAlias = Literal["platform-admin", "platform-viewer", "tenant-admin", "tenant-viewer"]
+Role: TypeAlias = Literal["platform-admin", "platform-viewer", "tenant-admin", "tenant-viewer", "backend"]
 """What an API key may do."""
 
 
@@ -94,7 +94,9 @@ class ApiKeyCreate(TypedDict):
     """For people. 1 to 128 characters."""
     role: Literal["tenant-admin", "tenant-viewer"]
     """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-    under the platform.
+    under the platform. Under an organization also `backend`, for a program that creates and manages its
+    tenants and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+    `tenants:delete` and `tenants:control`.
     """
     scopes: NotRequired[list[Literal["plans:read", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "usage:read", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
@@ -217,6 +219,10 @@ class Ban(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -259,16 +265,16 @@ ErrorCode: TypeAlias = str
 `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `second_factor_needed`, `forbidden`,
 `cross_origin`, `sign_in_requirement_unmet`, `sign_up_closed`, `quota_exceeded`, `suspended`, `not_found`,
 `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`, `certificate_taken`,
-`domain_taken`, `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`,
-`last_owner`, `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
-`mail_or_provider_needed`, `provider_needed`, `public_url_needed`, `idempotency_in_progress`,
-`history_lost`, `currency_mismatch`, `credit_final`, `client_offline`, `too_many_clients`,
-`subscription_refused`, `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`,
-`integration_conflict`, `event_log_off`, `events_gone`, `link_expired`, `stale_revision`,
-`already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`,
-`idempotency_key_reused`, `precondition_required`, `rate_limited`, `limit_reached`, `internal`,
-`store_unavailable`, `nodes_unavailable`, `list_not_ready`, `no_worker`, `overloaded`, `outcome_unknown`,
-`no_response`.
+`domain_taken`, `policy_in_use`, `deletion_protected`, `not_drained`, `organization_not_empty`,
+`last_platform_key`, `last_owner`, `email_taken`, `identity_taken`, `approval_pending`,
+`second_factor_enabled`, `mail_needed`, `mail_or_provider_needed`, `provider_needed`, `public_url_needed`,
+`idempotency_in_progress`, `history_lost`, `currency_mismatch`, `credit_final`, `client_offline`,
+`too_many_clients`, `subscription_refused`, `cluster_refuses`, `restore_in_progress`, `no_receivers`,
+`upgrade_needed`, `integration_conflict`, `managed_by_template`, `template_conflict`, `event_log_off`,
+`events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
+`unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
+`rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `list_not_ready`,
+`no_worker`, `overloaded`, `outcome_unknown`, `no_response`.
 """
 
 
@@ -378,12 +384,118 @@ class BrowserSignInFinish(TypedDict):
     """The `token` from the beginning."""
 
 
+class Caps(TypedDict):
+    """By name of the quota."""
+
+    api_requests_per_second: NotRequired[int]
+    client_connects_per_minute: NotRequired[int]
+    client_deliveries_per_second: NotRequired[int]
+    client_id_bytes_max: NotRequired[int]
+    client_inbound_bytes_per_second: NotRequired[int]
+    client_outbound_bytes_per_second: NotRequired[int]
+    client_publishes_per_second: NotRequired[int]
+    client_subscriptions_max: NotRequired[int]
+    clients_remembered: NotRequired[int]
+    connections: NotRequired[int]
+    connects_per_second: NotRequired[int]
+    credential_connections_max: NotRequired[int]
+    credentials: NotRequired[int]
+    deliveries_per_second: NotRequired[int]
+    events_kept: NotRequired[int]
+    filters_per_packet_max: NotRequired[int]
+    inbound_bytes_per_second: NotRequired[int]
+    integrations: NotRequired[int]
+    keep_alive_max_seconds: NotRequired[int]
+    memory_bytes: NotRequired[int]
+    message_expiry_max_seconds: NotRequired[int]
+    outbound_bytes_per_second: NotRequired[int]
+    packet_bytes_max: NotRequired[int]
+    publishes_per_second: NotRequired[int]
+    queue_bytes: NotRequired[int]
+    queue_messages: NotRequired[int]
+    receive_maximum: NotRequired[int]
+    retained_bytes: NotRequired[int]
+    retained_messages: NotRequired[int]
+    session_bytes: NotRequired[int]
+    session_expiry_max_seconds: NotRequired[int]
+    sessions: NotRequired[int]
+    share_members_max: NotRequired[int]
+    stored_bytes_per_second: NotRequired[int]
+    subscribes_per_second: NotRequired[int]
+    subscriptions: NotRequired[int]
+    topic_aliases_max: NotRequired[int]
+    topic_bytes_max: NotRequired[int]
+    topic_levels_max: NotRequired[int]
+    transient_subscriptions: NotRequired[int]
+    will_bytes_max: NotRequired[int]
+
+
+class CapsChanges(TypedDict):
+    """By name of the quota."""
+
+    api_requests_per_second: NotRequired[int | None]
+    client_connects_per_minute: NotRequired[int | None]
+    client_deliveries_per_second: NotRequired[int | None]
+    client_id_bytes_max: NotRequired[int | None]
+    client_inbound_bytes_per_second: NotRequired[int | None]
+    client_outbound_bytes_per_second: NotRequired[int | None]
+    client_publishes_per_second: NotRequired[int | None]
+    client_subscriptions_max: NotRequired[int | None]
+    clients_remembered: NotRequired[int | None]
+    connections: NotRequired[int | None]
+    connects_per_second: NotRequired[int | None]
+    credential_connections_max: NotRequired[int | None]
+    credentials: NotRequired[int | None]
+    deliveries_per_second: NotRequired[int | None]
+    events_kept: NotRequired[int | None]
+    filters_per_packet_max: NotRequired[int | None]
+    inbound_bytes_per_second: NotRequired[int | None]
+    integrations: NotRequired[int | None]
+    keep_alive_max_seconds: NotRequired[int | None]
+    memory_bytes: NotRequired[int | None]
+    message_expiry_max_seconds: NotRequired[int | None]
+    outbound_bytes_per_second: NotRequired[int | None]
+    packet_bytes_max: NotRequired[int | None]
+    publishes_per_second: NotRequired[int | None]
+    queue_bytes: NotRequired[int | None]
+    queue_messages: NotRequired[int | None]
+    receive_maximum: NotRequired[int | None]
+    retained_bytes: NotRequired[int | None]
+    retained_messages: NotRequired[int | None]
+    session_bytes: NotRequired[int | None]
+    session_expiry_max_seconds: NotRequired[int | None]
+    sessions: NotRequired[int | None]
+    share_members_max: NotRequired[int | None]
+    stored_bytes_per_second: NotRequired[int | None]
+    subscribes_per_second: NotRequired[int | None]
+    subscriptions: NotRequired[int | None]
+    topic_aliases_max: NotRequired[int | None]
+    topic_bytes_max: NotRequired[int | None]
+    topic_levels_max: NotRequired[int | None]
+    transient_subscriptions: NotRequired[int | None]
+    will_bytes_max: NotRequired[int | None]
+
+
+class CapsPatch(TypedDict):
+    """`PATCH /v1/tenants/{tenant}/caps`: a cap that is absent stays, and one that is null is removed."""
+
+    caps: CapsChanges
+    """By name of the quota."""
+
+
+class CapsPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/caps`: these are all of the tenant's own caps."""
+
+    caps: Caps
+    """By name of the quota."""
+
+
 PolicyEffect: TypeAlias = Literal["allow", "deny"]
 """What a statement does."""
 
 
 TopicFilter: TypeAlias = str
-"""A topic filter. A level may be `{username}` or `{client_id}`."""
+"""A topic filter. A level may be `{username}`, `{client_id}`, `{label.NAME}` or `{claim.NAME}`."""
 
 
 class PolicyStatement(TypedDict):
@@ -395,7 +507,9 @@ class PolicyStatement(TypedDict):
     """Which of the two."""
     topics: NotRequired[list[TopicFilter]]
     """1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`,
-    which stand for the device's own.
+    which stand for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a
+    claim of its token. Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in
+    front. Without one, an allowed filter matches nothing, and a denied one everything from that level on.
     """
 
 
@@ -425,6 +539,10 @@ class CertificateAuthority(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -1015,6 +1133,10 @@ class CustomDomain(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -1341,6 +1463,10 @@ class EventWebhook(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -1465,6 +1591,23 @@ class Health(TypedDict):
     """`ok`, or `unavailable` with status 503."""
     version: str
     """The version of the control plane."""
+
+
+HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_worker", "integration_failing", "dropping", "template_error", "dead_letters", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
+"""What a problem of a tenant is about. More kinds may come in v1."""
+
+
+class HealthProblem(TypedDict):
+    """One problem of a tenant."""
+
+    detail: str
+    """What is wrong, in words for people."""
+    kind: HealthProblemKind
+    """What it is about."""
+
+
+HealthState: TypeAlias = Literal["failing", "warning", "healthy", "unknown"]
+"""What the problems of a tenant amount to. More states may come in v1."""
 
 
 HttpFormat: TypeAlias = Literal["batch", "single"]
@@ -1716,6 +1859,10 @@ class Integration(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -1778,6 +1925,10 @@ class IntegrationMessage(TypedDict):
     """The Response Topic of MQTT 5."""
     retain: bool
     """Whether it was published as a retained message."""
+    tenant: NotRequired[str]
+    """The slug of its tenant. Only workers before 0.5.0 leave it out."""
+    tenant_id: NotRequired[str]
+    """The id of its tenant. Only workers before 0.5.0 leave it out."""
     time: str
     """When it was published."""
     topic: str
@@ -1796,7 +1947,9 @@ class IntegrationBatch(TypedDict):
     messages: list[IntegrationMessage]
     """The messages, the oldest first."""
     tenant: str
-    """The slug of the tenant."""
+    """The slug of the tenant. It is empty for a template's integration, whose batches have the messages of many
+    tenants.
+    """
 
 
 class IntegrationError(TypedDict):
@@ -1956,6 +2109,8 @@ class InvoiceParty(TypedDict):
     """Only of the seller: a text below the invoice, such as how to pay."""
     tax_id: NotRequired[str | None]
     """Such as a VAT number."""
+    tax_note: NotRequired[str | None]
+    """Only of a buyer: what the invoice says about tax. Without it, the invoice says that it includes no tax."""
 
 
 class InvoiceLine(TypedDict):
@@ -1986,8 +2141,8 @@ class InvoiceLine(TypedDict):
     tenant_slug: str
     """Its slug in that month."""
     unit: str
-    """What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part
-    of a base price is in `seconds`.
+    """What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A
+    prorated base price is in `seconds`.
     """
     used: int
     """What was used."""
@@ -1995,6 +2150,30 @@ class InvoiceLine(TypedDict):
 
 InvoiceStatus: TypeAlias = Literal["preview", "closed"]
 """Whether an invoice can still change."""
+
+
+class InvoiceTenant(TypedDict):
+    """The sums of one tenant's lines, before spend limits and credits."""
+
+    base_charges: int
+    """The sum of its base prices, in millionths."""
+    plan: str
+    """Its last plan in that month."""
+    tenant: str
+    """`ten_…`"""
+    tenant_slug: str
+    """Its slug in that month."""
+    usage_charges: int
+    """The sum of its other lines, in millionths."""
+
+
+class InvoiceSummary(TypedDict):
+    """An invoice by tenant. What the listed tenants leave of the invoice's sums belongs to the others."""
+
+    tenant_count: int
+    """How many tenants the invoice has."""
+    tenants: list[InvoiceTenant]
+    """Those that cost the most, in that order."""
 
 
 class Invoice(TypedDict):
@@ -2013,7 +2192,11 @@ class Invoice(TypedDict):
     currency: NotRequired[str | None]
     """A code of ISO 4217; null while no plan has had prices."""
     forecast: NotRequired[int | None]
-    """The total at the end of the month if usage goes on at its average rate; null once the month has ended."""
+    """The total at the end of the month if usage goes on at its average rate; null once the month has ended. A
+    tenant counts with its usage so far until a day has passed since its first usage of the month.
+    """
+    forecast_pending: NotRequired[bool]
+    """Whether no tenant has a day of usage yet. Then `forecast` only repeats `total`, and should not be shown."""
     lines: NotRequired[list[InvoiceLine] | None]
     """Five for each tenant and each period with one plan. Lists of payers and of months leave them out."""
     month: str
@@ -2036,6 +2219,8 @@ class Invoice(TypedDict):
     """
     status: InvoiceStatus
     """Whether it can still change."""
+    summary: NotRequired[InvoiceSummary | None]
+    """The tenants that cost the most, if the parameter `summary` asks for them."""
     tenant: NotRequired[str | None]
     """Null in the invoice of a whole organization."""
     total: int
@@ -2048,6 +2233,27 @@ class Invoice(TypedDict):
 
 InvoiceNote: TypeAlias = str
 """A text below an invoice. Line feeds are its only invisible characters."""
+
+
+class InvoiceTotals(TypedDict):
+    """The sums of all payers' invoices in one month, in millionths."""
+
+    base_charges: int
+    """The sum of the base prices."""
+    credit: int
+    """What credits pay."""
+    currency: NotRequired[str | None]
+    """A code of ISO 4217; null while no plan has had prices."""
+    invoice_count: int
+    """How many payers have an invoice."""
+    month: str
+    """A calendar month in UTC, such as `2027-01`."""
+    total: int
+    """What is to be collected."""
+    usage_charges: int
+    """The sum of all other lines."""
+    waived: int
+    """What spend limits waive."""
 
 
 class JsonWebKey(TypedDict):
@@ -2151,6 +2357,10 @@ class LoginWebhook(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -2374,6 +2584,19 @@ class MessageBatch(TypedDict):
     """1 to 100."""
 
 
+class MessageOrigin(TypedDict):
+    """Where a message of an integration came from."""
+
+    client_id: NotRequired[str]
+    """The client ID of its publisher."""
+    id: str
+    """The id that the target gets with the message."""
+    time: str
+    """When it was published."""
+    username: NotRequired[str]
+    """The username of its publisher."""
+
+
 class NearLimit(TypedDict):
     """A quota of which a tenant uses 80 percent or more."""
 
@@ -2479,6 +2702,10 @@ class ObjectInfo(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -2605,6 +2832,8 @@ class Organization(TypedDict):
     """Why the operator has suspended it; absent while it is active."""
     tax_id: NotRequired[str | None]
     """Its tax id for invoices, such as a VAT number."""
+    tax_note: NotRequired[str | None]
+    """What its invoices say about tax. Only the platform sets it."""
 
 
 Slug: TypeAlias = str
@@ -2627,11 +2856,13 @@ class OrganizationKeyCreate(TypedDict):
     """A time in the future from which it is refused."""
     name: DisplayName
     """For people. 1 to 128 characters."""
-    role: Literal["tenant-admin", "tenant-viewer"]
+    role: Literal["tenant-admin", "tenant-viewer", "backend"]
     """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-    under the platform.
+    under the platform. Under an organization also `backend`, for a program that creates and manages its
+    tenants and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+    `tenants:delete` and `tenants:control`.
     """
-    scopes: NotRequired[list[Literal["organizations:read", "plans:read", "plans:assign", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "tenants:create", "tenants:delete", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    scopes: NotRequired[list[Literal["organizations:read", "plans:read", "plans:assign", "tenants:read", "tenants:write", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "tenants:create", "tenants:delete", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write", "tenants:control"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
     organization may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and
     `billing:write`.
@@ -2657,6 +2888,17 @@ class OrganizationLimits(TypedDict):
 
 PlanName: TypeAlias = str
 """The slug of a plan."""
+
+
+class OrganizationLimitsPatch(TypedDict):
+    """`PATCH /v1/platform/organizations/{organization}/limits`. What is absent stays."""
+
+    members: NotRequired[int | None]
+    """Members at most; null is unlimited."""
+    plans: NotRequired[list[PlanName]]
+    """The plans that it may choose for its tenants."""
+    tenants: NotRequired[int | None]
+    """Tenants at most; null is unlimited."""
 
 
 class OrganizationLimitsPut(TypedDict):
@@ -2865,6 +3107,29 @@ class PlanChange(TypedDict):
     """What differs from the newest version, by name of the quota."""
 
 
+class PlanChangeCharges(TypedDict):
+    """How a change of plan at this second would alter the running month's invoice, in millionths.
+
+    A tenant without usage is priced as if it had some. An organization's spend limit and its credits are not
+    applied.
+    """
+
+    base_charges: int
+    """The `base_charges` that the tenant's invoice would have: each plan's base price, prorated."""
+    charged_back: int
+    """What earlier usage would cost more, because the month would include less. `increase` and `decrease` take
+    it into account.
+    """
+    currency: str
+    """A code of ISO 4217."""
+    decrease: int
+    """By how much it would fall."""
+    increase: int
+    """By how much the payer's total would rise. This includes a deleted tenant that the tenant would continue."""
+    month: str
+    """The running month, such as `2027-01`."""
+
+
 class PlanMove(TypedDict):
     """`PUT /v1/platform/tenants/{tenant}/plan-version`"""
 
@@ -2875,6 +3140,10 @@ class PlanMove(TypedDict):
 class PlanPreview(TypedDict):
     """What a change of plan would mean for a tenant."""
 
+    charges: NotRequired[PlanChangeCharges | None]
+    """What the change would cost in the running month. It is absent for the tenant's own plan, and while no plan
+    has had prices.
+    """
     lowered_quotas: list[LoweredQuota]
     """The quotas that would be lower. One that the operator has overridden stays as it is."""
     plan: str
@@ -2918,13 +3187,24 @@ class PlatformKeyCreate(TypedDict):
     """For people. 1 to 128 characters."""
     role: Literal["platform-admin", "platform-viewer"]
     """`tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-    under the platform.
+    under the platform. Under an organization also `backend`, for a program that creates and manages its
+    tenants and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+    `tenants:delete` and `tenants:control`.
     """
-    scopes: NotRequired[list[Literal["organizations:read", "organizations:write", "plans:read", "plans:assign", "tenants:read", "tenants:write", "tenants:manage", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "quotas:write", "platform:read", "platform_api_keys:read", "platform_api_keys:write", "tenants:create", "tenants:delete", "organization_api_keys:read", "organization_api_keys:write", "members:read", "members:write", "users:read", "users:write", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write"]] | None]
+    scopes: NotRequired[list[Literal["organizations:read", "organizations:write", "plans:read", "plans:assign", "tenants:read", "tenants:write", "tenants:manage", "credentials:read", "credentials:write", "api_keys:read", "api_keys:write", "quotas:read", "quotas:write", "platform:read", "platform_api_keys:read", "platform_api_keys:write", "tenants:create", "tenants:delete", "organization_api_keys:read", "organization_api_keys:write", "members:read", "members:write", "users:read", "users:write", "usage:read", "billing:read", "billing:write", "audit:read", "tokens:write", "events:read", "messages:read", "messages:write", "tenants:control"]] | None]
     """Its only scopes: a part of those of its role, which it has all unless this is given. A key of an
     organization may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and
     `billing:write`.
     """
+
+
+class PolicyVariable(TypedDict):
+    """A label or claim in a policy, and what it stands for."""
+
+    name: str
+    """As it stands in the policy, such as `{label.site}`."""
+    value: str | None
+    """Null if the device has none, or one that cannot be a topic level."""
 
 
 class PolicyDecision(TypedDict):
@@ -2940,6 +3220,8 @@ class PolicyDecision(TypedDict):
     """Why, in a sentence."""
     statement: NotRequired[PolicyStatement]
     """The statement that decides; absent if none does."""
+    variables: NotRequired[list[PolicyVariable]]
+    """The labels and claims that the policy uses; absent if there are none."""
 
 
 class PolicyPreview(TypedDict):
@@ -2986,10 +3268,14 @@ class PolicyTest(TypedDict):
 
     action: PolicyAction
     """What it wants to do."""
+    claims: NotRequired[dict[str, str]]
+    """What `{claim.NAME}` stands for."""
     client_id: NotRequired[str | None]
     """The client identifier of the device; its user name if it is absent."""
     credential: NotRequired[str | None]
     """The id or user name of a credential."""
+    labels: NotRequired[Labels]
+    """What `{label.NAME}` stands for. These take precedence over the labels of the credential."""
     policy: NotRequired[Policy | None]
     """Statements that are not saved, in place of `policy_name`."""
     policy_name: NotRequired[str | None]
@@ -3044,12 +3330,39 @@ class PurgeResult(TypedDict):
     """With `more`: send it as `cursor`. Valid for one day."""
 
 
+QueueKind: TypeAlias = Literal["session", "shared_subscription", "backlog", "dead_letters", "unknown"]
+"""Whose a queue is."""
+
+
+class Queue(TypedDict):
+    """A queue in which messages wait."""
+
+    bytes: int
+    """Their stored size."""
+    client_id: NotRequired[str]
+    """The client identifier of a session."""
+    filter: NotRequired[str]
+    """The filter of a shared subscription, such as `$share/workers/jobs/#`."""
+    id: str
+    """An opaque text that names it in paths."""
+    integration: NotRequired[str]
+    """The name of the integration that has this backlog or these dead letters. Absent if the tenant no longer
+    has it.
+    """
+    kind: QueueKind
+    """Whose it is."""
+    last_sequence: int
+    """The `sequence` of its newest message."""
+    messages: int
+    """How many messages it has, including expired ones that are not removed yet."""
+
+
 QueueOverflow: TypeAlias = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
 """What happens when the queue of a persistent session is full."""
 
 
 class QueuedMessage(TypedDict):
-    """A message that waits for a client, or that the client has not acknowledged."""
+    """A message that waits in a queue, or that its receiver has not acknowledged."""
 
     content_type: NotRequired[str]
     """The Content Type of MQTT 5."""
@@ -3082,9 +3395,15 @@ class QueuedMessage(TypedDict):
     user_properties: NotRequired[list[UserProperty]]
     """The User Properties of MQTT 5, in their order."""
     version: str
-    """An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile."""
+    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile."""
+    error: NotRequired[str]
+    """Among dead letters: why the target has rejected it. For people."""
+    origin: NotRequired[MessageOrigin]
+    """In a backlog and among dead letters: where it came from."""
+    retain: NotRequired[bool]
+    """Whether it is delivered with the RETAIN flag. Absent in the list of a client's queue."""
     sequence: int
-    """Its number in the session. Later messages have higher ones."""
+    """Its number in the queue. Later messages have higher ones."""
 
 
 QuotaSource: TypeAlias = Literal["plan", "override"]
@@ -3096,6 +3415,8 @@ class Quota(TypedDict):
 
     at_limit: AtLimit
     """What a device sees at the limit."""
+    capped: NotRequired[bool]
+    """Whether `limit` is a cap of the tenant or its template. A cap is enforced in spite of `observe`."""
     description: str
     """One sentence for people."""
     ends_at: NotRequired[str | None]
@@ -3119,7 +3440,9 @@ class Quota(TypedDict):
     scope: str
     """Whose total it bounds."""
     source: QuotaSource
-    """Where the effective value comes from."""
+    """Where the value comes from, before any cap."""
+    uncapped_limit: NotRequired[int]
+    """If it is capped: what the plan or the override grants. Absent if that is unlimited."""
     unit: str
     """What it counts."""
     usage: NotRequired[int | None]
@@ -3492,6 +3815,25 @@ SessionHandover: TypeAlias = Literal["same_login", "credentials_and_authorities"
 """
 
 
+class SettingChoices(TypedDict):
+    """Values for some settings, by name."""
+
+    event_log: NotRequired[Literal["off", "on"]]
+    integration_qos0: NotRequired[Literal["live", "queue"]]
+    max_inflight: NotRequired[Literal["auto", "1", "5", "10", "20", "100", "1000"]]
+    maximum_qos: NotRequired[Literal["0", "1", "2"]]
+    over_rate: NotRequired[Literal["refuse", "wait"]]
+    protocol_versions: NotRequired[Literal["all", "only_3", "from_3_1_1", "only_5"]]
+    queue_overflow: NotRequired[Literal["drop_oldest", "drop_newest", "refuse_publisher"]]
+    retain_available: NotRequired[Literal["yes", "no"]]
+    session_handover: NotRequired[Literal["same_login", "credentials_and_authorities", "all_logins"]]
+    shared_subscription_strategy: NotRequired[Literal["random", "round_robin", "sticky"]]
+    shared_subscriptions_available: NotRequired[Literal["yes", "no"]]
+    subscription_ids_available: NotRequired[Literal["yes", "no"]]
+    wide_subscriptions: NotRequired[Literal["refuse", "filter"]]
+    wildcard_subscriptions_available: NotRequired[Literal["yes", "no"]]
+
+
 class SharedPolicy(TypedDict):
     """A policy that credentials share."""
 
@@ -3503,6 +3845,10 @@ class SharedPolicy(TypedDict):
     """When it was created."""
     id: str
     """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
     name: str
     """Its name, unique among the tenant's objects of its type."""
     revision: int
@@ -3694,7 +4040,7 @@ class StoredMessage(TypedDict):
     user_properties: NotRequired[list[UserProperty]]
     """The User Properties of MQTT 5, in their order."""
     version: str
-    """An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile."""
+    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile."""
 
 
 SubscriptionIdsAvailable: TypeAlias = Literal["yes", "no"]
@@ -3708,8 +4054,239 @@ class SubscriptionPut(TypedDict):
     """The highest QoS with which messages are sent to it: 0, 1 or 2."""
 
 
-SuspensionCause: TypeAlias = Literal["operator", "organization_suspended", "spend_limit", "organization_spend_limit", "credit_limit", "unknown"]
+SuspensionCause: TypeAlias = Literal["operator", "organization_suspended", "owner", "spend_limit", "organization_spend_limit", "credit_limit", "unknown"]
 """Why a tenant is suspended. More causes may come in v1."""
+
+
+class TaxNotePut(TypedDict):
+    """`PUT /v1/platform/organizations/{organization}/tax-note`"""
+
+    tax_note: InvoiceNote | None
+    """What the organization's invoices say about tax; null removes it."""
+
+
+TokenAlgorithm: TypeAlias = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "EdDSA"]
+"""How a token is signed (RFC 7518, 3.1)."""
+
+
+VariableClaim: TypeAlias = str
+"""The name of a claim that a policy can use as `{claim.NAME}`."""
+
+
+class TokenIssuer(TypedDict):
+    """Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its
+    `exp`.
+    """
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    algorithms: NotRequired[list[TokenAlgorithm]]
+    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    any_audience: NotRequired[bool | None]
+    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
+    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
+    warning about its audience keeps its behaviour until one of the two is given.
+    """
+    audience: NotRequired[TokenText | None]
+    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
+    names its tenant, whoever else registers the same issuer.
+    """
+    client_id_claim: NotRequired[TokenText | None]
+    """The claim that the client identifier must be equal to."""
+    issuer: TokenText
+    """What the claim `iss` must be."""
+    keys: NotRequired[JsonWebKeySet | None]
+    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
+    value that the issuer has under its `kid`.
+    """
+    keys_url: NotRequired[str | None]
+    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_claim: NotRequired[TokenText | None]
+    """The claim with the statements of a policy. The device may do what both policies allow."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_claim: NotRequired[TokenText]
+    """The claim that is the device's user name; `sub` if it is absent."""
+    variable_claims: NotRequired[list[VariableClaim]]
+    """At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If
+    the policy uses a claim that is added here or removed, connected devices have to connect again.
+    """
+    warnings: NotRequired[list[str]]
+    """What is unsafe about it, and what to do. For people."""
+
+
+class Template(TypedDict):
+    """What each tenant with this template gets a copy of."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    config_revision: int
+    """The number of the configuration change that nodes get for it."""
+    created_at: str
+    """When it was created."""
+    id: str
+    """`obj_…`"""
+    managed_by: NotRequired[str]
+    """The name of the template that it is a copy from. Then it can be changed only there, and a key of the
+    tenant sees neither its address, its keys, nor what its receiver responds.
+    """
+    name: str
+    """Its name, unique among the tenant's objects of its type."""
+    revision: int
+    """The number in its `ETag`."""
+    updated_at: str
+    """When it was last changed."""
+    adopt: bool
+    """Whether a copy takes over what a tenant has under the same name."""
+    caps: dict[str, int]
+    """Upper bounds on the quotas of each tenant, by name of the quota."""
+    event_webhooks: dict[str, EventWebhook]
+    """Its event webhooks, by name. Each has its `secret` only when that is new."""
+    integrations: dict[str, Integration]
+    """Its integrations, by name. Each has its `signing_secret` only when that is new."""
+    policies: dict[str, SharedPolicy]
+    """Its shared policies, by name."""
+    settings: dict[str, str]
+    """Settings that its tenants have and cannot change, by name."""
+    token_issuers: dict[str, TokenIssuer]
+    """Its token issuers, by name. Their `audience` is `tessera:{tenant}`; a copy has the slug of its tenant
+    there.
+    """
+
+
+class TemplateFailure(TypedDict):
+    """A tenant that could not take the last change of its template."""
+
+    failed_at: str
+    """Since when it fails."""
+    reason: str
+    """What is in the way, and what to do. For people."""
+    retry_at: str
+    """When it is tried again."""
+    tenant: str
+    """The slug of the tenant."""
+    tenant_id: str
+    """Its id."""
+
+
+class TokenIssuerPut(TypedDict):
+    """`PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`"""
+
+    algorithms: NotRequired[list[TokenAlgorithm]]
+    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    any_audience: NotRequired[bool | None]
+    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
+    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
+    warning about its audience keeps its behaviour until one of the two is given.
+    """
+    audience: NotRequired[TokenText | None]
+    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
+    names its tenant, whoever else registers the same issuer.
+    """
+    client_id_claim: NotRequired[TokenText | None]
+    """The claim that the client identifier must be equal to."""
+    issuer: TokenText
+    """What the claim `iss` must be."""
+    keys: NotRequired[JsonWebKeySet | None]
+    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
+    value that the issuer has under its `kid`.
+    """
+    keys_url: NotRequired[str | None]
+    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
+    policy: NotRequired[Policy | None]
+    """What its devices may do; everything in their tenant if it is null or absent."""
+    policy_claim: NotRequired[TokenText | None]
+    """The claim with the statements of a policy. The device may do what both policies allow."""
+    policy_name: NotRequired[str | None]
+    """The name of a shared policy, in place of `policy`."""
+    username_claim: NotRequired[TokenText]
+    """The claim that is the device's user name; `sub` if it is absent."""
+    variable_claims: NotRequired[list[VariableClaim]]
+    """At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If
+    the policy uses a claim that is added here or removed, connected devices have to connect again.
+    """
+
+
+class TemplatePut(TypedDict):
+    """`PUT /v1/organizations/{organization}/templates/{template}`"""
+
+    adopt: NotRequired[bool]
+    """Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant
+    fails.
+    """
+    caps: NotRequired[Caps]
+    """Upper bounds on the quotas of each tenant, by name of the quota."""
+    event_webhooks: NotRequired[dict[str, EventWebhookPut]]
+    """At most 8 event webhooks, by name. All copies sign with the same secret. An event's `source` names its
+    tenant.
+    """
+    integrations: NotRequired[dict[str, IntegrationPut]]
+    """At most 8 integrations, by name, each with one consumer and no MQTT target. If `paused` is given, each
+    change of the template pauses or resumes all copies.
+    """
+    policies: NotRequired[dict[str, PolicyPut]]
+    """At most 32 shared policies, by name."""
+    settings: NotRequired[SettingChoices]
+    """Settings that its tenants have and cannot change, by name. One that is removed keeps its value in each
+    tenant.
+    """
+    token_issuers: NotRequired[dict[str, TokenIssuerPut]]
+    """At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a
+    token opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name`
+    names one of `policies`.
+    """
+
+
+class TemplateStatus(TypedDict):
+    """How far the last change of a template has reached its tenants."""
+
+    applied: int
+    """How many tenants have it."""
+    failed: int
+    """How many tenants could not take it. They are unchanged, and are tried again."""
+    failures: list[TemplateFailure]
+    """The first 20 of those, by slug. `…/failures` lists all."""
+    pending: int
+    """How many tenants have not had their turn yet."""
+    revision: int
+    """The revision of the template that the counts are about."""
+
+
+class TenantHealth(TypedDict):
+    """Whether a tenant is in trouble, according to the last reports of nodes and integration workers."""
+
+    active_integrations: int
+    """How many of them are known to deliver."""
+    connections: NotRequired[int | None]
+    """Its connections, up to a minute ago. Null while no node reports."""
+    id: str
+    """The tenant's id."""
+    integrations: int
+    """How many integrations it has."""
+    problems: list[HealthProblem]
+    """Its problems, the worst first. Empty if it is healthy."""
+    slug: str
+    """Its slug."""
+    state: HealthState
+    """What its problems amount to."""
 
 
 WideSubscriptions: TypeAlias = Literal["refuse", "filter"]
@@ -3786,10 +4363,14 @@ class Tenant(TypedDict):
     """When it was created."""
     deletion_protection: NotRequired[bool]
     """While it is true, a request to delete the tenant is refused."""
+    health: NotRequired[TenantHealth]
+    """In a list with `?health=true`, for callers with the scope `quotas:read`."""
     id: str
     """`ten_…`"""
     labels: dict[str, str]
     """Labels that the caller chose, by name."""
+    managed_settings: NotRequired[list[str]]
+    """The names of the settings that it has from its template, and that can be changed only there."""
     organization: NotRequired[str | None]
     """The organization that owns it."""
     plan: str
@@ -3804,12 +4385,31 @@ class Tenant(TypedDict):
     """Whether its connections, sessions and retained messages are spread over all nodes."""
     status: TenantStatus
     """Whether it serves devices."""
+    suspended_by_owner: NotRequired[bool]
+    """Whether its own organization has suspended it, whatever else has."""
     suspended_for: NotRequired[SuspensionCause | None]
     """Why it is suspended; absent while it is active. If there are several causes, this is the first that its
     type lists.
     """
+    template: NotRequired[str]
+    """The name of its template, if it has one."""
     updated_at: str
     """When it was last changed."""
+
+
+class TenantCaps(TypedDict):
+    """The caps of a tenant. The lowest of its quota, its template's cap and its own cap applies."""
+
+    applied: NotRequired[Applied | None]
+    """After a write with `?wait=applied`."""
+    caps: dict[str, int]
+    """Its own, by name of the quota."""
+    config_revision: int
+    """The number of the configuration change that nodes get for them."""
+    revision: int
+    """The number in the `ETag`, which is that of its quotas."""
+    template_caps: dict[str, int]
+    """Those of its template, by name of the quota."""
 
 
 class TenantCreate(TypedDict):
@@ -3820,15 +4420,21 @@ class TenantCreate(TypedDict):
     labels: NotRequired[Labels | None]
     """At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256 characters."""
     organization: NotRequired[OrganizationName | None]
-    """The id or slug of the organization that owns it. Only the platform may leave it out."""
+    """The id or slug of the organization that owns it. A caller with only one organization may leave it out. If
+    the platform does, the tenant has none.
+    """
     plan: PlanName
     """The slug of a plan."""
+    settings: NotRequired[SettingChoices]
+    """Settings that differ from those of a new tenant, by name. They must not contradict its template."""
     slug: Slug
     """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
     spread: NotRequired[bool]
     """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
     it cannot be undone.
     """
+    template: NotRequired[str | None]
+    """The name of a template of its organization. The tenant has its copies from the start."""
 
 
 class TenantEnsure(TypedDict):
@@ -3839,13 +4445,19 @@ class TenantEnsure(TypedDict):
     labels: NotRequired[Labels | None]
     """As in `POST /v1/tenants`."""
     organization: NotRequired[OrganizationName | None]
-    """The id or slug of the organization that owns it. Only the platform may leave it out."""
+    """The id or slug of the organization that owns it. A caller with only one organization may leave it out. If
+    the platform does, the tenant has none.
+    """
     plan: PlanName
     """The slug of a plan."""
+    settings: NotRequired[SettingChoices]
+    """Settings that differ from those of a new tenant, by name. They must not contradict its template."""
     spread: NotRequired[bool]
     """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
     it cannot be undone.
     """
+    template: NotRequired[str | None]
+    """The name of a template of its organization. The tenant has its copies from the start."""
 
 
 class TenantNode(TypedDict):
@@ -3910,6 +4522,10 @@ class TenantPatch(TypedDict):
     """The slug of another plan. Needs the scope `plans:assign`."""
     settings: NotRequired[TenantSettingsPatch]
     """Settings to change, by name; one that is null goes back to its default."""
+    template: NotRequired[str | None]
+    """The name of a template of its organization, or null to leave the one that it has. A key of the tenant
+    cannot set it.
+    """
 
 
 class TenantPlacement(TypedDict):
@@ -3938,96 +4554,6 @@ class Token(TypedDict):
     """The name of the token issuer that has signed it. Deleting that issuer ends all its tokens."""
     username: str
     """Who its holder is."""
-
-
-TokenAlgorithm: TypeAlias = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "EdDSA"]
-"""How a token is signed (RFC 7518, 3.1)."""
-
-
-class TokenIssuer(TypedDict):
-    """Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its
-    `exp`.
-    """
-
-    applied: NotRequired[Applied | None]
-    """After a write with `?wait=applied`."""
-    config_revision: int
-    """The number of the configuration change that nodes get for it."""
-    created_at: str
-    """When it was created."""
-    id: str
-    """`obj_…`"""
-    name: str
-    """Its name, unique among the tenant's objects of its type."""
-    revision: int
-    """The number in its `ETag`."""
-    updated_at: str
-    """When it was last changed."""
-    algorithms: NotRequired[list[TokenAlgorithm]]
-    """The algorithms that may be used. If there are none: RS256 and ES256."""
-    any_audience: NotRequired[bool | None]
-    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
-    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
-    warning about its audience keeps its behaviour until one of the two is given.
-    """
-    audience: NotRequired[TokenText | None]
-    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
-    names its tenant, whoever else registers the same issuer.
-    """
-    client_id_claim: NotRequired[TokenText | None]
-    """The claim that the client identifier must be equal to."""
-    issuer: TokenText
-    """What the claim `iss` must be."""
-    keys: NotRequired[JsonWebKeySet | None]
-    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
-    value that the issuer has under its `kid`.
-    """
-    keys_url: NotRequired[str | None]
-    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
-    policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
-    policy_claim: NotRequired[TokenText | None]
-    """The claim with the statements of a policy. The device may do what both policies allow."""
-    policy_name: NotRequired[str | None]
-    """The name of a shared policy, in place of `policy`."""
-    username_claim: NotRequired[TokenText]
-    """The claim that is the device's user name; `sub` if it is absent."""
-    warnings: NotRequired[list[str]]
-    """What is unsafe about it, and what to do. For people."""
-
-
-class TokenIssuerPut(TypedDict):
-    """`PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`"""
-
-    algorithms: NotRequired[list[TokenAlgorithm]]
-    """The algorithms that may be used. If there are none: RS256 and ES256."""
-    any_audience: NotRequired[bool | None]
-    """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
-    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
-    warning about its audience keeps its behaviour until one of the two is given.
-    """
-    audience: NotRequired[TokenText | None]
-    """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
-    names its tenant, whoever else registers the same issuer.
-    """
-    client_id_claim: NotRequired[TokenText | None]
-    """The claim that the client identifier must be equal to."""
-    issuer: TokenText
-    """What the claim `iss` must be."""
-    keys: NotRequired[JsonWebKeySet | None]
-    """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
-    value that the issuer has under its `kid`.
-    """
-    keys_url: NotRequired[str | None]
-    """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
-    policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
-    policy_claim: NotRequired[TokenText | None]
-    """The claim with the statements of a policy. The device may do what both policies allow."""
-    policy_name: NotRequired[str | None]
-    """The name of a shared policy, in place of `policy`."""
-    username_claim: NotRequired[TokenText]
-    """The claim that is the device's user name; `sub` if it is absent."""
 
 
 class TraceRecord(TypedDict):
@@ -4066,6 +4592,17 @@ class TraceRecord(TypedDict):
     """Its retain flag."""
     topic: NotRequired[str | None]
     """The topic of the message. One of more than 1,024 bytes is cut, and ends with `…`."""
+
+
+class UndeliveredMessages(TypedDict):
+    """The messages that a deletion of the tenant would discard: those in the queues of devices and of shared
+    subscriptions, and the backlogs and dead letters of integrations. Retained messages do not count.
+    """
+
+    bytes: int
+    """Their stored size."""
+    messages: int
+    """How many. A message in two queues counts twice."""
 
 
 class UnknownTenant(TypedDict):

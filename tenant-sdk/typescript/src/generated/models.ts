@@ -63,7 +63,9 @@ export interface ApiKeyCreate {
   name: DisplayName;
   /**
    * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-   * under the platform.
+   * under the platform. Under an organization also `backend`, for a program that creates and manages its tenants
+   * and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+   * `tenants:delete` and `tenants:control`.
    */
   role: "tenant-admin" | "tenant-viewer";
   /**
@@ -175,6 +177,11 @@ export interface Ban {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -277,6 +284,108 @@ export interface BrowserSignInFinish {
   token: Secret;
 }
 
+/** By name of the quota. */
+export interface Caps {
+  api_requests_per_second?: number | undefined;
+  client_connects_per_minute?: number | undefined;
+  client_deliveries_per_second?: number | undefined;
+  client_id_bytes_max?: number | undefined;
+  client_inbound_bytes_per_second?: number | undefined;
+  client_outbound_bytes_per_second?: number | undefined;
+  client_publishes_per_second?: number | undefined;
+  client_subscriptions_max?: number | undefined;
+  clients_remembered?: number | undefined;
+  connections?: number | undefined;
+  connects_per_second?: number | undefined;
+  credential_connections_max?: number | undefined;
+  credentials?: number | undefined;
+  deliveries_per_second?: number | undefined;
+  events_kept?: number | undefined;
+  filters_per_packet_max?: number | undefined;
+  inbound_bytes_per_second?: number | undefined;
+  integrations?: number | undefined;
+  keep_alive_max_seconds?: number | undefined;
+  memory_bytes?: number | undefined;
+  message_expiry_max_seconds?: number | undefined;
+  outbound_bytes_per_second?: number | undefined;
+  packet_bytes_max?: number | undefined;
+  publishes_per_second?: number | undefined;
+  queue_bytes?: number | undefined;
+  queue_messages?: number | undefined;
+  receive_maximum?: number | undefined;
+  retained_bytes?: number | undefined;
+  retained_messages?: number | undefined;
+  session_bytes?: number | undefined;
+  session_expiry_max_seconds?: number | undefined;
+  sessions?: number | undefined;
+  share_members_max?: number | undefined;
+  stored_bytes_per_second?: number | undefined;
+  subscribes_per_second?: number | undefined;
+  subscriptions?: number | undefined;
+  topic_aliases_max?: number | undefined;
+  topic_bytes_max?: number | undefined;
+  topic_levels_max?: number | undefined;
+  transient_subscriptions?: number | undefined;
+  will_bytes_max?: number | undefined;
+}
+
+/** By name of the quota. */
+export interface CapsChanges {
+  api_requests_per_second?: number | null | undefined;
+  client_connects_per_minute?: number | null | undefined;
+  client_deliveries_per_second?: number | null | undefined;
+  client_id_bytes_max?: number | null | undefined;
+  client_inbound_bytes_per_second?: number | null | undefined;
+  client_outbound_bytes_per_second?: number | null | undefined;
+  client_publishes_per_second?: number | null | undefined;
+  client_subscriptions_max?: number | null | undefined;
+  clients_remembered?: number | null | undefined;
+  connections?: number | null | undefined;
+  connects_per_second?: number | null | undefined;
+  credential_connections_max?: number | null | undefined;
+  credentials?: number | null | undefined;
+  deliveries_per_second?: number | null | undefined;
+  events_kept?: number | null | undefined;
+  filters_per_packet_max?: number | null | undefined;
+  inbound_bytes_per_second?: number | null | undefined;
+  integrations?: number | null | undefined;
+  keep_alive_max_seconds?: number | null | undefined;
+  memory_bytes?: number | null | undefined;
+  message_expiry_max_seconds?: number | null | undefined;
+  outbound_bytes_per_second?: number | null | undefined;
+  packet_bytes_max?: number | null | undefined;
+  publishes_per_second?: number | null | undefined;
+  queue_bytes?: number | null | undefined;
+  queue_messages?: number | null | undefined;
+  receive_maximum?: number | null | undefined;
+  retained_bytes?: number | null | undefined;
+  retained_messages?: number | null | undefined;
+  session_bytes?: number | null | undefined;
+  session_expiry_max_seconds?: number | null | undefined;
+  sessions?: number | null | undefined;
+  share_members_max?: number | null | undefined;
+  stored_bytes_per_second?: number | null | undefined;
+  subscribes_per_second?: number | null | undefined;
+  subscriptions?: number | null | undefined;
+  topic_aliases_max?: number | null | undefined;
+  topic_bytes_max?: number | null | undefined;
+  topic_levels_max?: number | null | undefined;
+  transient_subscriptions?: number | null | undefined;
+  will_bytes_max?: number | null | undefined;
+}
+
+/** `PATCH /v1/tenants/{tenant}/caps`: a cap that is absent stays, and one that is null is removed. */
+export interface CapsPatch {
+  /** By name of the quota. */
+  caps: CapsChanges;
+}
+
+/** `PUT /v1/tenants/{tenant}/caps`: these are all of the tenant's own caps. */
+export interface CapsPut {
+  /** By name of the quota. */
+  caps: Caps;
+}
+
 /** Who issues certificates for devices. */
 export interface CertificateAuthority {
   /** After a write with `?wait=applied`. */
@@ -287,6 +396,11 @@ export interface CertificateAuthority {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -763,6 +877,11 @@ export interface CustomDomain {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -963,15 +1082,15 @@ export interface Endpoints {
  * `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `second_factor_needed`, `forbidden`, `cross_origin`,
  * `sign_in_requirement_unmet`, `sign_up_closed`, `quota_exceeded`, `suspended`, `not_found`,
  * `method_not_allowed`, `request_timeout`, `slug_taken`, `username_taken`, `certificate_taken`, `domain_taken`,
- * `policy_in_use`, `deletion_protected`, `organization_not_empty`, `last_platform_key`, `last_owner`,
- * `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
+ * `policy_in_use`, `deletion_protected`, `not_drained`, `organization_not_empty`, `last_platform_key`,
+ * `last_owner`, `email_taken`, `identity_taken`, `approval_pending`, `second_factor_enabled`, `mail_needed`,
  * `mail_or_provider_needed`, `provider_needed`, `public_url_needed`, `idempotency_in_progress`, `history_lost`,
  * `currency_mismatch`, `credit_final`, `client_offline`, `too_many_clients`, `subscription_refused`,
  * `cluster_refuses`, `restore_in_progress`, `no_receivers`, `upgrade_needed`, `integration_conflict`,
- * `event_log_off`, `events_gone`, `link_expired`, `stale_revision`, `already_exists`, `body_too_large`,
- * `unsupported_media_type`, `validation_failed`, `idempotency_key_reused`, `precondition_required`,
- * `rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`, `list_not_ready`,
- * `no_worker`, `overloaded`, `outcome_unknown`, `no_response`.
+ * `managed_by_template`, `template_conflict`, `event_log_off`, `events_gone`, `link_expired`, `stale_revision`,
+ * `already_exists`, `body_too_large`, `unsupported_media_type`, `validation_failed`, `idempotency_key_reused`,
+ * `precondition_required`, `rate_limited`, `limit_reached`, `internal`, `store_unavailable`, `nodes_unavailable`,
+ * `list_not_ready`, `no_worker`, `overloaded`, `outcome_unknown`, `no_response`.
  */
 export type ErrorCode = string;
 
@@ -1077,6 +1196,11 @@ export interface EventWebhook {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -1152,6 +1276,20 @@ export interface Health {
   /** The version of the control plane. */
   version: string;
 }
+
+/** One problem of a tenant. */
+export interface HealthProblem {
+  /** What is wrong, in words for people. */
+  detail: string;
+  /** What it is about. */
+  kind: HealthProblemKind;
+}
+
+/** What a problem of a tenant is about. More kinds may come in v1. */
+export type HealthProblemKind = "suspended" | "no_reports" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "dead_letters" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
+
+/** What the problems of a tenant amount to. More states may come in v1. */
+export type HealthState = "failing" | "warning" | "healthy" | "unknown";
 
 /** A state of health. */
 export type HealthStatus = "ok" | "unavailable";
@@ -1283,6 +1421,11 @@ export interface Integration {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -1321,7 +1464,10 @@ export interface IntegrationBatch {
   integration: string;
   /** The messages, the oldest first. */
   messages: IntegrationMessage[];
-  /** The slug of the tenant. */
+  /**
+   * The slug of the tenant. It is empty for a template's integration, whose batches have the messages of many
+   * tenants.
+   */
   tenant: string;
 }
 
@@ -1356,6 +1502,10 @@ export interface IntegrationMessage {
   response_topic?: string | undefined;
   /** Whether it was published as a retained message. */
   retain: boolean;
+  /** The slug of its tenant. Only workers before 0.5.0 leave it out. */
+  tenant?: string | undefined;
+  /** The id of its tenant. Only workers before 0.5.0 leave it out. */
+  tenant_id?: string | undefined;
   /** When it was published. */
   time: string;
   /** Its topic. */
@@ -1521,8 +1671,13 @@ export interface Invoice {
   credit_left?: number | undefined;
   /** A code of ISO 4217; null while no plan has had prices. */
   currency?: string | null | undefined;
-  /** The total at the end of the month if usage goes on at its average rate; null once the month has ended. */
+  /**
+   * The total at the end of the month if usage goes on at its average rate; null once the month has ended. A tenant
+   * counts with its usage so far until a day has passed since its first usage of the month.
+   */
   forecast?: number | null | undefined;
+  /** Whether no tenant has a day of usage yet. Then `forecast` only repeats `total`, and should not be shown. */
+  forecast_pending?: boolean | undefined;
   /** Five for each tenant and each period with one plan. Lists of payers and of months leave them out. */
   lines?: InvoiceLine[] | null | undefined;
   /** A calendar month in UTC, such as `2027-01`. */
@@ -1545,6 +1700,8 @@ export interface Invoice {
   slug?: string | null | undefined;
   /** Whether it can still change. */
   status: InvoiceStatus;
+  /** The tenants that cost the most, if the parameter `summary` asks for them. */
+  summary?: InvoiceSummary | null | undefined;
   /** Null in the invoice of a whole organization. */
   tenant?: string | null | undefined;
   /** What is to be paid, in millionths: `base_charges` + `usage_charges` - `waived` - `credit`. */
@@ -1583,7 +1740,7 @@ export interface InvoiceLine {
   /** Its slug in that month. */
   tenant_slug: string;
   /**
-   * What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A part of a
+   * What `used`, `included` and `per` count: `months`, `messages`, `bytes`, `seconds` or `byte_days`. A prorated
    * base price is in `seconds`.
    */
   unit: string;
@@ -1606,10 +1763,54 @@ export interface InvoiceParty {
   note?: string | null | undefined;
   /** Such as a VAT number. */
   tax_id?: string | null | undefined;
+  /** Only of a buyer: what the invoice says about tax. Without it, the invoice says that it includes no tax. */
+  tax_note?: string | null | undefined;
 }
 
 /** Whether an invoice can still change. */
 export type InvoiceStatus = "preview" | "closed";
+
+/** An invoice by tenant. What the listed tenants leave of the invoice's sums belongs to the others. */
+export interface InvoiceSummary {
+  /** How many tenants the invoice has. */
+  tenant_count: number;
+  /** Those that cost the most, in that order. */
+  tenants: InvoiceTenant[];
+}
+
+/** The sums of one tenant's lines, before spend limits and credits. */
+export interface InvoiceTenant {
+  /** The sum of its base prices, in millionths. */
+  base_charges: number;
+  /** Its last plan in that month. */
+  plan: string;
+  /** `ten_…` */
+  tenant: string;
+  /** Its slug in that month. */
+  tenant_slug: string;
+  /** The sum of its other lines, in millionths. */
+  usage_charges: number;
+}
+
+/** The sums of all payers' invoices in one month, in millionths. */
+export interface InvoiceTotals {
+  /** The sum of the base prices. */
+  base_charges: number;
+  /** What credits pay. */
+  credit: number;
+  /** A code of ISO 4217; null while no plan has had prices. */
+  currency?: string | null | undefined;
+  /** How many payers have an invoice. */
+  invoice_count: number;
+  /** A calendar month in UTC, such as `2027-01`. */
+  month: string;
+  /** What is to be collected. */
+  total: number;
+  /** The sum of all other lines. */
+  usage_charges: number;
+  /** What spend limits waive. */
+  waived: number;
+}
 
 /** A JSON Web Key (RFC 7517, 4). Numbers and keys are in Base64 URL form. */
 export interface JsonWebKey {
@@ -1772,6 +1973,11 @@ export interface LoginWebhook {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -1955,6 +2161,18 @@ export interface MessageError {
   status: number;
 }
 
+/** Where a message of an integration came from. */
+export interface MessageOrigin {
+  /** The client ID of its publisher. */
+  client_id?: string | undefined;
+  /** The id that the target gets with the message. */
+  id: string;
+  /** When it was published. */
+  time: string;
+  /** The username of its publisher. */
+  username?: string | undefined;
+}
+
 /** Another MQTT broker, which gets the tenant's messages or supplies them. */
 export interface MqttTarget {
   /**
@@ -2131,6 +2349,11 @@ export interface ObjectInfo {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -2250,6 +2473,8 @@ export interface Organization {
   suspension_reason?: string | null | undefined;
   /** Its tax id for invoices, such as a VAT number. */
   tax_id?: string | null | undefined;
+  /** What its invoices say about tax. Only the platform sets it. */
+  tax_note?: string | null | undefined;
 }
 
 /** `POST /v1/organizations` */
@@ -2268,14 +2493,16 @@ export interface OrganizationKeyCreate {
   name: DisplayName;
   /**
    * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-   * under the platform.
+   * under the platform. Under an organization also `backend`, for a program that creates and manages its tenants
+   * and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+   * `tenants:delete` and `tenants:control`.
    */
-  role: "tenant-admin" | "tenant-viewer";
+  role: "tenant-admin" | "tenant-viewer" | "backend";
   /**
    * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
    * may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
    */
-  scopes?: ("organizations:read" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "tenants:create" | "tenants:delete" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+  scopes?: ("organizations:read" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "tenants:create" | "tenants:delete" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write" | "tenants:control")[] | null | undefined;
 }
 
 /** What the members and keys of an organization may create. These limits do not bind the platform. */
@@ -2291,6 +2518,16 @@ export interface OrganizationLimits {
   plans: string[];
   /** The number in its `ETag`, which is that of the organization. */
   revision: number;
+  /** Tenants at most; null is unlimited. */
+  tenants?: number | null | undefined;
+}
+
+/** `PATCH /v1/platform/organizations/{organization}/limits`. What is absent stays. */
+export interface OrganizationLimitsPatch {
+  /** Members at most; null is unlimited. */
+  members?: number | null | undefined;
+  /** The plans that it may choose for its tenants. */
+  plans?: PlanName[] | undefined;
   /** Tenants at most; null is unlimited. */
   tenants?: number | null | undefined;
 }
@@ -2359,6 +2596,30 @@ export interface PlanChange {
   quotas?: PlanQuotas | undefined;
 }
 
+/**
+ * How a change of plan at this second would alter the running month's invoice, in millionths.
+ *
+ * A tenant without usage is priced as if it had some. An organization's spend limit and its credits are not
+ * applied.
+ */
+export interface PlanChangeCharges {
+  /** The `base_charges` that the tenant's invoice would have: each plan's base price, prorated. */
+  base_charges: number;
+  /**
+   * What earlier usage would cost more, because the month would include less. `increase` and `decrease` take it
+   * into account.
+   */
+  charged_back: number;
+  /** A code of ISO 4217. */
+  currency: string;
+  /** By how much it would fall. */
+  decrease: number;
+  /** By how much the payer's total would rise. This includes a deleted tenant that the tenant would continue. */
+  increase: number;
+  /** The running month, such as `2027-01`. */
+  month: string;
+}
+
 /** What a plan grants of one quota. */
 export interface PlanLimit {
   /** How much; null is unlimited. */
@@ -2380,6 +2641,11 @@ export type PlanName = string;
 
 /** What a change of plan would mean for a tenant. */
 export interface PlanPreview {
+  /**
+   * What the change would cost in the running month. It is absent for the tenant's own plan, and while no plan has
+   * had prices.
+   */
+  charges?: PlanChangeCharges | null | undefined;
   /** The quotas that would be lower. One that the operator has overridden stays as it is. */
   lowered_quotas: LoweredQuota[];
   /** The slug of the plan. */
@@ -2514,14 +2780,16 @@ export interface PlatformKeyCreate {
   name: DisplayName;
   /**
    * `tenant-admin` or `tenant-viewer` under a tenant or an organization, `platform-admin` or `platform-viewer`
-   * under the platform.
+   * under the platform. Under an organization also `backend`, for a program that creates and manages its tenants
+   * and templates. That key is shown as a `tenant-admin` whose `scopes` also have `tenants:create`,
+   * `tenants:delete` and `tenants:control`.
    */
   role: "platform-admin" | "platform-viewer";
   /**
    * Its only scopes: a part of those of its role, which it has all unless this is given. A key of an organization
    * may also name `tenants:create`, `tenants:delete`, `plans:assign`, `billing:read` and `billing:write`.
    */
-  scopes?: ("organizations:read" | "organizations:write" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "tenants:manage" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "quotas:write" | "platform:read" | "platform_api_keys:read" | "platform_api_keys:write" | "tenants:create" | "tenants:delete" | "organization_api_keys:read" | "organization_api_keys:write" | "members:read" | "members:write" | "users:read" | "users:write" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write")[] | null | undefined;
+  scopes?: ("organizations:read" | "organizations:write" | "plans:read" | "plans:assign" | "tenants:read" | "tenants:write" | "tenants:manage" | "credentials:read" | "credentials:write" | "api_keys:read" | "api_keys:write" | "quotas:read" | "quotas:write" | "platform:read" | "platform_api_keys:read" | "platform_api_keys:write" | "tenants:create" | "tenants:delete" | "organization_api_keys:read" | "organization_api_keys:write" | "members:read" | "members:write" | "users:read" | "users:write" | "usage:read" | "billing:read" | "billing:write" | "audit:read" | "tokens:write" | "events:read" | "messages:read" | "messages:write" | "tenants:control")[] | null | undefined;
 }
 
 /** A role in the whole installation. */
@@ -2554,6 +2822,8 @@ export interface PolicyDecision {
   reason: string;
   /** The statement that decides; absent if none does. */
   statement?: PolicyStatement | undefined;
+  /** The labels and claims that the policy uses; absent if there are none. */
+  variables?: PolicyVariable[] | undefined;
 }
 
 /** What a statement does. */
@@ -2606,7 +2876,9 @@ export interface PolicyStatement {
   effect: PolicyEffect;
   /**
    * 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which
-   * stand for the device's own.
+   * stand for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its
+   * token. Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one,
+   * an allowed filter matches nothing, and a denied one everything from that level on.
    */
   topics?: TopicFilter[] | undefined;
 }
@@ -2615,10 +2887,14 @@ export interface PolicyStatement {
 export interface PolicyTest {
   /** What it wants to do. */
   action: PolicyAction;
+  /** What `{claim.NAME}` stands for. */
+  claims?: Record<string, string> | undefined;
   /** The client identifier of the device; its user name if it is absent. */
   client_id?: string | null | undefined;
   /** The id or user name of a credential. */
   credential?: string | null | undefined;
+  /** What `{label.NAME}` stands for. These take precedence over the labels of the credential. */
+  labels?: Labels | undefined;
   /** Statements that are not saved, in place of `policy_name`. */
   policy?: Policy | null | undefined;
   /**
@@ -2630,6 +2906,14 @@ export interface PolicyTest {
   topic?: string | null | undefined;
   /** The user name of the device, if no credential is named. */
   username?: string | null | undefined;
+}
+
+/** A label or claim in a policy, and what it stands for. */
+export interface PolicyVariable {
+  /** As it stands in the policy, such as `{label.site}`. */
+  name: string;
+  /** Null if the device has none, or one that cannot be a topic level. */
+  value: string | null;
 }
 
 /** A postal address. Line feeds are its only invisible characters. */
@@ -2740,10 +3024,33 @@ export interface PurgeResult {
   next_cursor?: string | null | undefined;
 }
 
+/** A queue in which messages wait. */
+export interface Queue {
+  /** Their stored size. */
+  bytes: number;
+  /** The client identifier of a session. */
+  client_id?: string | undefined;
+  /** The filter of a shared subscription, such as `$share/workers/jobs/#`. */
+  filter?: string | undefined;
+  /** An opaque text that names it in paths. */
+  id: string;
+  /** The name of the integration that has this backlog or these dead letters. Absent if the tenant no longer has it. */
+  integration?: string | undefined;
+  /** Whose it is. */
+  kind: QueueKind;
+  /** The `sequence` of its newest message. */
+  last_sequence: number;
+  /** How many messages it has, including expired ones that are not removed yet. */
+  messages: number;
+}
+
+/** Whose a queue is. */
+export type QueueKind = "session" | "shared_subscription" | "backlog" | "dead_letters" | "unknown";
+
 /** What happens when the queue of a persistent session is full. */
 export type QueueOverflow = "drop_oldest" | "drop_newest" | "refuse_publisher";
 
-/** A message that waits for a client, or that the client has not acknowledged. */
+/** A message that waits in a queue, or that its receiver has not acknowledged. */
 export interface QueuedMessage {
   /** The Content Type of MQTT 5. */
   content_type?: string | undefined;
@@ -2775,9 +3082,15 @@ export interface QueuedMessage {
   topic: string;
   /** The User Properties of MQTT 5, in their order. */
   user_properties?: UserProperty[] | undefined;
-  /** An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile. */
+  /** An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. */
   version: string;
-  /** Its number in the session. Later messages have higher ones. */
+  /** Among dead letters: why the target has rejected it. For people. */
+  error?: string | undefined;
+  /** In a backlog and among dead letters: where it came from. */
+  origin?: MessageOrigin | undefined;
+  /** Whether it is delivered with the RETAIN flag. Absent in the list of a client's queue. */
+  retain?: boolean | undefined;
+  /** Its number in the queue. Later messages have higher ones. */
   sequence: number;
 }
 
@@ -2785,6 +3098,8 @@ export interface QueuedMessage {
 export interface Quota {
   /** What a device sees at the limit. */
   at_limit: AtLimit;
+  /** Whether `limit` is a cap of the tenant or its template. A cap is enforced in spite of `observe`. */
+  capped?: boolean | undefined;
   /** One sentence for people. */
   description: string;
   /** When the override ends; null if there is none, or it stays. */
@@ -2807,8 +3122,10 @@ export interface Quota {
   reported_at?: string | null | undefined;
   /** Whose total it bounds. */
   scope: string;
-  /** Where the effective value comes from. */
+  /** Where the value comes from, before any cap. */
   source: QuotaSource;
+  /** If it is capped: what the plan or the override grants. Absent if that is unlimited. */
+  uncapped_limit?: number | undefined;
   /** What it counts. */
   unit: string;
   /** What is used of it; null if that is not measured. */
@@ -3125,7 +3442,7 @@ export interface RetainedPurge {
 }
 
 /** What an API key may do. */
-export type Role = "platform-admin" | "platform-viewer" | "tenant-admin" | "tenant-viewer";
+export type Role = "platform-admin" | "platform-viewer" | "tenant-admin" | "tenant-viewer" | "backend";
 
 /** How an integration logs in to Kafka. */
 export type SaslMechanism = "plain" | "scram_sha_256" | "scram_sha_512";
@@ -3230,6 +3547,24 @@ export interface SellerPut {
  */
 export type SessionHandover = "same_login" | "credentials_and_authorities" | "all_logins";
 
+/** Values for some settings, by name. */
+export interface SettingChoices {
+  event_log?: "off" | "on" | undefined;
+  integration_qos0?: "live" | "queue" | undefined;
+  max_inflight?: "auto" | "1" | "5" | "10" | "20" | "100" | "1000" | undefined;
+  maximum_qos?: "0" | "1" | "2" | undefined;
+  over_rate?: "refuse" | "wait" | undefined;
+  protocol_versions?: "all" | "only_3" | "from_3_1_1" | "only_5" | undefined;
+  queue_overflow?: "drop_oldest" | "drop_newest" | "refuse_publisher" | undefined;
+  retain_available?: "yes" | "no" | undefined;
+  session_handover?: "same_login" | "credentials_and_authorities" | "all_logins" | undefined;
+  shared_subscription_strategy?: "random" | "round_robin" | "sticky" | undefined;
+  shared_subscriptions_available?: "yes" | "no" | undefined;
+  subscription_ids_available?: "yes" | "no" | undefined;
+  wide_subscriptions?: "refuse" | "filter" | undefined;
+  wildcard_subscriptions_available?: "yes" | "no" | undefined;
+}
+
 /** A policy that credentials share. */
 export interface SharedPolicy {
   /** After a write with `?wait=applied`. */
@@ -3240,6 +3575,11 @@ export interface SharedPolicy {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -3424,7 +3764,7 @@ export interface StoredMessage {
   topic: string;
   /** The User Properties of MQTT 5, in their order. */
   user_properties?: UserProperty[] | undefined;
-  /** An opaque text. If it differs between two parts of a retained message, the message was replaced meanwhile. */
+  /** An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. */
   version: string;
 }
 
@@ -3438,7 +3778,103 @@ export interface SubscriptionPut {
 }
 
 /** Why a tenant is suspended. More causes may come in v1. */
-export type SuspensionCause = "operator" | "organization_suspended" | "spend_limit" | "organization_spend_limit" | "credit_limit" | "unknown";
+export type SuspensionCause = "operator" | "organization_suspended" | "owner" | "spend_limit" | "organization_spend_limit" | "credit_limit" | "unknown";
+
+/** `PUT /v1/platform/organizations/{organization}/tax-note` */
+export interface TaxNotePut {
+  /** What the organization's invoices say about tax; null removes it. */
+  tax_note: InvoiceNote | null;
+}
+
+/** What each tenant with this template gets a copy of. */
+export interface Template {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** The number of the configuration change that nodes get for it. */
+  config_revision: number;
+  /** When it was created. */
+  created_at: string;
+  /** `obj_…` */
+  id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
+  /** Its name, unique among the tenant's objects of its type. */
+  name: string;
+  /** The number in its `ETag`. */
+  revision: number;
+  /** When it was last changed. */
+  updated_at: string;
+  /** Whether a copy takes over what a tenant has under the same name. */
+  adopt: boolean;
+  /** Upper bounds on the quotas of each tenant, by name of the quota. */
+  caps: Record<string, number>;
+  /** Its event webhooks, by name. Each has its `secret` only when that is new. */
+  event_webhooks: Record<string, EventWebhook>;
+  /** Its integrations, by name. Each has its `signing_secret` only when that is new. */
+  integrations: Record<string, Integration>;
+  /** Its shared policies, by name. */
+  policies: Record<string, SharedPolicy>;
+  /** Settings that its tenants have and cannot change, by name. */
+  settings: Record<string, string>;
+  /** Its token issuers, by name. Their `audience` is `tessera:{tenant}`; a copy has the slug of its tenant there. */
+  token_issuers: Record<string, TokenIssuer>;
+}
+
+/** A tenant that could not take the last change of its template. */
+export interface TemplateFailure {
+  /** Since when it fails. */
+  failed_at: string;
+  /** What is in the way, and what to do. For people. */
+  reason: string;
+  /** When it is tried again. */
+  retry_at: string;
+  /** The slug of the tenant. */
+  tenant: string;
+  /** Its id. */
+  tenant_id: string;
+}
+
+/** `PUT /v1/organizations/{organization}/templates/{template}` */
+export interface TemplatePut {
+  /** Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails. */
+  adopt?: boolean | undefined;
+  /** Upper bounds on the quotas of each tenant, by name of the quota. */
+  caps?: Caps | undefined;
+  /** At most 8 event webhooks, by name. All copies sign with the same secret. An event's `source` names its tenant. */
+  event_webhooks?: Record<string, EventWebhookPut> | undefined;
+  /**
+   * At most 8 integrations, by name, each with one consumer and no MQTT target. If `paused` is given, each change
+   * of the template pauses or resumes all copies.
+   */
+  integrations?: Record<string, IntegrationPut> | undefined;
+  /** At most 32 shared policies, by name. */
+  policies?: Record<string, PolicyPut> | undefined;
+  /** Settings that its tenants have and cannot change, by name. One that is removed keeps its value in each tenant. */
+  settings?: SettingChoices | undefined;
+  /**
+   * At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a token
+   * opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name` names one of
+   * `policies`.
+   */
+  token_issuers?: Record<string, TokenIssuerPut> | undefined;
+}
+
+/** How far the last change of a template has reached its tenants. */
+export interface TemplateStatus {
+  /** How many tenants have it. */
+  applied: number;
+  /** How many tenants could not take it. They are unchanged, and are tried again. */
+  failed: number;
+  /** The first 20 of those, by slug. `…/failures` lists all. */
+  failures: TemplateFailure[];
+  /** How many tenants have not had their turn yet. */
+  pending: number;
+  /** The revision of the template that the counts are about. */
+  revision: number;
+}
 
 /** A tenant. */
 export interface Tenant {
@@ -3450,10 +3886,14 @@ export interface Tenant {
   created_at: string;
   /** While it is true, a request to delete the tenant is refused. */
   deletion_protection?: boolean | undefined;
+  /** In a list with `?health=true`, for callers with the scope `quotas:read`. */
+  health?: TenantHealth | undefined;
   /** `ten_…` */
   id: string;
   /** Labels that the caller chose, by name. */
   labels: Record<string, string>;
+  /** The names of the settings that it has from its template, and that can be changed only there. */
+  managed_settings?: string[] | undefined;
   /** The organization that owns it. */
   organization?: string | null | undefined;
   /** The plan that grants its quotas. */
@@ -3468,13 +3908,31 @@ export interface Tenant {
   spread?: boolean | undefined;
   /** Whether it serves devices. */
   status: TenantStatus;
+  /** Whether its own organization has suspended it, whatever else has. */
+  suspended_by_owner?: boolean | undefined;
   /**
    * Why it is suspended; absent while it is active. If there are several causes, this is the first that its type
    * lists.
    */
   suspended_for?: SuspensionCause | null | undefined;
+  /** The name of its template, if it has one. */
+  template?: string | undefined;
   /** When it was last changed. */
   updated_at: string;
+}
+
+/** The caps of a tenant. The lowest of its quota, its template's cap and its own cap applies. */
+export interface TenantCaps {
+  /** After a write with `?wait=applied`. */
+  applied?: Applied | null | undefined;
+  /** Its own, by name of the quota. */
+  caps: Record<string, number>;
+  /** The number of the configuration change that nodes get for them. */
+  config_revision: number;
+  /** The number in the `ETag`, which is that of its quotas. */
+  revision: number;
+  /** Those of its template, by name of the quota. */
+  template_caps: Record<string, number>;
 }
 
 /** `POST /v1/tenants` */
@@ -3483,10 +3941,15 @@ export interface TenantCreate {
   deletion_protection?: boolean | undefined;
   /** At most 32; a key is 1 to 63 of `a-z 0-9 . _ -`, a letter first; a value has at most 256 characters. */
   labels?: Labels | null | undefined;
-  /** The id or slug of the organization that owns it. Only the platform may leave it out. */
+  /**
+   * The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the
+   * platform does, the tenant has none.
+   */
   organization?: OrganizationName | null | undefined;
   /** The slug of a plan. */
   plan: PlanName;
+  /** Settings that differ from those of a new tenant, by name. They must not contradict its template. */
+  settings?: SettingChoices | undefined;
   /** A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last. */
   slug: Slug;
   /**
@@ -3494,6 +3957,8 @@ export interface TenantCreate {
    * cannot be undone.
    */
   spread?: boolean | undefined;
+  /** The name of a template of its organization. The tenant has its copies from the start. */
+  template?: string | null | undefined;
 }
 
 /** `PUT /v1/tenants/{slug}`: creates the tenant, or returns the one that has the slug, unchanged. */
@@ -3502,15 +3967,40 @@ export interface TenantEnsure {
   deletion_protection?: boolean | undefined;
   /** As in `POST /v1/tenants`. */
   labels?: Labels | null | undefined;
-  /** The id or slug of the organization that owns it. Only the platform may leave it out. */
+  /**
+   * The id or slug of the organization that owns it. A caller with only one organization may leave it out. If the
+   * platform does, the tenant has none.
+   */
   organization?: OrganizationName | null | undefined;
   /** The slug of a plan. */
   plan: PlanName;
+  /** Settings that differ from those of a new tenant, by name. They must not contradict its template. */
+  settings?: SettingChoices | undefined;
   /**
    * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
    * cannot be undone.
    */
   spread?: boolean | undefined;
+  /** The name of a template of its organization. The tenant has its copies from the start. */
+  template?: string | null | undefined;
+}
+
+/** Whether a tenant is in trouble, according to the last reports of nodes and integration workers. */
+export interface TenantHealth {
+  /** How many of them are known to deliver. */
+  active_integrations: number;
+  /** Its connections, up to a minute ago. Null while no node reports. */
+  connections?: number | null | undefined;
+  /** The tenant's id. */
+  id: string;
+  /** How many integrations it has. */
+  integrations: number;
+  /** Its problems, the worst first. Empty if it is healthy. */
+  problems: HealthProblem[];
+  /** Its slug. */
+  slug: string;
+  /** What its problems amount to. */
+  state: HealthState;
 }
 
 /** One tenant's load on one node. The figures are 0 if the node does not answer. */
@@ -3553,6 +4043,11 @@ export interface TenantPatch {
   plan?: PlanName | undefined;
   /** Settings to change, by name; one that is null goes back to its default. */
   settings?: TenantSettingsPatch | undefined;
+  /**
+   * The name of a template of its organization, or null to leave the one that it has. A key of the tenant cannot
+   * set it.
+   */
+  template?: string | null | undefined;
 }
 
 /** Where a tenant is in its cluster. */
@@ -3672,6 +4167,11 @@ export interface TokenIssuer {
   created_at: string;
   /** `obj_…` */
   id: string;
+  /**
+   * The name of the template that it is a copy from. Then it can be changed only there, and a key of the tenant
+   * sees neither its address, its keys, nor what its receiver responds.
+   */
+  managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
   /** The number in its `ETag`. */
@@ -3710,6 +4210,11 @@ export interface TokenIssuer {
   policy_name?: string | null | undefined;
   /** The claim that is the device's user name; `sub` if it is absent. */
   username_claim?: TokenText | undefined;
+  /**
+   * At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
+   * policy uses a claim that is added here or removed, connected devices have to connect again.
+   */
+  variable_claims?: VariableClaim[] | undefined;
   /** What is unsafe about it, and what to do. For people. */
   warnings?: string[] | undefined;
 }
@@ -3748,12 +4253,17 @@ export interface TokenIssuerPut {
   policy_name?: string | null | undefined;
   /** The claim that is the device's user name; `sub` if it is absent. */
   username_claim?: TokenText | undefined;
+  /**
+   * At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
+   * policy uses a claim that is added here or removed, connected devices have to connect again.
+   */
+  variable_claims?: VariableClaim[] | undefined;
 }
 
 /** What a token must hold, or the name of a claim in it. */
 export type TokenText = string;
 
-/** A topic filter. A level may be `{username}` or `{client_id}`. */
+/** A topic filter. A level may be `{username}`, `{client_id}`, `{label.NAME}` or `{claim.NAME}`. */
 export type TopicFilter = string;
 
 /** One thing that a trace shows. Members that do not apply are absent. */
@@ -3792,6 +4302,17 @@ export interface TraceRecord {
   retain?: boolean | null | undefined;
   /** The topic of the message. One of more than 1,024 bytes is cut, and ends with `…`. */
   topic?: string | null | undefined;
+}
+
+/**
+ * The messages that a deletion of the tenant would discard: those in the queues of devices and of shared
+ * subscriptions, and the backlogs and dead letters of integrations. Retained messages do not count.
+ */
+export interface UndeliveredMessages {
+  /** Their stored size. */
+  bytes: number;
+  /** How many. A message in two queues counts twice. */
+  messages: number;
 }
 
 /**
@@ -3923,6 +4444,9 @@ export interface UserSession {
 
 /** A username without invisible characters, which does not look like an id nor like a step in a path. */
 export type Username = string;
+
+/** The name of a claim that a policy can use as `{claim.NAME}`. */
+export type VariableClaim = string;
 
 /** `POST /v1/tenants/{tenant}/certificate-authorities/verification-code` */
 export interface VerificationCode {

@@ -715,8 +715,8 @@ export class Operations {
   /**
    * Creates an API key of an organization. Its secret is shown here only.
    *
-   * The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes`
-   * say so.
+   * The key has its role in all tenants of the organization. It creates and deletes tenants only with the role
+   * `backend`, or if its `scopes` say so.
    *
    * `POST /v1/organizations/{organization}/api-keys`
    *
@@ -1035,7 +1035,7 @@ export class Operations {
     const call: Call = {
       method: "GET",
       path: ["v1", "organizations", organization, "invoices", month],
-      query: { plan: options.plan, limit: options.limit, cursor: options.cursor },
+      query: { plan: options.plan, limit: options.limit, cursor: options.cursor, summary: options.summary },
       isRepeatable: true,
       signal: options.signal,
     };
@@ -1325,6 +1325,266 @@ export class Operations {
       signal: options.signal,
     };
     return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the templates of an organization, by name.
+   *
+   * It needs the scopes `tenants:read` and `credentials:read`.
+   *
+   * `GET /v1/organizations/{organization}/templates`
+   *
+   * @param organization Its id or slug.
+   */
+  listTemplates(organization: string, options: ListTemplatesParams = {}): Pager<models.Template> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "templates"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Deletes a template.
+   *
+   * 409 `template_conflict` while a tenant has it. It needs the same scopes as a change.
+   *
+   * `DELETE /v1/organizations/{organization}/templates/{template}`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   */
+  deleteTemplate(
+    organization: string,
+    template: string,
+    options: DeleteTemplateParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "organizations", organization, "templates", template],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
+  }
+
+  /**
+   * Gets a template, without its secrets.
+   *
+   * It needs the scopes `tenants:read` and `credentials:read`.
+   *
+   * `GET /v1/organizations/{organization}/templates/{template}`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   */
+  getTemplate(organization: string, template: string, options: CallOptions = {}): Promise<Versioned<models.Template>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "templates", template],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Creates a template, or replaces it whole.
+   *
+   * The change then reaches its tenants in the background, one after the other; the template's status tells how
+   * far. Writing it unchanged tries the failed ones again. Secrets that are omitted are kept, as for a tenant's own
+   * objects. A new signing secret is shown here only, and serves all copies.
+   *
+   * It needs `tenants:write`, and the scopes for what it has or had: `credentials:write` for policies and token
+   * issuers, `messages:read` for integrations, and `tenants:control` for caps. 409 `template_conflict`: it has
+   * tenants, and would lose an integration without `force`. An organization has at most 32 templates.
+   *
+   * `PUT /v1/organizations/{organization}/templates/{template}`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   */
+  putTemplate(
+    organization: string,
+    template: string,
+    body: models.TemplatePut,
+    options: PutTemplateParams = {},
+  ): Promise<Versioned<models.Template>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "organizations", organization, "templates", template],
+      query: { wait: options.wait, force: options.force },
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gives a template's event webhook a new secret, which is shown here only.
+   *
+   * Copies sign with the former secret alone until the change has reached them. So let the receiver accept both
+   * until the template's status has no pending or failed tenant.
+   *
+   * `POST /v1/organizations/{organization}/templates/{template}/event-webhooks/{event_webhook}/rotate`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   * @param eventWebhook Its name.
+   */
+  rotateTemplateEventWebhook(
+    organization: string,
+    template: string,
+    eventWebhook: string,
+    options: RotateTemplateEventWebhookParams = {},
+  ): Promise<Versioned<models.Template>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations", organization, "templates", template, "event-webhooks", eventWebhook, "rotate"],
+      query: { wait: options.wait, overlap_seconds: options.overlapSeconds },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Lists the tenants that could not take the last change of a template, by slug, each with the reason.
+   *
+   * `GET /v1/organizations/{organization}/templates/{template}/failures`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   */
+  listTemplateFailures(
+    organization: string,
+    template: string,
+    options: ListTemplateFailuresParams = {},
+  ): Pager<models.TemplateFailure> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "templates", template, "failures"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gives a template's HTTP integration a new signing secret, which is shown here only.
+   *
+   * Copies sign with the former secret alone until the change has reached them. So let the receiver accept both
+   * until the template's status has no pending or failed tenant. 409 `integration_conflict`: it has another type of
+   * target.
+   *
+   * `POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/rotate`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   * @param integration Its name.
+   */
+  rotateTemplateIntegration(
+    organization: string,
+    template: string,
+    integration: string,
+    options: RotateTemplateIntegrationParams = {},
+  ): Promise<Versioned<models.Template>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations", organization, "templates", template, "integrations", integration, "rotate"],
+      query: { wait: options.wait, overlap_seconds: options.overlapSeconds },
+      ifMatch: options.ifMatch,
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Tests the target of a template's integration, without delivering a message.
+   *
+   * It needs no tenant. The status is 200 also if the test has failed: see `ok`. 429: too many tests are running.
+   * 503 `no_worker`: no worker is running.
+   *
+   * `POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/test`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   * @param integration Its name.
+   */
+  testTemplateIntegration(
+    organization: string,
+    template: string,
+    integration: string,
+    options: TestTemplateIntegrationParams = {},
+  ): Promise<Result<models.IntegrationTest>> {
+    const call: Call = {
+      method: "POST",
+      path: ["v1", "organizations", organization, "templates", template, "integrations", integration, "test"],
+      idempotencyKey: options.idempotencyKey,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Tells how many tenants have the last change of a template, and why others could not take it.
+   *
+   * The change is everywhere when `pending` and `failed` are 0. A failed tenant is tried again after as long as it
+   * has been failing, and at least every 15 minutes.
+   *
+   * `GET /v1/organizations/{organization}/templates/{template}/status`
+   *
+   * @param organization Its id or slug.
+   * @param template Its name.
+   */
+  getTemplateStatus(
+    organization: string,
+    template: string,
+    options: CallOptions = {},
+  ): Promise<Result<models.TemplateStatus>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "templates", template, "status"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the health of an organization's tenants, problems first.
+   *
+   * The order is `failing`, `warning` and `healthy`, each by slug. A tenant whose state changes between two pages
+   * may be listed twice, or not at all. With over 10,000 tenants, a page may be short or empty and yet have a
+   * `next_cursor`. It needs the scopes `tenants:read` and `quotas:read`.
+   *
+   * `GET /v1/organizations/{organization}/tenant-health`
+   *
+   * @param organization Its id or slug.
+   */
+  listTenantHealth(organization: string, options: ListTenantHealthParams = {}): Pager<models.TenantHealth> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "organizations", organization, "tenant-health"],
+      query: { limit: options.limit, cursor: options.cursor, problem: options.problem },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
   }
 
   /**
@@ -1886,6 +2146,22 @@ export class Operations {
   }
 
   /**
+   * Gets the sums of all payers' invoices in a month.
+   *
+   * `GET /v1/platform/invoice-totals`
+   */
+  getPlatformInvoiceTotals(options: GetPlatformInvoiceTotalsParams = {}): Promise<Result<models.InvoiceTotals>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "platform", "invoice-totals"],
+      query: { month: options.month },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Lists the invoices of all payers in a month, without their lines.
    *
    * A payer is an organization, or a tenant that has none. Deleted ones are listed too.
@@ -1932,7 +2208,7 @@ export class Operations {
     const call: Call = {
       method: "GET",
       path: ["v1", "platform", "invoices", number],
-      query: { limit: options.limit, cursor: options.cursor },
+      query: { limit: options.limit, cursor: options.cursor, summary: options.summary },
       isRepeatable: true,
       signal: options.signal,
     };
@@ -2141,7 +2417,33 @@ export class Operations {
   }
 
   /**
-   * Sets the limits of an organization.
+   * Changes some limits of an organization, and keeps the others.
+   *
+   * A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
+   *
+   * `PATCH /v1/platform/organizations/{organization}/limits`
+   *
+   * @param organization Its id or slug.
+   */
+  patchOrganizationLimits(
+    organization: string,
+    body: models.OrganizationLimitsPatch,
+    options: PatchOrganizationLimitsParams = {},
+  ): Promise<Versioned<models.OrganizationLimits>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "platform", "organizations", organization, "limits"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Replaces all limits of an organization.
    *
    * A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
    *
@@ -2213,6 +2515,32 @@ export class Operations {
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
       idempotencyKey: options.idempotencyKey,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets what the invoices of an organization say about tax.
+   *
+   * Tessera computes no tax, so the note changes no amount. Without one, an invoice says that it includes no tax.
+   * Closed invoices keep the note that they have.
+   *
+   * `PUT /v1/platform/organizations/{organization}/tax-note`
+   *
+   * @param organization Its id or slug.
+   */
+  putTaxNote(
+    organization: string,
+    body: models.TaxNotePut,
+    options: PutTaxNoteParams = {},
+  ): Promise<Versioned<models.Organization>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "platform", "organizations", organization, "tax-note"],
+      ifMatch: options.ifMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -2413,7 +2741,8 @@ export class Operations {
   /**
    * Gives a tenant to an organization, or takes it from one.
    *
-   * The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+   * The limits of the organization do not apply. The tenant keeps its own API keys and credentials. 409
+   * `template_conflict` while it has a template.
    *
    * `PUT /v1/platform/tenants/{tenant}/organization`
    *
@@ -2830,6 +3159,7 @@ export class Operations {
         q: options.q,
         label: options.label,
         organization: options.organization,
+        health: options.health,
       },
       isRepeatable: true,
       signal: options.signal,
@@ -2840,9 +3170,12 @@ export class Operations {
   /**
    * Creates a tenant.
    *
-   * A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has
-   * as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another
-   * owner. 403 `suspended` while the organization is suspended.
+   * With a `template`, it works at once: `wait=applied` then also waits up to eight seconds until its integrations
+   * have subscribed, if a worker is running. If the template does not fit the plan's limits, no tenant is created.
+   *
+   * A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as many
+   * tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
+   * `suspended` while the organization is suspended.
    *
    * `POST /v1/tenants`
    */
@@ -2862,11 +3195,11 @@ export class Operations {
   /**
    * Deletes a tenant and everything in it.
    *
-   * At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove
-   * its sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is
-   * left. 409 `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended`
-   * while the operator has suspended the tenant or its organization. If devices could ever log in, its slug stays
-   * reserved for its organization.
+   * At once and for good: its credentials, keys and quotas. Undelivered messages are discarded, unless `if_drained`
+   * is set. The nodes refuse its devices at once, and then remove its sessions, queues, retained messages and
+   * routes; `Location` names the operation that tells when nothing is left. 409 `deletion_protected` while the
+   * tenant has `deletion_protection`. A customer gets 403 `suspended` while the operator has suspended the tenant
+   * or its organization. If devices could ever log in, its slug stays reserved for its organization.
    *
    * `DELETE /v1/tenants/{tenant}`
    *
@@ -2876,7 +3209,7 @@ export class Operations {
     const call: Call = {
       method: "DELETE",
       path: ["v1", "tenants", tenant],
-      query: { wait: options.wait },
+      query: { wait: options.wait, if_drained: options.ifDrained },
       ifMatch: options.ifMatch,
       isRepeatable: false,
       signal: options.signal,
@@ -2902,12 +3235,17 @@ export class Operations {
   }
 
   /**
-   * Changes a tenant's plan, labels, settings or protection against deletion.
+   * Changes a tenant's plan, labels, settings, template or protection against deletion.
    *
    * A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of
    * a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses
    * among the plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next
    * message of connected devices.
+   *
+   * A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant
+   * that leaves a template keeps its policies and settings, and loses its caps and the other copies. 409
+   * `template_conflict`: a name is taken, or an integration would be deleted without `force`. 409
+   * `managed_by_template`: the template has another value for a setting.
    *
    * `PATCH /v1/tenants/{tenant}`
    *
@@ -2921,7 +3259,7 @@ export class Operations {
     const call: Call = {
       method: "PATCH",
       path: ["v1", "tenants", tenant],
-      query: { wait: options.wait },
+      query: { wait: options.wait, force: options.force },
       ifMatch: options.ifMatch,
       body,
       isRepeatable: true,
@@ -3170,6 +3508,73 @@ export class Operations {
       query: { wait: options.wait },
       ifMatch: options.ifMatch,
       ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Gets the caps that an organization has put on a tenant's limits.
+   *
+   * `GET /v1/tenants/{tenant}/caps`
+   *
+   * @param tenant Its id or slug.
+   */
+  getCaps(tenant: string, options: CallOptions = {}): Promise<Versioned<models.TenantCaps>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "caps"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Sets or removes some of a tenant's own caps, and keeps the others.
+   *
+   * It needs the scope `tenants:control`, which no key of a tenant has.
+   *
+   * `PATCH /v1/tenants/{tenant}/caps`
+   *
+   * @param tenant Its id or slug.
+   */
+  patchCaps(
+    tenant: string,
+    body: models.CapsPatch,
+    options: PatchCapsParams = {},
+  ): Promise<Versioned<models.TenantCaps>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "tenants", tenant, "caps"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Replaces a tenant's own caps.
+   *
+   * The lowest of the quota, the template's cap and this cap applies, so a cap above the quota has no effect. Caps
+   * stay when the plan changes, and they change no price. It needs the scope `tenants:control`, which no key of a
+   * tenant has.
+   *
+   * `PUT /v1/tenants/{tenant}/caps`
+   *
+   * @param tenant Its id or slug.
+   */
+  putCaps(tenant: string, body: models.CapsPut, options: PutCapsParams = {}): Promise<Versioned<models.TenantCaps>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "caps"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -3467,6 +3872,34 @@ export class Operations {
   }
 
   /**
+   * Gets a message in a client's queue, with up to 256 KiB of its payload.
+   *
+   * The same as `get_queued_message`, with the names in the query. Use it for names that others chose: HTTP
+   * libraries and proxies change a path that has `.` or `..` in it.
+   *
+   * `GET /v1/tenants/{tenant}/client/queue/message`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param sequence The `sequence` of the message.
+   */
+  getQueuedMessageByQuery(
+    tenant: string,
+    clientId: string,
+    sequence: number,
+    options: GetQueuedMessageByQueryParams = {},
+  ): Promise<Result<models.QueuedMessage>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "client", "queue", "message"],
+      query: { client_id: clientId, sequence, offset: options.offset },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Ends a subscription of a client, as if the device had asked for it. The client must be connected.
    *
    * The same as `delete_subscription`, with the names in the query. Use it for names that others chose: HTTP
@@ -3701,7 +4134,7 @@ export class Operations {
    *
    * These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A
    * page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored
-   * session.
+   * session. `get_queued_message` has the rest of a longer payload.
    *
    * `GET /v1/tenants/{tenant}/clients/{client_id}/queue`
    *
@@ -3721,6 +4154,34 @@ export class Operations {
       signal: options.signal,
     };
     return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets a message in a client's queue, with up to 256 KiB of its payload.
+   *
+   * Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`:
+   * the cluster's level is below 6.
+   *
+   * `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
+   *
+   * @param tenant Its id or slug.
+   * @param clientId Its client identifier.
+   * @param sequence The `sequence` of the message.
+   */
+  getQueuedMessage(
+    tenant: string,
+    clientId: string,
+    sequence: number,
+    options: GetQueuedMessageParams = {},
+  ): Promise<Result<models.QueuedMessage>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "clients", clientId, "queue", "message"],
+      query: { sequence, offset: options.offset },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -4089,7 +4550,8 @@ export class Operations {
    *
    * This applies at once, also to connected devices. A device with a subscription that is denied now is
    * disconnected, and its session loses that subscription. Queued and retained messages and wills are delivered
-   * only if their writer may publish them at that time, and their reader may subscribe to their topic.
+   * only if their writer may publish them at that time, and their reader may subscribe to their topic. That also
+   * holds after a change of a label that the policy uses.
    *
    * After a new password the one before stays valid until the next change, so that no device is cut off.
    *
@@ -4571,6 +5033,25 @@ export class Operations {
   }
 
   /**
+   * Tells whether a tenant's messages arrive, and what is wrong if they do not.
+   *
+   * It needs the scopes `tenants:read` and `quotas:read`.
+   *
+   * `GET /v1/tenants/{tenant}/health`
+   *
+   * @param tenant Its id or slug.
+   */
+  getTenantHealth(tenant: string, options: CallOptions = {}): Promise<Result<models.TenantHealth>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "health"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
    * Lists the integrations of a tenant by name, each with its state.
    *
    * `GET /v1/tenants/{tenant}/integrations`
@@ -4694,7 +5175,8 @@ export class Operations {
   /**
    * Lists the messages that the target of an integration has rejected, the oldest first.
    *
-   * A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+   * A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. Each letter has the first 1 KiB of
+   * its payload, and `get_dead_letter` has all of it.
    *
    * `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
    *
@@ -4710,6 +5192,33 @@ export class Operations {
       signal: options.signal,
     };
     return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets a dead letter with its properties, and up to 256 KiB of its payload.
+   *
+   * Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+   *
+   * `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
+   *
+   * @param tenant Its id or slug.
+   * @param integration Its name.
+   * @param sequence The `sequence` of the message.
+   */
+  getDeadLetter(
+    tenant: string,
+    integration: string,
+    sequence: number,
+    options: GetDeadLetterParams = {},
+  ): Promise<Result<models.QueuedMessage>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "integrations", integration, "dead-letters", "message"],
+      query: { sequence, offset: options.offset },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -5108,6 +5617,50 @@ export class Operations {
   }
 
   /**
+   * Lifts the organization's own suspension of a tenant.
+   *
+   * The tenant stays suspended if the operator or a spend limit has stopped it too: see `suspended_for` in the
+   * response.
+   *
+   * `DELETE /v1/tenants/{tenant}/owner-suspension`
+   *
+   * @param tenant Its id or slug.
+   */
+  deleteOwnerSuspension(tenant: string, options: DeleteOwnerSuspensionParams = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "DELETE",
+      path: ["v1", "tenants", tenant, "owner-suspension"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: false,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Suspends a tenant on behalf of its organization.
+   *
+   * Its devices are refused and disconnected, and its integrations stop. What it has stored is kept, and its base
+   * price is still charged. It needs the scope `tenants:control`, which no key of a tenant has.
+   *
+   * `PUT /v1/tenants/{tenant}/owner-suspension`
+   *
+   * @param tenant Its id or slug.
+   */
+  putOwnerSuspension(tenant: string, options: PutOwnerSuspensionParams = {}): Promise<Versioned<models.Tenant>> {
+    const call: Call = {
+      method: "PUT",
+      path: ["v1", "tenants", tenant, "owner-suspension"],
+      query: { wait: options.wait },
+      ifMatch: options.ifMatch,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.versioned(call);
+  }
+
+  /**
    * Shows what another plan would cost, and which of its quotas a tenant would exceed.
    *
    * It changes nothing, and needs the scope `plans:assign`. A customer gets 404 for a plan that it may not choose.
@@ -5341,6 +5894,82 @@ export class Operations {
   }
 
   /**
+   * Lists the queues of a tenant in which messages wait.
+   *
+   * They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one
+   * page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below
+   * 6.
+   *
+   * `GET /v1/tenants/{tenant}/queues`
+   *
+   * @param tenant Its id or slug.
+   */
+  listQueues(tenant: string, options: ListQueuesParams = {}): Pager<models.Queue> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "queues"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
+   * Gets a message in any queue, with up to 256 KiB of its payload.
+   *
+   * Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`:
+   * the cluster's level is below 6.
+   *
+   * `GET /v1/tenants/{tenant}/queues/{queue}/message`
+   *
+   * @param tenant Its id or slug.
+   * @param queue Its `id` in the list of queues.
+   * @param sequence The `sequence` of the message.
+   */
+  getMessageInQueue(
+    tenant: string,
+    queue: string,
+    sequence: number,
+    options: GetMessageInQueueParams = {},
+  ): Promise<Result<models.QueuedMessage>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "queues", queue, "message"],
+      query: { sequence, offset: options.offset },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
+  }
+
+  /**
+   * Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
+   *
+   * Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404
+   * if the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+   *
+   * `GET /v1/tenants/{tenant}/queues/{queue}/messages`
+   *
+   * @param tenant Its id or slug.
+   * @param queue Its `id` in the list of queues.
+   */
+  listMessagesInQueue(
+    tenant: string,
+    queue: string,
+    options: ListMessagesInQueueParams = {},
+  ): Pager<models.QueuedMessage> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "queues", queue, "messages"],
+      query: { limit: options.limit, cursor: options.cursor },
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return new Pager(this.#transport, call);
+  }
+
+  /**
    * Gets a tenant's quotas, as they are in effect.
    *
    * `GET /v1/tenants/{tenant}/quotas`
@@ -5380,6 +6009,8 @@ export class Operations {
 
   /**
    * Resumes a suspended tenant.
+   *
+   * It lifts only the operator's suspension. An organization uses `delete_owner_suspension`.
    *
    * `POST /v1/tenants/{tenant}/resume`
    *
@@ -5613,6 +6244,8 @@ export class Operations {
   /**
    * Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
    *
+   * Only the operator may. An organization uses `put_owner_suspension`.
+   *
    * `POST /v1/tenants/{tenant}/suspend`
    *
    * @param tenant Its id or slug.
@@ -5765,6 +6398,26 @@ export class Operations {
       signal: options.signal,
     };
     return EventStream.open(this.#transport, call, undefined);
+  }
+
+  /**
+   * Counts the messages that a deletion of the tenant would discard.
+   *
+   * A node is asked, and the count includes all that was acknowledged before the request. 503 `nodes_unavailable`:
+   * none has responded.
+   *
+   * `GET /v1/tenants/{tenant}/undelivered`
+   *
+   * @param tenant Its id or slug.
+   */
+  countUndeliveredMessages(tenant: string, options: CallOptions = {}): Promise<Result<models.UndeliveredMessages>> {
+    const call: Call = {
+      method: "GET",
+      path: ["v1", "tenants", tenant, "undelivered"],
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.json(call);
   }
 
   /**
@@ -6147,6 +6800,8 @@ export interface GetOrganizationInvoiceParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the response before. */
   cursor?: string | undefined;
+  /** Adds a `summary` with so many of the tenants that cost the most: 1 to 500. */
+  summary?: number | undefined;
 }
 
 /** The options of {@link Operations.listMembers}. */
@@ -6201,6 +6856,88 @@ export interface PutOrganizationSpendLimitParams extends CallOptions {
   ifMatch?: string | undefined;
   /** With `*`, it is only created: 412 if it exists. */
   ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.listTemplates}. */
+export interface ListTemplatesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.deleteTemplate}. */
+export interface DeleteTemplateParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putTemplate}. */
+export interface PutTemplateParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** With `true`, the write may delete copies of a template's integrations, with their backlogs and dead letters. */
+  force?: boolean | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** With `*`, it is only created: 412 if it exists. */
+  ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateTemplateEventWebhook}. */
+export interface RotateTemplateEventWebhookParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+   * while a node is not upgraded.
+   */
+  overlapSeconds?: number | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listTemplateFailures}. */
+export interface ListTemplateFailuresParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.rotateTemplateIntegration}. */
+export interface RotateTemplateIntegrationParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /**
+   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
+   * while a node is not upgraded.
+   */
+  overlapSeconds?: number | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.testTemplateIntegration}. */
+export interface TestTemplateIntegrationParams extends CallOptions {
+  /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.listTenantHealth}. */
+export interface ListTenantHealthParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+  /** Only those that have a problem, or only those that have none. */
+  problem?: boolean | undefined;
 }
 
 /** The options of {@link Operations.getOrganizationUsage}. */
@@ -6413,6 +7150,12 @@ export interface DeletePlatformInvitationParams extends CallOptions {
   ifMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.getPlatformInvoiceTotals}. */
+export interface GetPlatformInvoiceTotalsParams extends CallOptions {
+  /** Such as `2027-01`; the running one unless given. */
+  month?: string | undefined;
+}
+
 /** The options of {@link Operations.listPlatformInvoices}. */
 export interface ListPlatformInvoicesParams extends CallOptions {
   /** Such as `2027-01`; the running one unless given. */
@@ -6436,10 +7179,12 @@ export interface ListPlatformInvoicesCsvParams extends CallOptions {
 
 /** The options of {@link Operations.getPlatformInvoice}. */
 export interface GetPlatformInvoiceParams extends CallOptions {
-  /** Items at most: 1 to 500, 50 unless given. */
+  /** The lines of so many tenants at most: 1 to 500, 50 unless given. */
   limit?: number | undefined;
-  /** The `next_cursor` of the page before. */
+  /** The `next_cursor` of the response before. */
   cursor?: string | undefined;
+  /** Adds a `summary` with so many of the tenants that cost the most: 1 to 500. */
+  summary?: number | undefined;
 }
 
 /** The options of {@link Operations.listNearLimits}. */
@@ -6490,6 +7235,14 @@ export interface PutCustomerIdParams extends CallOptions {
   ifMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.patchOrganizationLimits}. */
+export interface PatchOrganizationLimitsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.putOrganizationLimits}. */
 export interface PutOrganizationLimitsParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
@@ -6516,6 +7269,12 @@ export interface SuspendOrganizationParams extends CallOptions {
   ifMatch?: string | undefined;
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
   idempotencyKey?: string | undefined;
+}
+
+/** The options of {@link Operations.putTaxNote}. */
+export interface PutTaxNoteParams extends CallOptions {
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.listPlanVersions}. */
@@ -6742,6 +7501,8 @@ export interface ListTenantsParams extends CallOptions {
   label?: string | undefined;
   /** Only those of this organization: its id or slug. */
   organization?: string | undefined;
+  /** Adds the `health` of each tenant. */
+  health?: boolean | undefined;
 }
 
 /** The options of {@link Operations.createTenant}. */
@@ -6756,6 +7517,12 @@ export interface CreateTenantParams extends CallOptions {
 export interface DeleteTenantParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
+  /**
+   * Refuses with 409 `not_drained` while the tenant has undelivered messages, and with 503 `nodes_unavailable`
+   * while they cannot be counted. Suspend the tenant first, so that none arrives between the count and the
+   * deletion.
+   */
+  ifDrained?: boolean | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
 }
@@ -6764,6 +7531,8 @@ export interface DeleteTenantParams extends CallOptions {
 export interface PatchTenantParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
+  /** With `true`, the write may delete copies of a template's integrations, with their backlogs and dead letters. */
+  force?: boolean | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
 }
@@ -6866,6 +7635,22 @@ export interface PutBanParams extends CallOptions {
   ifNoneMatch?: string | undefined;
 }
 
+/** The options of {@link Operations.patchCaps}. */
+export interface PatchCapsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putCaps}. */
+export interface PutCapsParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` that was read. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.listCertificateAuthorities}. */
 export interface ListCertificateAuthoritiesParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -6920,6 +7705,12 @@ export interface ListQueuedMessagesByQueryParams extends CallOptions {
   cursor?: string | undefined;
 }
 
+/** The options of {@link Operations.getQueuedMessageByQuery}. */
+export interface GetQueuedMessageByQueryParams extends CallOptions {
+  /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
+  offset?: number | undefined;
+}
+
 /** The options of {@link Operations.listSubscriptionsByQuery}. */
 export interface ListSubscriptionsByQueryParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -6967,6 +7758,12 @@ export interface ListQueuedMessagesParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getQueuedMessage}. */
+export interface GetQueuedMessageParams extends CallOptions {
+  /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
+  offset?: number | undefined;
 }
 
 /** The options of {@link Operations.listSubscriptions}. */
@@ -7264,6 +8061,12 @@ export interface ListDeadLettersParams extends CallOptions {
   cursor?: string | undefined;
 }
 
+/** The options of {@link Operations.getDeadLetter}. */
+export interface GetDeadLetterParams extends CallOptions {
+  /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
+  offset?: number | undefined;
+}
+
 /** The options of {@link Operations.resendDeadLetters}. */
 export interface ResendDeadLettersParams extends CallOptions {
   /** Makes the request safe to repeat for 24 hours: the same key and body get the same answer. */
@@ -7370,6 +8173,22 @@ export interface PublishBatchParams extends CallOptions {
   idempotencyKey?: string | undefined;
 }
 
+/** The options of {@link Operations.deleteOwnerSuspension}. */
+export interface DeleteOwnerSuspensionParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the tenant. */
+  ifMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putOwnerSuspension}. */
+export interface PutOwnerSuspensionParams extends CallOptions {
+  /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
+  wait?: "applied" | undefined;
+  /** The `ETag` of the tenant. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.listPolicies}. */
 export interface ListPoliciesParams extends CallOptions {
   /** Items at most: 1 to 500, 50 unless given. */
@@ -7428,6 +8247,28 @@ export interface ListPresenceParams extends CallOptions {
   cursor?: string | undefined;
   /** Only those that are connected, or only those that are not. */
   online?: boolean | undefined;
+}
+
+/** The options of {@link Operations.listQueues}. */
+export interface ListQueuesParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
+}
+
+/** The options of {@link Operations.getMessageInQueue}. */
+export interface GetMessageInQueueParams extends CallOptions {
+  /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
+  offset?: number | undefined;
+}
+
+/** The options of {@link Operations.listMessagesInQueue}. */
+export interface ListMessagesInQueueParams extends CallOptions {
+  /** Items at most: 1 to 500, 50 unless given. */
+  limit?: number | undefined;
+  /** The `next_cursor` of the page before. */
+  cursor?: string | undefined;
 }
 
 /** The options of {@link Operations.resumeTenant}. */

@@ -719,8 +719,8 @@ class Operations:
     ) -> Versioned[models.ApiKeyWithSecret]:
         """Creates an API key of an organization. Its secret is shown here only.
 
-        The key has its role in all tenants of the organization. It creates and deletes tenants only if its
-        `scopes` say so.
+        The key has its role in all tenants of the organization. It creates and deletes tenants only with the role
+        `backend`, or if its `scopes` say so.
 
         `POST /v1/organizations/{organization}/api-keys`
 
@@ -1068,6 +1068,7 @@ class Operations:
         plan: str | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        summary: int | None = None,
     ) -> Response[models.Invoice]:
         """Gets an organization's invoice of a month.
 
@@ -1082,11 +1083,12 @@ class Operations:
             plan: Previews the same usage at the newest prices of this plan, without spend limits.
             limit: The lines of so many tenants at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the response before.
+            summary: Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
         """
         call = Call(
             "GET",
             ("v1", "organizations", organization, "invoices", month),
-            query={"plan": plan, "limit": limit, "cursor": cursor},
+            query={"plan": plan, "limit": limit, "cursor": cursor, "summary": summary},
             is_repeatable=True,
         )
         return self._transport.send(call, read_json)
@@ -1365,6 +1367,304 @@ class Operations:
             is_repeatable=True,
         )
         return self._transport.send(call, read_versioned)
+
+    def list_templates(
+        self,
+        organization: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.Template, models.Page[models.Template]]:
+        """Lists the templates of an organization, by name.
+
+        It needs the scopes `tenants:read` and `credentials:read`.
+
+        `GET /v1/organizations/{organization}/templates`
+
+        Args:
+            organization: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "organizations", organization, "templates"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def delete_template(
+        self,
+        organization: str,
+        template: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Response[None]:
+        """Deletes a template.
+
+        409 `template_conflict` while a tenant has it. It needs the same scopes as a change.
+
+        `DELETE /v1/organizations/{organization}/templates/{template}`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "organizations", organization, "templates", template),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_nothing)
+
+    def get_template(self, organization: str, template: str, /) -> Versioned[models.Template]:
+        """Gets a template, without its secrets.
+
+        It needs the scopes `tenants:read` and `credentials:read`.
+
+        `GET /v1/organizations/{organization}/templates/{template}`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "templates", template), is_repeatable=True)
+        return self._transport.send(call, read_versioned)
+
+    def put_template(
+        self,
+        organization: str,
+        template: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        force: bool | None = None,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
+        **body: Unpack[models.TemplatePut],
+    ) -> Versioned[models.Template]:
+        """Creates a template, or replaces it whole.
+
+        The change then reaches its tenants in the background, one after the other; the template's status tells
+        how far. Writing it unchanged tries the failed ones again. Secrets that are omitted are kept, as for a
+        tenant's own objects. A new signing secret is shown here only, and serves all copies.
+
+        It needs `tenants:write`, and the scopes for what it has or had: `credentials:write` for policies and
+        token issuers, `messages:read` for integrations, and `tenants:control` for caps. 409 `template_conflict`:
+        it has tenants, and would lose an integration without `force`. An organization has at most 32 templates.
+
+        `PUT /v1/organizations/{organization}/templates/{template}`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            force: With `true`, the write may delete copies of a template's integrations, with their backlogs and dead
+                letters.
+            if_match: The `ETag` that was read.
+            if_none_match: With `*`, it is only created: 412 if it exists.
+            **body: The members of `TemplatePut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "organizations", organization, "templates", template),
+            query={"wait": wait, "force": force},
+            if_match=if_match,
+            if_none_match=if_none_match,
+            body=body,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def rotate_template_event_webhook(
+        self,
+        organization: str,
+        template: str,
+        event_webhook: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        overlap_seconds: int | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Template]:
+        """Gives a template's event webhook a new secret, which is shown here only.
+
+        Copies sign with the former secret alone until the change has reached them. So let the receiver accept
+        both until the template's status has no pending or failed tenant.
+
+        `POST /v1/organizations/{organization}/templates/{template}/event-webhooks/{event_webhook}/rotate`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            event_webhook: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
+                given: a day, or 0 while a node is not upgraded.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "organizations", organization, "templates", template, "event-webhooks", event_webhook, "rotate"),
+            query={"wait": wait, "overlap_seconds": overlap_seconds},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def list_template_failures(
+        self,
+        organization: str,
+        template: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.TemplateFailure, models.Page[models.TemplateFailure]]:
+        """Lists the tenants that could not take the last change of a template, by slug, each with the reason.
+
+        `GET /v1/organizations/{organization}/templates/{template}/failures`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "organizations", organization, "templates", template, "failures"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def rotate_template_integration(
+        self,
+        organization: str,
+        template: str,
+        integration: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        overlap_seconds: int | None = None,
+        if_match: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Versioned[models.Template]:
+        """Gives a template's HTTP integration a new signing secret, which is shown here only.
+
+        Copies sign with the former secret alone until the change has reached them. So let the receiver accept
+        both until the template's status has no pending or failed tenant. 409 `integration_conflict`: it has
+        another type of target.
+
+        `POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/rotate`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            integration: Its name.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
+                given: a day, or 0 while a node is not upgraded.
+            if_match: The `ETag` that was read.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "organizations", organization, "templates", template, "integrations", integration, "rotate"),
+            query={"wait": wait, "overlap_seconds": overlap_seconds},
+            if_match=if_match,
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def test_template_integration(
+        self,
+        organization: str,
+        template: str,
+        integration: str,
+        /,
+        *,
+        idempotency_key: str | None = None,
+    ) -> Response[models.IntegrationTest]:
+        """Tests the target of a template's integration, without delivering a message.
+
+        It needs no tenant. The status is 200 also if the test has failed: see `ok`. 429: too many tests are
+        running. 503 `no_worker`: no worker is running.
+
+        `POST /v1/organizations/{organization}/templates/{template}/integrations/{integration}/test`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+            integration: Its name.
+            idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
+        """
+        call = Call(
+            "POST",
+            ("v1", "organizations", organization, "templates", template, "integrations", integration, "test"),
+            idempotency_key=idempotency_key,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
+    def get_template_status(self, organization: str, template: str, /) -> Response[models.TemplateStatus]:
+        """Tells how many tenants have the last change of a template, and why others could not take it.
+
+        The change is everywhere when `pending` and `failed` are 0. A failed tenant is tried again after as long
+        as it has been failing, and at least every 15 minutes.
+
+        `GET /v1/organizations/{organization}/templates/{template}/status`
+
+        Args:
+            organization: Its id or slug.
+            template: Its name.
+        """
+        call = Call("GET", ("v1", "organizations", organization, "templates", template, "status"), is_repeatable=True)
+        return self._transport.send(call, read_json)
+
+    def list_tenant_health(
+        self,
+        organization: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        problem: bool | None = None,
+    ) -> Pager[models.TenantHealth, models.Page[models.TenantHealth]]:
+        """Lists the health of an organization's tenants, problems first.
+
+        The order is `failing`, `warning` and `healthy`, each by slug. A tenant whose state changes between two
+        pages may be listed twice, or not at all. With over 10,000 tenants, a page may be short or empty and yet
+        have a `next_cursor`. It needs the scopes `tenants:read` and `quotas:read`.
+
+        `GET /v1/organizations/{organization}/tenant-health`
+
+        Args:
+            organization: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+            problem: Only those that have a problem, or only those that have none.
+        """
+        call = Call(
+            "GET",
+            ("v1", "organizations", organization, "tenant-health"),
+            query={"limit": limit, "cursor": cursor, "problem": problem},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
 
     def get_organization_usage(
         self,
@@ -1979,6 +2279,17 @@ class Operations:
         call = Call("GET", ("v1", "platform", "invitations", invitation), is_repeatable=True)
         return self._transport.send(call, read_versioned)
 
+    def get_platform_invoice_totals(self, *, month: str | None = None) -> Response[models.InvoiceTotals]:
+        """Gets the sums of all payers' invoices in a month.
+
+        `GET /v1/platform/invoice-totals`
+
+        Args:
+            month: Such as `2027-01`; the running one unless given.
+        """
+        call = Call("GET", ("v1", "platform", "invoice-totals"), query={"month": month}, is_repeatable=True)
+        return self._transport.send(call, read_json)
+
     def list_platform_invoices(
         self,
         *,
@@ -2026,6 +2337,7 @@ class Operations:
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        summary: int | None = None,
     ) -> Response[models.Invoice]:
         """Gets a closed invoice by its number.
 
@@ -2035,13 +2347,14 @@ class Operations:
 
         Args:
             number: Its number.
-            limit: Items at most: 1 to 500, 50 unless given.
-            cursor: The `next_cursor` of the page before.
+            limit: The lines of so many tenants at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the response before.
+            summary: Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
         """
         call = Call(
             "GET",
             ("v1", "platform", "invoices", number),
-            query={"limit": limit, "cursor": cursor},
+            query={"limit": limit, "cursor": cursor, "summary": summary},
             is_repeatable=True,
         )
         return self._transport.send(call, read_json)
@@ -2247,6 +2560,37 @@ class Operations:
         )
         return self._transport.send(call, read_versioned)
 
+    def patch_organization_limits(
+        self,
+        organization: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.OrganizationLimitsPatch],
+    ) -> Versioned[models.OrganizationLimits]:
+        """Changes some limits of an organization, and keeps the others.
+
+        A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
+
+        `PATCH /v1/platform/organizations/{organization}/limits`
+
+        Args:
+            organization: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `OrganizationLimitsPatch`.
+        """
+        call = Call(
+            "PATCH",
+            ("v1", "platform", "organizations", organization, "limits"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
     def put_organization_limits(
         self,
         organization: str,
@@ -2256,7 +2600,7 @@ class Operations:
         if_match: str | None = None,
         **body: Unpack[models.OrganizationLimitsPut],
     ) -> Versioned[models.OrganizationLimits]:
-        """Sets the limits of an organization.
+        """Replaces all limits of an organization.
 
         A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
 
@@ -2340,6 +2684,35 @@ class Operations:
             query={"wait": wait},
             if_match=if_match,
             idempotency_key=idempotency_key,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def put_tax_note(
+        self,
+        organization: str,
+        /,
+        *,
+        if_match: str | None = None,
+        **body: Unpack[models.TaxNotePut],
+    ) -> Versioned[models.Organization]:
+        """Sets what the invoices of an organization say about tax.
+
+        Tessera computes no tax, so the note changes no amount. Without one, an invoice says that it includes no
+        tax. Closed invoices keep the note that they have.
+
+        `PUT /v1/platform/organizations/{organization}/tax-note`
+
+        Args:
+            organization: Its id or slug.
+            if_match: The `ETag` that was read.
+            **body: The members of `TaxNotePut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "platform", "organizations", organization, "tax-note"),
+            if_match=if_match,
             body=body,
             is_repeatable=True,
         )
@@ -2540,7 +2913,8 @@ class Operations:
     ) -> Versioned[models.Tenant]:
         """Gives a tenant to an organization, or takes it from one.
 
-        The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+        The limits of the organization do not apply. The tenant keeps its own API keys and credentials. 409
+        `template_conflict` while it has a template.
 
         `PUT /v1/platform/tenants/{tenant}/organization`
 
@@ -3028,6 +3402,7 @@ class Operations:
         q: str | None = None,
         label: str | None = None,
         organization: str | None = None,
+        health: bool | None = None,
     ) -> Pager[models.Tenant, models.Page[models.Tenant]]:
         """Lists the tenants that the caller may see, by slug.
 
@@ -3040,6 +3415,7 @@ class Operations:
             q: Only those whose slug contains this text, in upper or lower case.
             label: Only those with this label: `NAME`, or `NAME=VALUE`.
             organization: Only those of this organization: its id or slug.
+            health: Adds the `health` of each tenant.
         """
         call = Call(
             "GET",
@@ -3051,6 +3427,7 @@ class Operations:
                 "q": q,
                 "label": label,
                 "organization": organization,
+                "health": health,
             },
             is_repeatable=True,
         )
@@ -3065,9 +3442,13 @@ class Operations:
     ) -> Versioned[models.Tenant]:
         """Creates a tenant.
 
-        A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization
-        has as many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for
-        another owner. 403 `suspended` while the organization is suspended.
+        With a `template`, it works at once: `wait=applied` then also waits up to eight seconds until its
+        integrations have subscribed, if a worker is running. If the template does not fit the plan's limits, no
+        tenant is created.
+
+        A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as
+        many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another
+        owner. 403 `suspended` while the organization is suspended.
 
         `POST /v1/tenants`
 
@@ -3092,24 +3473,35 @@ class Operations:
         /,
         *,
         wait: Literal["applied"] | None = None,
+        if_drained: bool | None = None,
         if_match: str | None = None,
     ) -> Response[models.WriteAccepted | None]:
         """Deletes a tenant and everything in it.
 
-        At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then
-        remove its sessions, queues, retained messages and routes; `Location` names the operation that tells when
-        nothing is left. 409 `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403
-        `suspended` while the operator has suspended the tenant or its organization. If devices could ever log in,
-        its slug stays reserved for its organization.
+        At once and for good: its credentials, keys and quotas. Undelivered messages are discarded, unless
+        `if_drained` is set. The nodes refuse its devices at once, and then remove its sessions, queues, retained
+        messages and routes; `Location` names the operation that tells when nothing is left. 409
+        `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended` while the
+        operator has suspended the tenant or its organization. If devices could ever log in, its slug stays
+        reserved for its organization.
 
         `DELETE /v1/tenants/{tenant}`
 
         Args:
             tenant: Its id or slug.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_drained: Refuses with 409 `not_drained` while the tenant has undelivered messages, and with 503
+                `nodes_unavailable` while they cannot be counted. Suspend the tenant first, so that none arrives between
+                the count and the deletion.
             if_match: The `ETag` that was read.
         """
-        call = Call("DELETE", ("v1", "tenants", tenant), query={"wait": wait}, if_match=if_match, is_repeatable=False)
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant),
+            query={"wait": wait, "if_drained": if_drained},
+            if_match=if_match,
+            is_repeatable=False,
+        )
         return self._transport.send(call, read_optional)
 
     def get_tenant(self, tenant: str, /) -> Versioned[models.Tenant]:
@@ -3129,28 +3521,36 @@ class Operations:
         /,
         *,
         wait: Literal["applied"] | None = None,
+        force: bool | None = None,
         if_match: str | None = None,
         **body: Unpack[models.TenantPatch],
     ) -> Versioned[models.Tenant]:
-        """Changes a tenant's plan, labels, settings or protection against deletion.
+        """Changes a tenant's plan, labels, settings, template or protection against deletion.
 
         A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the
         value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A
         customer chooses among the plans of its organization, at most 10 times in 24 hours. A changed setting
         applies to the next message of connected devices.
 
+        A `template` is applied at once, and needs the scopes for what the former and the new one contain. A
+        tenant that leaves a template keeps its policies and settings, and loses its caps and the other copies.
+        409 `template_conflict`: a name is taken, or an integration would be deleted without `force`. 409
+        `managed_by_template`: the template has another value for a setting.
+
         `PATCH /v1/tenants/{tenant}`
 
         Args:
             tenant: Its id or slug.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            force: With `true`, the write may delete copies of a template's integrations, with their backlogs and dead
+                letters.
             if_match: The `ETag` that was read.
             **body: The members of `TenantPatch`.
         """
         call = Call(
             "PATCH",
             ("v1", "tenants", tenant),
-            query={"wait": wait},
+            query={"wait": wait, "force": force},
             if_match=if_match,
             body=body,
             is_repeatable=True,
@@ -3463,6 +3863,81 @@ class Operations:
         )
         return self._transport.send(call, read_versioned)
 
+    def get_caps(self, tenant: str, /) -> Versioned[models.TenantCaps]:
+        """Gets the caps that an organization has put on a tenant's limits.
+
+        `GET /v1/tenants/{tenant}/caps`
+
+        Args:
+            tenant: Its id or slug.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "caps"), is_repeatable=True)
+        return self._transport.send(call, read_versioned)
+
+    def patch_caps(
+        self,
+        tenant: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.CapsPatch],
+    ) -> Versioned[models.TenantCaps]:
+        """Sets or removes some of a tenant's own caps, and keeps the others.
+
+        It needs the scope `tenants:control`, which no key of a tenant has.
+
+        `PATCH /v1/tenants/{tenant}/caps`
+
+        Args:
+            tenant: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `CapsPatch`.
+        """
+        call = Call(
+            "PATCH",
+            ("v1", "tenants", tenant, "caps"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def put_caps(
+        self,
+        tenant: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+        **body: Unpack[models.CapsPut],
+    ) -> Versioned[models.TenantCaps]:
+        """Replaces a tenant's own caps.
+
+        The lowest of the quota, the template's cap and this cap applies, so a cap above the quota has no effect.
+        Caps stay when the plan changes, and they change no price. It needs the scope `tenants:control`, which no
+        key of a tenant has.
+
+        `PUT /v1/tenants/{tenant}/caps`
+
+        Args:
+            tenant: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` that was read.
+            **body: The members of `CapsPut`.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "tenants", tenant, "caps"),
+            query={"wait": wait},
+            if_match=if_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
     def list_certificate_authorities(
         self,
         tenant: str,
@@ -3757,6 +4232,36 @@ class Operations:
         )
         return Pager(self._transport, call)
 
+    def get_queued_message_by_query(
+        self,
+        tenant: str,
+        /,
+        *,
+        client_id: str,
+        sequence: int,
+        offset: int | None = None,
+    ) -> Response[models.QueuedMessage]:
+        """Gets a message in a client's queue, with up to 256 KiB of its payload.
+
+        The same as `get_queued_message`, with the names in the query. Use it for names that others chose: HTTP
+        libraries and proxies change a path that has `.` or `..` in it.
+
+        `GET /v1/tenants/{tenant}/client/queue/message`
+
+        Args:
+            tenant: Its id or slug.
+            client_id: Its client identifier.
+            sequence: The `sequence` of the message.
+            offset: The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "client", "queue", "message"),
+            query={"client_id": client_id, "sequence": sequence, "offset": offset},
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
     def delete_subscription_by_query(self, tenant: str, /, *, client_id: str, filter: str) -> Response[None]:
         """Ends a subscription of a client, as if the device had asked for it. The client must be connected.
 
@@ -4003,7 +4508,7 @@ class Operations:
 
         These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing.
         A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no
-        stored session.
+        stored session. `get_queued_message` has the rest of a longer payload.
 
         `GET /v1/tenants/{tenant}/clients/{client_id}/queue`
 
@@ -4020,6 +4525,36 @@ class Operations:
             is_repeatable=True,
         )
         return Pager(self._transport, call)
+
+    def get_queued_message(
+        self,
+        tenant: str,
+        client_id: str,
+        /,
+        *,
+        sequence: int,
+        offset: int | None = None,
+    ) -> Response[models.QueuedMessage]:
+        """Gets a message in a client's queue, with up to 256 KiB of its payload.
+
+        Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409
+        `upgrade_needed`: the cluster's level is below 6.
+
+        `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
+
+        Args:
+            tenant: Its id or slug.
+            client_id: Its client identifier.
+            sequence: The `sequence` of the message.
+            offset: The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "clients", client_id, "queue", "message"),
+            query={"sequence": sequence, "offset": offset},
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
 
     def list_subscriptions(
         self,
@@ -4440,7 +4975,7 @@ class Operations:
         This applies at once, also to connected devices. A device with a subscription that is denied now is
         disconnected, and its session loses that subscription. Queued and retained messages and wills are
         delivered only if their writer may publish them at that time, and their reader may subscribe to their
-        topic.
+        topic. That also holds after a change of a label that the policy uses.
 
         After a new password the one before stays valid until the next change, so that no device is cut off.
 
@@ -4979,6 +5514,19 @@ class Operations:
         )
         return self._transport.send(call, read_json)
 
+    def get_tenant_health(self, tenant: str, /) -> Response[models.TenantHealth]:
+        """Tells whether a tenant's messages arrive, and what is wrong if they do not.
+
+        It needs the scopes `tenants:read` and `quotas:read`.
+
+        `GET /v1/tenants/{tenant}/health`
+
+        Args:
+            tenant: Its id or slug.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "health"), is_repeatable=True)
+        return self._transport.send(call, read_json)
+
     def list_integrations(
         self,
         tenant: str,
@@ -5121,7 +5669,8 @@ class Operations:
     ) -> Pager[models.DeadLetter, models.Page[models.DeadLetter]]:
         """Lists the messages that the target of an integration has rejected, the oldest first.
 
-        A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+        A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. Each letter has the first 1
+        KiB of its payload, and `get_dead_letter` has all of it.
 
         `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
 
@@ -5138,6 +5687,35 @@ class Operations:
             is_repeatable=True,
         )
         return Pager(self._transport, call)
+
+    def get_dead_letter(
+        self,
+        tenant: str,
+        integration: str,
+        /,
+        *,
+        sequence: int,
+        offset: int | None = None,
+    ) -> Response[models.QueuedMessage]:
+        """Gets a dead letter with its properties, and up to 256 KiB of its payload.
+
+        Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+
+        `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
+
+        Args:
+            tenant: Its id or slug.
+            integration: Its name.
+            sequence: The `sequence` of the message.
+            offset: The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "integrations", integration, "dead-letters", "message"),
+            query={"sequence": sequence, "offset": offset},
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
 
     def resend_dead_letters(
         self,
@@ -5550,6 +6128,64 @@ class Operations:
         call = Call("GET", ("v1", "tenants", tenant, "metrics"), is_repeatable=True)
         return Download(self._transport, call)
 
+    def delete_owner_suspension(
+        self,
+        tenant: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Versioned[models.Tenant]:
+        """Lifts the organization's own suspension of a tenant.
+
+        The tenant stays suspended if the operator or a spend limit has stopped it too: see `suspended_for` in the
+        response.
+
+        `DELETE /v1/tenants/{tenant}/owner-suspension`
+
+        Args:
+            tenant: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the tenant.
+        """
+        call = Call(
+            "DELETE",
+            ("v1", "tenants", tenant, "owner-suspension"),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=False,
+        )
+        return self._transport.send(call, read_versioned)
+
+    def put_owner_suspension(
+        self,
+        tenant: str,
+        /,
+        *,
+        wait: Literal["applied"] | None = None,
+        if_match: str | None = None,
+    ) -> Versioned[models.Tenant]:
+        """Suspends a tenant on behalf of its organization.
+
+        Its devices are refused and disconnected, and its integrations stop. What it has stored is kept, and its
+        base price is still charged. It needs the scope `tenants:control`, which no key of a tenant has.
+
+        `PUT /v1/tenants/{tenant}/owner-suspension`
+
+        Args:
+            tenant: Its id or slug.
+            wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
+            if_match: The `ETag` of the tenant.
+        """
+        call = Call(
+            "PUT",
+            ("v1", "tenants", tenant, "owner-suspension"),
+            query={"wait": wait},
+            if_match=if_match,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_versioned)
+
     def preview_plan_change(self, tenant: str, plan: str, /) -> Response[models.PlanPreview]:
         """Shows what another plan would cost, and which of its quotas a tenant would exceed.
 
@@ -5809,6 +6445,95 @@ class Operations:
         call = Call("GET", ("v1", "tenants", tenant, "presence", client_id), is_repeatable=True)
         return self._transport.send(call, read_json)
 
+    def list_queues(
+        self,
+        tenant: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.Queue, models.Page[models.Queue]]:
+        """Lists the queues of a tenant in which messages wait.
+
+        They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for
+        one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level
+        is below 6.
+
+        `GET /v1/tenants/{tenant}/queues`
+
+        Args:
+            tenant: Its id or slug.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "queues"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
+    def get_message_in_queue(
+        self,
+        tenant: str,
+        queue: str,
+        /,
+        *,
+        sequence: int,
+        offset: int | None = None,
+    ) -> Response[models.QueuedMessage]:
+        """Gets a message in any queue, with up to 256 KiB of its payload.
+
+        Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409
+        `upgrade_needed`: the cluster's level is below 6.
+
+        `GET /v1/tenants/{tenant}/queues/{queue}/message`
+
+        Args:
+            tenant: Its id or slug.
+            queue: Its `id` in the list of queues.
+            sequence: The `sequence` of the message.
+            offset: The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "queues", queue, "message"),
+            query={"sequence": sequence, "offset": offset},
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_json)
+
+    def list_messages_in_queue(
+        self,
+        tenant: str,
+        queue: str,
+        /,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Pager[models.QueuedMessage, models.Page[models.QueuedMessage]]:
+        """Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
+
+        Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+        404 if the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+
+        `GET /v1/tenants/{tenant}/queues/{queue}/messages`
+
+        Args:
+            tenant: Its id or slug.
+            queue: Its `id` in the list of queues.
+            limit: Items at most: 1 to 500, 50 unless given.
+            cursor: The `next_cursor` of the page before.
+        """
+        call = Call(
+            "GET",
+            ("v1", "tenants", tenant, "queues", queue, "messages"),
+            query={"limit": limit, "cursor": cursor},
+            is_repeatable=True,
+        )
+        return Pager(self._transport, call)
+
     def get_quotas(self, tenant: str, /) -> Versioned[models.Quotas]:
         """Gets a tenant's quotas, as they are in effect.
 
@@ -5844,6 +6569,8 @@ class Operations:
         idempotency_key: str | None = None,
     ) -> Versioned[models.Tenant]:
         """Resumes a suspended tenant.
+
+        It lifts only the operator's suspension. An organization uses `delete_owner_suspension`.
 
         `POST /v1/tenants/{tenant}/resume`
 
@@ -6116,6 +6843,8 @@ class Operations:
     ) -> Versioned[models.Tenant]:
         """Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
 
+        Only the operator may. An organization uses `put_owner_suspension`.
+
         `POST /v1/tenants/{tenant}/suspend`
 
         Args:
@@ -6294,6 +7023,20 @@ class Operations:
             is_repeatable=True,
         )
         return EventStream(self._transport, call)
+
+    def count_undelivered_messages(self, tenant: str, /) -> Response[models.UndeliveredMessages]:
+        """Counts the messages that a deletion of the tenant would discard.
+
+        A node is asked, and the count includes all that was acknowledged before the request. 503
+        `nodes_unavailable`: none has responded.
+
+        `GET /v1/tenants/{tenant}/undelivered`
+
+        Args:
+            tenant: Its id or slug.
+        """
+        call = Call("GET", ("v1", "tenants", tenant, "undelivered"), is_repeatable=True)
+        return self._transport.send(call, read_json)
 
     def get_tenant_usage(
         self,

@@ -28,7 +28,8 @@ impl Api<'_> {
 
     /// Creates an API key of an organization. Its secret is shown here only.
     ///
-    /// The key has its role in all tenants of the organization. It creates and deletes tenants only if its `scopes` say so.
+    /// The key has its role in all tenants of the organization. It creates and deletes tenants only with the role
+    /// `backend`, or if its `scopes` say so.
     ///
     /// `POST /v1/organizations/{organization}/api-keys`
     ///

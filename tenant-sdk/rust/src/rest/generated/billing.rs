@@ -139,6 +139,16 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
+    /// Gets the sums of all payers' invoices in a month.
+    ///
+    /// `GET /v1/platform/invoice-totals`
+    pub fn get_platform_invoice_totals(
+        self,
+    ) -> Call<types::InvoiceTotals, GetPlatformInvoiceTotals> {
+        let path = PathAndQuery::new(&["v1", "platform", "invoice-totals"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
     /// Lists the invoices of all payers in a month, without their lines.
     ///
     /// A payer is an organization, or a tenant that has none. Deleted ones are listed too.
@@ -275,6 +285,24 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
+    /// Sets what the invoices of an organization say about tax.
+    ///
+    /// Tessera computes no tax, so the note changes no amount. Without one, an invoice says that it includes no tax. Closed
+    /// invoices keep the note that they have.
+    ///
+    /// `PUT /v1/platform/organizations/{organization}/tax-note`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn put_tax_note(
+        self,
+        organization: &str,
+        body: &types::TaxNotePut,
+    ) -> Call<Versioned<types::OrganizationDetails>, PutTaxNote> {
+        let path =
+            PathAndQuery::new(&["v1", "platform", "organizations", organization, "tax-note"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
     /// Gets who issues the invoices.
     ///
     /// `GET /v1/platform/seller`
@@ -402,6 +430,11 @@ impl Call<types::Invoice, GetOrganizationInvoice> {
     pub fn cursor(self, cursor: &str) -> Self {
         self.with("cursor", cursor)
     }
+
+    /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    pub fn summary(self, summary: u64) -> Self {
+        self.with("summary", &query_text(summary))
+    }
 }
 
 /// The operation [`Api::get_organization_invoice_csv`].
@@ -424,6 +457,17 @@ pub enum PutOrganizationSpendLimit {}
 
 impl TakesIfMatch for PutOrganizationSpendLimit {}
 impl TakesIfNoneMatch for PutOrganizationSpendLimit {}
+
+/// The operation [`Api::get_platform_invoice_totals`].
+#[derive(Debug)]
+pub enum GetPlatformInvoiceTotals {}
+
+impl Call<types::InvoiceTotals, GetPlatformInvoiceTotals> {
+    /// Such as `2027-01`; the running one unless given.
+    pub fn month(self, month: &str) -> Self {
+        self.with("month", month)
+    }
+}
 
 /// The operation [`Api::list_platform_invoices`].
 #[derive(Debug)]
@@ -458,14 +502,19 @@ impl Download<ListPlatformInvoicesCsv> {
 pub enum GetPlatformInvoice {}
 
 impl Call<types::Invoice, GetPlatformInvoice> {
-    /// Items at most: 1 to 500, 50 unless given.
+    /// The lines of so many tenants at most: 1 to 500, 50 unless given.
     pub fn limit(self, limit: u64) -> Self {
         self.with("limit", &query_text(limit))
     }
 
-    /// The `next_cursor` of the page before.
+    /// The `next_cursor` of the response before.
     pub fn cursor(self, cursor: &str) -> Self {
         self.with("cursor", cursor)
+    }
+
+    /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    pub fn summary(self, summary: u64) -> Self {
+        self.with("summary", &query_text(summary))
     }
 }
 
@@ -501,6 +550,12 @@ pub enum DeleteCredit {}
 pub enum PutCustomerId {}
 
 impl TakesIfMatch for PutCustomerId {}
+
+/// The operation [`Api::put_tax_note`].
+#[derive(Debug)]
+pub enum PutTaxNote {}
+
+impl TakesIfMatch for PutTaxNote {}
 
 /// The operation [`Api::get_seller`].
 #[derive(Debug)]

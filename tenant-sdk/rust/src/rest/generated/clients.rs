@@ -126,6 +126,28 @@ impl Api<'_> {
         Listing::new(self.client, path).with("client_id", client_id)
     }
 
+    /// Gets a message in a client's queue, with up to 256 KiB of its payload.
+    ///
+    /// The same as `get_queued_message`, with the names in the query. Use it for names that others chose: HTTP libraries
+    /// and proxies change a path that has `.` or `..` in it.
+    ///
+    /// `GET /v1/tenants/{tenant}/client/queue/message`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `sequence`: The `sequence` of the message.
+    pub fn get_queued_message_by_query(
+        self,
+        tenant: &str,
+        client_id: &str,
+        sequence: u64,
+    ) -> Call<types::QueuedMessage, GetQueuedMessageByQuery> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "client", "queue", "message"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+            .with("client_id", client_id)
+            .with("sequence", &query_text(sequence))
+    }
+
     /// Ends a subscription of a client, as if the device had asked for it. The client must be connected.
     ///
     /// The same as `delete_subscription`, with the names in the query. Use it for names that others chose: HTTP libraries
@@ -287,6 +309,7 @@ impl Api<'_> {
     ///
     /// These are the messages of QoS 1 and 2 that the client has not acknowledged. Listing them changes nothing. A page
     /// ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the client has no stored session.
+    /// `get_queued_message` has the rest of a longer payload.
     ///
     /// `GET /v1/tenants/{tenant}/clients/{client_id}/queue`
     ///
@@ -299,6 +322,29 @@ impl Api<'_> {
     ) -> Listing<types::QueuedMessage, ListQueuedMessages> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "clients", client_id, "queue"]);
         Listing::new(self.client, path)
+    }
+
+    /// Gets a message in a client's queue, with up to 256 KiB of its payload.
+    ///
+    /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
+    /// cluster's level is below 6.
+    ///
+    /// `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `client_id`: Its client identifier.
+    /// - `sequence`: The `sequence` of the message.
+    pub fn get_queued_message(
+        self,
+        tenant: &str,
+        client_id: &str,
+        sequence: u64,
+    ) -> Call<types::QueuedMessage, GetQueuedMessage> {
+        let path = PathAndQuery::new(&[
+            "v1", "tenants", tenant, "clients", client_id, "queue", "message",
+        ]);
+        Call::new(self.client, Method::GET, path, Response::json)
+            .with("sequence", &query_text(sequence))
     }
 
     /// Lists a client's subscriptions, the shorter topic filters first.
@@ -377,6 +423,58 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, |_| Ok(())).body(body)
     }
 
+    /// Lists the queues of a tenant in which messages wait.
+    ///
+    /// They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one page,
+    /// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below 6.
+    ///
+    /// `GET /v1/tenants/{tenant}/queues`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn list_queues(self, tenant: &str) -> Listing<types::Queue, ListQueues> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "queues"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Gets a message in any queue, with up to 256 KiB of its payload.
+    ///
+    /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
+    /// cluster's level is below 6.
+    ///
+    /// `GET /v1/tenants/{tenant}/queues/{queue}/message`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `queue`: Its `id` in the list of queues.
+    /// - `sequence`: The `sequence` of the message.
+    pub fn get_message_in_queue(
+        self,
+        tenant: &str,
+        queue: &str,
+        sequence: u64,
+    ) -> Call<types::QueuedMessage, GetMessageInQueue> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "queues", queue, "message"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+            .with("sequence", &query_text(sequence))
+    }
+
+    /// Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
+    ///
+    /// Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if
+    /// the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+    ///
+    /// `GET /v1/tenants/{tenant}/queues/{queue}/messages`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `queue`: Its `id` in the list of queues.
+    pub fn list_messages_in_queue(
+        self,
+        tenant: &str,
+        queue: &str,
+    ) -> Listing<types::QueuedMessage, ListMessagesInQueue> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "queues", queue, "messages"]);
+        Listing::new(self.client, path)
+    }
+
     /// Tells which clients have a subscription that matches a topic, connected or not.
     ///
     /// It counts all of them, and names the first 100. Nothing is published, and policies are not considered.
@@ -428,6 +526,17 @@ impl Call<types::DroppedMessages, DropQueuedMessagesByQuery> {
 /// The operation [`Api::list_queued_messages_by_query`].
 #[derive(Debug)]
 pub enum ListQueuedMessagesByQuery {}
+
+/// The operation [`Api::get_queued_message_by_query`].
+#[derive(Debug)]
+pub enum GetQueuedMessageByQuery {}
+
+impl Call<types::QueuedMessage, GetQueuedMessageByQuery> {
+    /// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+    pub fn offset(self, offset: u64) -> Self {
+        self.with("offset", &query_text(offset))
+    }
+}
 
 /// The operation [`Api::delete_subscription_by_query`].
 #[derive(Debug)]
@@ -511,6 +620,17 @@ impl Call<types::DroppedMessages, DropQueuedMessages> {
 #[derive(Debug)]
 pub enum ListQueuedMessages {}
 
+/// The operation [`Api::get_queued_message`].
+#[derive(Debug)]
+pub enum GetQueuedMessage {}
+
+impl Call<types::QueuedMessage, GetQueuedMessage> {
+    /// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+    pub fn offset(self, offset: u64) -> Self {
+        self.with("offset", &query_text(offset))
+    }
+}
+
 /// The operation [`Api::list_subscriptions`].
 #[derive(Debug)]
 pub enum ListSubscriptions {}
@@ -522,6 +642,25 @@ pub enum DeleteSubscription {}
 /// The operation [`Api::put_subscription`].
 #[derive(Debug)]
 pub enum PutSubscription {}
+
+/// The operation [`Api::list_queues`].
+#[derive(Debug)]
+pub enum ListQueues {}
+
+/// The operation [`Api::get_message_in_queue`].
+#[derive(Debug)]
+pub enum GetMessageInQueue {}
+
+impl Call<types::QueuedMessage, GetMessageInQueue> {
+    /// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+    pub fn offset(self, offset: u64) -> Self {
+        self.with("offset", &query_text(offset))
+    }
+}
+
+/// The operation [`Api::list_messages_in_queue`].
+#[derive(Debug)]
+pub enum ListMessagesInQueue {}
 
 /// The operation [`Api::get_receivers`].
 #[derive(Debug)]

@@ -214,7 +214,8 @@ impl Api<'_> {
     ///
     /// This applies at once, also to connected devices. A device with a subscription that is denied now is disconnected,
     /// and its session loses that subscription. Queued and retained messages and wills are delivered only if their writer
-    /// may publish them at that time, and their reader may subscribe to their topic.
+    /// may publish them at that time, and their reader may subscribe to their topic. That also holds after a change of a
+    /// label that the policy uses.
     ///
     /// After a new password the one before stays valid until the next change, so that no device is cut off.
     ///

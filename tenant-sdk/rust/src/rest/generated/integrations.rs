@@ -102,7 +102,8 @@ impl Api<'_> {
 
     /// Lists the messages that the target of an integration has rejected, the oldest first.
     ///
-    /// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
+    /// A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. Each letter has the first 1 KiB of its
+    /// payload, and `get_dead_letter` has all of it.
     ///
     /// `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters`
     ///
@@ -122,6 +123,34 @@ impl Api<'_> {
             "dead-letters",
         ]);
         Listing::new(self.client, path)
+    }
+
+    /// Gets a dead letter with its properties, and up to 256 KiB of its payload.
+    ///
+    /// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+    ///
+    /// `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `integration`: Its name.
+    /// - `sequence`: The `sequence` of the message.
+    pub fn get_dead_letter(
+        self,
+        tenant: &str,
+        integration: &str,
+        sequence: u64,
+    ) -> Call<types::QueuedMessage, GetDeadLetter> {
+        let path = PathAndQuery::new(&[
+            "v1",
+            "tenants",
+            tenant,
+            "integrations",
+            integration,
+            "dead-letters",
+            "message",
+        ]);
+        Call::new(self.client, Method::GET, path, Response::json)
+            .with("sequence", &query_text(sequence))
     }
 
     /// Sends the dead letters of an integration to its target again, with their former ids.
@@ -305,6 +334,17 @@ impl Call<types::DroppedMessages, DeleteDeadLetters> {
 /// The operation [`Api::list_dead_letters`].
 #[derive(Debug)]
 pub enum ListDeadLetters {}
+
+/// The operation [`Api::get_dead_letter`].
+#[derive(Debug)]
+pub enum GetDeadLetter {}
+
+impl Call<types::QueuedMessage, GetDeadLetter> {
+    /// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
+    pub fn offset(self, offset: u64) -> Self {
+        self.with("offset", &query_text(offset))
+    }
+}
 
 /// The operation [`Api::resend_dead_letters`].
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use crate::rest::api::Api;
 use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
-use crate::rest::path::PathAndQuery;
+use crate::rest::path::{PathAndQuery, query_text};
 use crate::rest::versioned::Versioned;
 use crate::types;
 
@@ -147,7 +147,40 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
-    /// Sets the limits of an organization.
+    /// Lists the health of an organization's tenants, problems first.
+    ///
+    /// The order is `failing`, `warning` and `healthy`, each by slug. A tenant whose state changes between two pages may be
+    /// listed twice, or not at all. With over 10,000 tenants, a page may be short or empty and yet have a `next_cursor`. It
+    /// needs the scopes `tenants:read` and `quotas:read`.
+    ///
+    /// `GET /v1/organizations/{organization}/tenant-health`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn list_tenant_health(
+        self,
+        organization: &str,
+    ) -> Listing<types::TenantHealth, ListTenantHealth> {
+        let path = PathAndQuery::new(&["v1", "organizations", organization, "tenant-health"]);
+        Listing::new(self.client, path)
+    }
+
+    /// Changes some limits of an organization, and keeps the others.
+    ///
+    /// A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
+    ///
+    /// `PATCH /v1/platform/organizations/{organization}/limits`
+    ///
+    /// - `organization`: Its id or slug.
+    pub fn patch_organization_limits(
+        self,
+        organization: &str,
+        body: &types::OrganizationLimitsPatch,
+    ) -> Call<Versioned<types::OrganizationLimits>, PatchOrganizationLimits> {
+        let path = PathAndQuery::new(&["v1", "platform", "organizations", organization, "limits"]);
+        Call::new(self.client, Method::PATCH, path, Response::versioned).body(body)
+    }
+
+    /// Replaces all limits of an organization.
     ///
     /// A lower limit removes no tenant and no member, and a tenant keeps a plan that is no longer in the list.
     ///
@@ -258,6 +291,24 @@ pub enum PutSingleSignOn {}
 
 impl TakesWait for PutSingleSignOn {}
 impl TakesIfMatch for PutSingleSignOn {}
+
+/// The operation [`Api::list_tenant_health`].
+#[derive(Debug)]
+pub enum ListTenantHealth {}
+
+impl Listing<types::TenantHealth, ListTenantHealth> {
+    /// Only those that have a problem, or only those that have none.
+    pub fn problem(self, problem: bool) -> Self {
+        self.with("problem", &query_text(problem))
+    }
+}
+
+/// The operation [`Api::patch_organization_limits`].
+#[derive(Debug)]
+pub enum PatchOrganizationLimits {}
+
+impl TakesWait for PatchOrganizationLimits {}
+impl TakesIfMatch for PatchOrganizationLimits {}
 
 /// The operation [`Api::put_organization_limits`].
 #[derive(Debug)]

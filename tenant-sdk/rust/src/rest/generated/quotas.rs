@@ -84,6 +84,49 @@ impl Api<'_> {
             .if_match(if_match)
     }
 
+    /// Gets the caps that an organization has put on a tenant's limits.
+    ///
+    /// `GET /v1/tenants/{tenant}/caps`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_caps(self, tenant: &str) -> Call<Versioned<types::TenantCaps>, GetCaps> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "caps"]);
+        Call::new(self.client, Method::GET, path, Response::versioned)
+    }
+
+    /// Sets or removes some of a tenant's own caps, and keeps the others.
+    ///
+    /// It needs the scope `tenants:control`, which no key of a tenant has.
+    ///
+    /// `PATCH /v1/tenants/{tenant}/caps`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn patch_caps(
+        self,
+        tenant: &str,
+        body: &types::CapsPatch,
+    ) -> Call<Versioned<types::TenantCaps>, PatchCaps> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "caps"]);
+        Call::new(self.client, Method::PATCH, path, Response::versioned).body(body)
+    }
+
+    /// Replaces a tenant's own caps.
+    ///
+    /// The lowest of the quota, the template's cap and this cap applies, so a cap above the quota has no effect. Caps stay
+    /// when the plan changes, and they change no price. It needs the scope `tenants:control`, which no key of a tenant has.
+    ///
+    /// `PUT /v1/tenants/{tenant}/caps`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn put_caps(
+        self,
+        tenant: &str,
+        body: &types::CapsPut,
+    ) -> Call<Versioned<types::TenantCaps>, PutCaps> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "caps"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
+    }
+
     /// Gets a tenant's quotas, as they are in effect.
     ///
     /// `GET /v1/tenants/{tenant}/quotas`
@@ -122,6 +165,24 @@ pub enum PutQuotas {}
 
 impl TakesWait for PutQuotas {}
 impl TakesIfMatch for PutQuotas {}
+
+/// The operation [`Api::get_caps`].
+#[derive(Debug)]
+pub enum GetCaps {}
+
+/// The operation [`Api::patch_caps`].
+#[derive(Debug)]
+pub enum PatchCaps {}
+
+impl TakesWait for PatchCaps {}
+impl TakesIfMatch for PatchCaps {}
+
+/// The operation [`Api::put_caps`].
+#[derive(Debug)]
+pub enum PutCaps {}
+
+impl TakesWait for PutCaps {}
+impl TakesIfMatch for PutCaps {}
 
 /// The operation [`Api::get_quotas`].
 #[derive(Debug)]

@@ -8,14 +8,15 @@ use crate::rest::api::Api;
 use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
-use crate::rest::path::PathAndQuery;
+use crate::rest::path::{PathAndQuery, query_text};
 use crate::rest::versioned::Versioned;
 use crate::types;
 
 impl Api<'_> {
     /// Gives a tenant to an organization, or takes it from one.
     ///
-    /// The limits of the organization do not apply. The tenant keeps its own API keys and credentials.
+    /// The limits of the organization do not apply. The tenant keeps its own API keys and credentials. 409
+    /// `template_conflict` while it has a template.
     ///
     /// `PUT /v1/platform/tenants/{tenant}/organization`
     ///
@@ -39,8 +40,11 @@ impl Api<'_> {
 
     /// Creates a tenant.
     ///
-    /// A customer names its organization and a plan that it may choose. 403 `quota_exceeded` if the organization has as
-    /// many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
+    /// With a `template`, it works at once: `wait=applied` then also waits up to eight seconds until its integrations have
+    /// subscribed, if a worker is running. If the template does not fit the plan's limits, no tenant is created.
+    ///
+    /// A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as many
+    /// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner. 403
     /// `suspended` while the organization is suspended.
     ///
     /// `POST /v1/tenants`
@@ -54,11 +58,11 @@ impl Api<'_> {
 
     /// Deletes a tenant and everything in it.
     ///
-    /// At once and for good: its credentials, keys and quotas. The nodes refuse its devices at once, and then remove its
-    /// sessions, queues, retained messages and routes; `Location` names the operation that tells when nothing is left. 409
-    /// `deletion_protected` while the tenant has `deletion_protection`. A customer gets 403 `suspended` while the operator
-    /// has suspended the tenant or its organization. If devices could ever log in, its slug stays reserved for its
-    /// organization.
+    /// At once and for good: its credentials, keys and quotas. Undelivered messages are discarded, unless `if_drained` is
+    /// set. The nodes refuse its devices at once, and then remove its sessions, queues, retained messages and routes;
+    /// `Location` names the operation that tells when nothing is left. 409 `deletion_protected` while the tenant has
+    /// `deletion_protection`. A customer gets 403 `suspended` while the operator has suspended the tenant or its
+    /// organization. If devices could ever log in, its slug stays reserved for its organization.
     ///
     /// `DELETE /v1/tenants/{tenant}`
     ///
@@ -78,12 +82,17 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Changes a tenant's plan, labels, settings or protection against deletion.
+    /// Changes a tenant's plan, labels, settings, template or protection against deletion.
     ///
     /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
     /// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
     /// plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
     /// devices.
+    ///
+    /// A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant that
+    /// leaves a template keeps its policies and settings, and loses its caps and the other copies. 409 `template_conflict`:
+    /// a name is taken, or an integration would be deleted without `force`. 409 `managed_by_template`: the template has
+    /// another value for a setting.
     ///
     /// `PATCH /v1/tenants/{tenant}`
     ///
@@ -180,7 +189,52 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::json)
     }
 
+    /// Tells whether a tenant's messages arrive, and what is wrong if they do not.
+    ///
+    /// It needs the scopes `tenants:read` and `quotas:read`.
+    ///
+    /// `GET /v1/tenants/{tenant}/health`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn get_tenant_health(self, tenant: &str) -> Call<types::TenantHealth, GetTenantHealth> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "health"]);
+        Call::new(self.client, Method::GET, path, Response::json)
+    }
+
+    /// Lifts the organization's own suspension of a tenant.
+    ///
+    /// The tenant stays suspended if the operator or a spend limit has stopped it too: see `suspended_for` in the response.
+    ///
+    /// `DELETE /v1/tenants/{tenant}/owner-suspension`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn delete_owner_suspension(
+        self,
+        tenant: &str,
+    ) -> Call<Versioned<types::TenantDetails>, DeleteOwnerSuspension> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "owner-suspension"]);
+        Call::new(self.client, Method::DELETE, path, Response::versioned).at_most_once()
+    }
+
+    /// Suspends a tenant on behalf of its organization.
+    ///
+    /// Its devices are refused and disconnected, and its integrations stop. What it has stored is kept, and its base price
+    /// is still charged. It needs the scope `tenants:control`, which no key of a tenant has.
+    ///
+    /// `PUT /v1/tenants/{tenant}/owner-suspension`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn put_owner_suspension(
+        self,
+        tenant: &str,
+    ) -> Call<Versioned<types::TenantDetails>, PutOwnerSuspension> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "owner-suspension"]);
+        Call::new(self.client, Method::PUT, path, Response::versioned)
+    }
+
     /// Resumes a suspended tenant.
+    ///
+    /// It lifts only the operator's suspension. An organization uses `delete_owner_suspension`.
     ///
     /// `POST /v1/tenants/{tenant}/resume`
     ///
@@ -195,6 +249,8 @@ impl Api<'_> {
 
     /// Suspends a tenant: its devices are refused and disconnected; what it stored is kept.
     ///
+    /// Only the operator may. An organization uses `put_owner_suspension`.
+    ///
     /// `POST /v1/tenants/{tenant}/suspend`
     ///
     /// - `tenant`: Its id or slug.
@@ -204,6 +260,22 @@ impl Api<'_> {
     ) -> Call<Versioned<types::TenantDetails>, SuspendTenant> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "suspend"]);
         Call::new(self.client, Method::POST, path, Response::versioned)
+    }
+
+    /// Counts the messages that a deletion of the tenant would discard.
+    ///
+    /// A node is asked, and the count includes all that was acknowledged before the request. 503 `nodes_unavailable`: none
+    /// has responded.
+    ///
+    /// `GET /v1/tenants/{tenant}/undelivered`
+    ///
+    /// - `tenant`: Its id or slug.
+    pub fn count_undelivered_messages(
+        self,
+        tenant: &str,
+    ) -> Call<types::UndeliveredMessages, CountUndeliveredMessages> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "undelivered"]);
+        Call::new(self.client, Method::GET, path, Response::json)
     }
 }
 
@@ -238,6 +310,11 @@ impl Listing<types::TenantDetails, ListTenants> {
     pub fn organization(self, organization: &str) -> Self {
         self.with("organization", organization)
     }
+
+    /// Adds the `health` of each tenant.
+    pub fn health(self, health: bool) -> Self {
+        self.with("health", &query_text(health))
+    }
 }
 
 /// The operation [`Api::create_tenant`].
@@ -254,6 +331,14 @@ pub enum DeleteTenant {}
 impl TakesWait for DeleteTenant {}
 impl TakesIfMatch for DeleteTenant {}
 
+impl Call<Option<types::WriteAccepted>, DeleteTenant> {
+    /// Refuses with 409 `not_drained` while the tenant has undelivered messages, and with 503 `nodes_unavailable` while
+    /// they cannot be counted. Suspend the tenant first, so that none arrives between the count and the deletion.
+    pub fn if_drained(self, if_drained: bool) -> Self {
+        self.with("if_drained", &query_text(if_drained))
+    }
+}
+
 /// The operation [`Api::get_tenant`].
 #[derive(Debug)]
 pub enum GetTenant {}
@@ -264,6 +349,13 @@ pub enum PatchTenant {}
 
 impl TakesWait for PatchTenant {}
 impl TakesIfMatch for PatchTenant {}
+
+impl Call<Versioned<types::TenantDetails>, PatchTenant> {
+    /// With `true`, the write may delete copies of a template's integrations, with their backlogs and dead letters.
+    pub fn force(self, force: bool) -> Self {
+        self.with("force", &query_text(force))
+    }
+}
 
 /// The operation [`Api::ensure_tenant`].
 #[derive(Debug)]
@@ -300,6 +392,24 @@ impl TakesIfNoneMatch for PutCustomDomain {}
 #[derive(Debug)]
 pub enum GetEndpoints {}
 
+/// The operation [`Api::get_tenant_health`].
+#[derive(Debug)]
+pub enum GetTenantHealth {}
+
+/// The operation [`Api::delete_owner_suspension`].
+#[derive(Debug)]
+pub enum DeleteOwnerSuspension {}
+
+impl TakesWait for DeleteOwnerSuspension {}
+impl TakesIfMatch for DeleteOwnerSuspension {}
+
+/// The operation [`Api::put_owner_suspension`].
+#[derive(Debug)]
+pub enum PutOwnerSuspension {}
+
+impl TakesWait for PutOwnerSuspension {}
+impl TakesIfMatch for PutOwnerSuspension {}
+
 /// The operation [`Api::resume_tenant`].
 #[derive(Debug)]
 pub enum ResumeTenant {}
@@ -315,3 +425,7 @@ pub enum SuspendTenant {}
 impl TakesWait for SuspendTenant {}
 impl TakesIfMatch for SuspendTenant {}
 impl TakesIdempotencyKey for SuspendTenant {}
+
+/// The operation [`Api::count_undelivered_messages`].
+#[derive(Debug)]
+pub enum CountUndeliveredMessages {}

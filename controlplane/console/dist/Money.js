@@ -1,1 +1,0 @@
-import{n,t}from"./millionths.js";import{hn as e}from"./libraries.js";var r=e();function i({amount:e,currency:i}){return r.jsx(`span`,{title:t(e,i),children:n(e,i)})}export{i as t};

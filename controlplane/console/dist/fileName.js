@@ -1,0 +1,1 @@
+function e(e){return`${e.replace(/[^\p{L}\p{N}]+/gu,`-`).replace(/^-|-$/g,``).slice(-100)||`payload`}.bin`}export{e as t};

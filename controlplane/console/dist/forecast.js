@@ -1,0 +1,1 @@
+import{_n as e}from"./libraries.js";import{n,t}from"./millionths.js";var r=e();function i({amount:e,currency:i}){return r.jsx(`span`,{title:t(e,i),children:n(e,i)})}function a({forecast:e,forecast_pending:n}){return n?void 0:e??void 0}export{i as n,a as t};

@@ -1,0 +1,1 @@
+var e={refreshMs:1e4,isKept:!1};export{e as t};

@@ -1,0 +1,1 @@
+function e(e,t,n){return{to:`/organizations/$organization/template`,params:{organization:e},search:{name:t,tab:n}}}export{e as t};
