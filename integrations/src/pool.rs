@@ -1,13 +1,14 @@
 //! Lets the consumers of many tenants share a few connections to one target.
 //!
 //! A consumer keeps its own backlog, order and rule. It hands the pool one `part` at a time, and waits for the reply. The
-//! `schedule` joins waiting parts into writes, and the `writer` runs those.
+//! `schedule` joins waiting parts into writes, and the `writer` runs those. A consumer's `standing` says with whom it may write.
 //!
 //! **A consumer is told only of the failure of a write that had nothing but its own messages.** So its rule never convicts a
 //! message because of a neighbour, and no error quotes a neighbour's payload.
 
 mod part;
 mod schedule;
+mod standing;
 mod writer;
 
 use std::collections::HashMap;
@@ -20,6 +21,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 
 use self::part::{Kind, Part};
+use self::standing::Standing;
 use self::writer::Writer;
 use crate::failure::Failure;
 use crate::record::Record;
@@ -27,8 +29,6 @@ use crate::target::{Sent, Target, Targets};
 
 /// Parts on their way to a pool's writer. Each consumer has at most one.
 const CHANNEL_PARTS: usize = 256;
-/// After a failure, a consumer's messages stay out of its neighbours' writes for so long.
-const ALONE_FOR: Duration = Duration::from_secs(10);
 /// How long a part waits after a shared write has failed, before its consumer counts as failing.
 const SETBACK_SHOWN_AFTER: Duration = Duration::from_secs(2);
 /// The same without any failure. It is longer than the timeout of a write, whose error says more.
@@ -118,13 +118,6 @@ pub(crate) struct Member {
     notice: Option<String>,
 }
 
-#[derive(Debug, Clone, Copy)]
-enum Standing {
-    Good,
-    Failing,
-    AloneUntil(Instant),
-}
-
 /// Is called while a part waits for so long that its consumer must not look healthy.
 pub(crate) type OnDelay<'a> = &'a (dyn Fn(&Failure) + Sync);
 
@@ -149,11 +142,7 @@ impl Member {
 
     /// Writes the first of these records, as many as its share is.
     pub(crate) async fn write(&mut self, records: &[&Record], on_delay: OnDelay<'_>) -> Sent {
-        let kind = match self.standing {
-            Standing::Failing => Kind::Alone,
-            Standing::AloneUntil(end) if Instant::now() < end => Kind::Alone,
-            Standing::Good | Standing::AloneUntil(_) => Kind::Shared,
-        };
+        let kind = self.standing.kind(Instant::now().into_std());
         let records: Vec<Record> = records
             .iter()
             .take(self.offer_max)
@@ -198,11 +187,7 @@ impl Member {
             }
         };
         self.notice = reply.notice;
-        self.standing = match (reply.is_own_failure, self.standing) {
-            (true, _) => Standing::Failing,
-            (false, Standing::Failing) => Standing::AloneUntil(Instant::now() + ALONE_FOR),
-            (false, standing) => standing,
-        };
+        self.standing = self.standing.after(reply.blame, Instant::now().into_std());
         reply.sent
     }
 }

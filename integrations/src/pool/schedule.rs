@@ -4,11 +4,15 @@
 //! fresh ──its write fails──> split ──fails again──> split further ──fails alone──> its consumer is told, and writes alone
 //! ```
 //!
+//! The consumers of a slow write are split in the same way, but for their next parts.
+//!
 //! The three queues take turns. Failing consumers get at most half of the connections, and with the search for them all
 //! but one, so the others go on.
 
 mod pace;
+mod replies;
 mod shares;
+mod speed;
 #[cfg(test)]
 mod tests;
 
@@ -16,7 +20,9 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use self::pace::Pace;
-use super::part::{Kind, Part, Reply};
+use self::replies::Written;
+use self::speed::Speed;
+use super::part::{Blame, Kind, Part, Reply};
 use crate::batch_size::BatchSize;
 use crate::failure::Failure;
 use crate::target::{Bounds, Sent};
@@ -40,6 +46,7 @@ enum Queue {
 pub(super) struct Write {
     pub(super) parts: Vec<Part>,
     queue: Queue,
+    began: Instant,
 }
 
 #[derive(Debug)]
@@ -79,6 +86,9 @@ pub(super) struct Schedule {
     /// How many connections the target allows, and until when that is believed.
     narrowed: Option<(usize, Instant)>,
     pace: Pace,
+    speed: Speed,
+    /// How many writes have reached the target.
+    writes: u64,
 }
 
 impl Schedule {
@@ -93,12 +103,14 @@ impl Schedule {
             turns: [Queue::Fresh, Queue::Split, Queue::Alone],
             narrowed: None,
             pace: Pace::default(),
+            speed: Speed::default(),
+            writes: 0,
         }
     }
 
     pub(super) fn add(&mut self, now: Instant, part: Part) {
         match part.kind {
-            Kind::Shared => self.fresh.push_back((now, part)),
+            Kind::Shared(_) => self.fresh.push_back((now, part)),
             Kind::Alone | Kind::Probe => self.alone.push_back(vec![part]),
         }
     }
@@ -117,7 +129,12 @@ impl Schedule {
             if let Some(parts) = self.take(queue, now) {
                 self.running[queue as usize] += 1;
                 self.pace.note_start(now);
-                return Next::Start(Write { parts, queue });
+                let began = now;
+                return Next::Start(Write {
+                    parts,
+                    queue,
+                    began,
+                });
             }
         }
         let oldest = self.fresh.front();
@@ -179,8 +196,16 @@ impl Schedule {
             } => {
                 self.note_sent(now, &write, &sent);
                 self.pace.pause_for(now, asked_pause);
-                let untaken = answer_parts(write.parts, sent, notice.as_ref());
-                self.queue_split(untaken);
+                let slow = self.time(now, &write);
+                let failure = sent.failure.as_ref();
+                let may_repeat = write.queue == Queue::Fresh
+                    && slow.is_none()
+                    && failure.is_some_and(|failure| failure.cause.is_throttling());
+                let untaken = replies::answer(write.parts, Written { sent, notice, slow });
+                match may_repeat && !untaken.iter().any(Part::is_often_throttled) {
+                    true => self.queue_again(write.began, untaken),
+                    false => self.queue_split(untaken),
+                }
             }
         }
     }
@@ -192,13 +217,41 @@ impl Schedule {
             return self.pace.note_success();
         };
         self.pace.note_failure(now, waiting);
-        if is_mixed && failure.cause.is_throttling() {
-            self.pace.note_throttled(now, failure.retry_after);
+        if failure.cause.is_throttling() {
+            self.note_throttled(now, write, failure.retry_after);
         } else if is_mixed {
             self.size.note_failed(sent.taken.len());
         } else if write.queue == Queue::Split {
             // This part has spoilt the larger writes, so their size was not the cause.
             self.size = BatchSize::new(self.bounds.messages);
+        }
+    }
+
+    fn note_throttled(&mut self, now: Instant, write: &Write, retry_after: Option<Duration>) {
+        match write.queue {
+            Queue::Fresh => self.pace.widen_gap(now),
+            Queue::Split => self.pace.note_throttled_split(now, retry_after),
+            Queue::Alone => self
+                .pace
+                .note_throttled_alone(now, write.parts[0].assignment.tenant),
+        }
+    }
+
+    /// Returns the number of the write, if it has been slow.
+    fn time(&mut self, now: Instant, write: &Write) -> Option<u64> {
+        let (took, number) = (now - write.began, self.writes);
+        let is_slow = self.speed.is_slow(took);
+        if write.queue != Queue::Alone {
+            self.speed.note(took);
+        }
+        self.writes += 1;
+        is_slow.then_some(number)
+    }
+
+    /// Splitting would send more requests to a target that has asked for fewer.
+    fn queue_again(&mut self, since: Instant, parts: Vec<Part>) {
+        for part in parts.into_iter().rev() {
+            self.fresh.push_front((since, part));
         }
     }
 
@@ -217,37 +270,9 @@ impl Schedule {
         for part in parts.into_iter().chain(fresh).chain(others) {
             part.answer(Reply {
                 sent: Sent::nothing(failure.clone()),
-                is_own_failure: false,
+                blame: Blame::Unknown,
                 notice: None,
             });
         }
     }
-}
-
-/// Returns the parts that have shared a failure, and of which the target has nothing.
-fn answer_parts(parts: Vec<Part>, sent: Sent, notice: Option<&String>) -> Vec<Part> {
-    let reply = |sent: Sent| Reply {
-        is_own_failure: sent.failure.is_some(),
-        notice: notice.cloned(),
-        sent,
-    };
-    let parts = match <[Part; 1]>::try_from(parts) {
-        Ok([only]) => {
-            only.answer(reply(sent));
-            return Vec::new();
-        }
-        Err(several) => several,
-    };
-    let (mut flags, mut untaken) = (sent.taken.into_iter(), Vec::new());
-    for part in parts {
-        let taken: Vec<bool> = flags.by_ref().take(part.records.len()).collect();
-        if let Some(failure) = sent.failure.as_ref().filter(|_| !taken.contains(&true)) {
-            part.setback.get_or_init(|| failure.summary.clone());
-            untaken.push(part);
-        } else {
-            let failure = None;
-            part.answer(reply(Sent { taken, failure }));
-        }
-    }
-    untaken
 }

@@ -129,7 +129,7 @@ async fn attempt(mut target: Target, parts: &[Part]) -> Attempt {
     let first = &parts[0];
     target.write_for(&first.assignment);
     let sent = match first.kind {
-        Kind::Shared | Kind::Alone => {
+        Kind::Shared(_) | Kind::Alone => {
             let records = parts.iter().flat_map(|part| &part.records);
             target.send(records.collect()).await
         }

@@ -30,7 +30,7 @@ pub(super) fn take(
                 room.spend(bytes_of(&part, 0).unwrap_or(0));
                 parts.push(part);
             }
-            Some(first) if first.table() == part.table() && room.admit(&part, 0) => {
+            Some(first) if first.may_join(&part) && room.admit(&part, 0) => {
                 parts.push(part);
             }
             Some(_) => passed.push((since, part)),

@@ -1,12 +1,15 @@
 //! The schedule against targets that are described by a function.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use serde_json::json;
+use tessera_tenancy::TenantId;
 
 use super::*;
 use crate::failure::Cause;
 use crate::pool::part::Pending;
+use crate::pool::standing::Standing;
 use crate::target::fixtures::{assignment, record};
 
 const BOUNDS: Bounds = Bounds {
@@ -38,7 +41,7 @@ impl Run {
     }
 
     fn add(&mut self, payloads: &[&str]) -> Pending {
-        self.add_for("t", Kind::Shared, payloads)
+        self.add_for("t", Kind::Shared(None), payloads)
     }
 
     /// Lets time pass as the schedule asks.
@@ -105,7 +108,7 @@ fn a_part_for_another_table_or_with_a_large_message_is_next() {
     let (mut run, large) = (Run::new(), "x".repeat(20_000));
     let _pending = [
         run.add(&["1"]),
-        run.add_for("other", Kind::Shared, &["2"]),
+        run.add_for("other", Kind::Shared(None), &["2"]),
         run.add(&[&large, "3"]),
         run.add(&["4"]),
     ];
@@ -138,7 +141,7 @@ fn only_the_consumer_of_a_bad_message_hears_of_it_and_only_of_its_own() {
     assert_eq!(writes, 1 + 3 * SPLIT_INTO);
     let mut culprit = pending.remove(37);
     let reply = culprit.reply.try_recv().unwrap();
-    assert!(reply.is_own_failure);
+    assert_eq!(reply.blame, Blame::Own);
     assert_eq!(reply.sent.failure.unwrap().response.unwrap(), "bad");
     assert!(pending.iter_mut().all(is_delivered));
     assert_eq!(pending[0].setback.get().unwrap(), "rejected");
@@ -193,7 +196,10 @@ fn a_healthy_tenant_waits_for_no_crowd_of_failing_ones() {
 #[test]
 fn a_refused_further_connection_is_no_error_but_the_last_one_is_everybodys() {
     let mut run = Run::new();
-    let mut pending = [run.add(&["1"]), run.add_for("other", Kind::Shared, &["2"])];
+    let mut pending = [
+        run.add(&["1"]),
+        run.add_for("other", Kind::Shared(None), &["2"]),
+    ];
     let (first, second) = (run.start().unwrap(), run.start().unwrap());
     let refused = |others| Outcome::NotConnected {
         failure: Failure::unreached("too many connections"),
@@ -210,21 +216,157 @@ fn a_refused_further_connection_is_no_error_but_the_last_one_is_everybodys() {
     run.schedule.finish(run.now, only, refused(0));
     for mut one in pending {
         let reply = one.reply.try_recv().unwrap();
-        assert!(reply.sent.failure.is_some() && !reply.is_own_failure);
+        assert!(reply.sent.failure.is_some() && reply.blame == Blame::Unknown);
     }
 }
 
 #[test]
-fn all_consumers_wait_as_long_as_a_shared_write_was_asked_to() {
-    let (mut run, pause) = (Run::new(), Duration::from_secs(7));
-    let mut pending = [run.add(&["1"]), run.add(&["2"])];
-    let (write, began) = (run.start().unwrap(), run.now);
-    let mut busy = Failure::new(Cause::Busy, "429");
-    busy.retry_after = Some(pause);
-    run.finish(write, vec![false; 2], Some(busy));
-    assert!(matches!(run.schedule.next(run.now), Next::WaitUntil(end) if end == began + pause));
-    run.drain(|_| None);
-    assert!(pending.iter_mut().all(is_delivered));
+fn all_consumers_wait_for_a_retry_after_only_if_it_is_not_about_one_tenant() {
+    let pause = Duration::from_secs(20);
+    for (throttled, waits) in [(1, false), (16, true)] {
+        let mut run = Run::new();
+        let payload = |index| if index < throttled { "busy" } else { "ok" };
+        let _pending: Vec<_> = (0..16).map(|index| run.add(&[payload(index)])).collect();
+        let began = run.now;
+        run.drain(|payloads| {
+            payloads
+                .contains(&"busy".to_owned())
+                .then(|| too_many(pause))
+        });
+        assert_eq!(run.now >= began + pause, waits);
+    }
+}
+
+fn too_many(pause: Duration) -> Failure {
+    Failure {
+        retry_after: Some(pause),
+        ..Failure::new(Cause::Busy, "429")
+    }
+}
+
+/// One tenant, which publishes once a second.
+struct Tenant {
+    standing: Standing,
+    pending: Option<Pending>,
+    /// When its oldest waiting message was published.
+    oldest: Instant,
+    resumes_at: Instant,
+    /// The longest that a message has waited, in the second half of the run.
+    worst_delay: Duration,
+}
+
+/// Runs tenants for four minutes against a target that says how long a write takes and how it ends. A payload is its tenant's index.
+fn worst_delays(
+    (tenants, standing): (u8, Standing),
+    mut target: impl FnMut(Duration, &[String]) -> (Duration, Option<Failure>),
+) -> Vec<Duration> {
+    let (mut run, second) = (Run::new(), Duration::from_secs(1));
+    let (start, mut running) = (run.now, Vec::new());
+    let tenant = |index| Tenant {
+        standing,
+        pending: None,
+        oldest: start + second * u32::from(index) / u32::from(tenants),
+        resumes_at: start,
+        worst_delay: Duration::ZERO,
+    };
+    let mut all: Vec<Tenant> = (0..tenants).map(tenant).collect();
+    while run.now < start + second * 240 {
+        run.now += Duration::from_millis(10);
+        let now = run.now;
+        for (_, write, failure) in running.extract_if(.., |(end, _, _)| *end <= now) {
+            let taken = vec![Option::<Failure>::is_none(&failure); payloads(&write).len()];
+            run.finish(write, taken, failure);
+        }
+        for (index, tenant) in (0..).zip(&mut all) {
+            if now >= start + second * 120 {
+                tenant.worst_delay = tenant.worst_delay.max(now - tenant.oldest.min(now));
+            }
+            tenant.step(index, &mut run);
+        }
+        while let Next::Start(write) = run.schedule.next(now) {
+            let (took, failure) = target(now - start, &payloads(&write));
+            running.push((now + took, write, failure));
+        }
+    }
+    all.iter().map(|tenant| tenant.worst_delay).collect()
+}
+
+impl Tenant {
+    fn step(&mut self, index: u8, run: &mut Run) {
+        let now = run.now;
+        if let Some(Ok(reply)) = self.pending.as_mut().map(|it| it.reply.try_recv()) {
+            (self.pending, self.standing) = (None, self.standing.after(reply.blame, now));
+            match reply.sent.failure {
+                Some(failure) => self.resumes_at = now + failure.retry_after.unwrap(),
+                None => self.oldest += Duration::from_secs(reply.sent.taken.len() as u64),
+            }
+        }
+        if self.pending.is_none() && now >= self.oldest.max(self.resumes_at) {
+            let waiting = 0..=(now - self.oldest).as_secs();
+            let records = waiting.map(|_| record("", "a", index.to_string().as_bytes()));
+            let mut assignment = assignment(&json!({"http": {"url": "https://example.com"}}));
+            assignment.tenant = TenantId::from_bytes([index; 16]);
+            let (part, pending) = Part::new(
+                self.standing.kind(now),
+                records.collect(),
+                Arc::new(assignment),
+            );
+            run.schedule.add(now, part);
+            self.pending = Some(pending);
+        }
+    }
+}
+
+const QUICK: Duration = Duration::from_millis(100);
+
+#[track_caller]
+fn assert_within(seconds: u64, delays: &[Duration]) {
+    let bound = Duration::from_secs(seconds);
+    assert!(delays.iter().all(|delay| *delay < bound), "{delays:?}");
+}
+
+/// After an outage, all tenants begin isolated.
+#[test]
+fn tenants_keep_sharing_requests_under_a_rate_limit_for_all() {
+    for standing in [Standing::Good, Standing::Isolated] {
+        let mut requests = HashMap::new();
+        let delays = worst_delays((20, standing), |time, _| {
+            let count = requests.entry(time.as_secs()).or_insert(0);
+            *count += 1;
+            (
+                QUICK,
+                (*count > 2).then(|| too_many(Duration::from_secs(1))),
+            )
+        });
+        assert_within(5, &delays);
+    }
+}
+
+#[test]
+fn a_rate_limit_for_one_tenant_delays_no_other() {
+    let delays = worst_delays((20, Standing::Good), |_, payloads| {
+        let is_hit = payloads.contains(&"0".to_owned());
+        (QUICK, is_hit.then(|| too_many(Duration::from_secs(20))))
+    });
+    assert_within(1, &delays[1..]);
+}
+
+#[test]
+fn a_tenant_whose_rows_are_slow_delays_no_other() {
+    let delays = worst_delays((20, Standing::Good), |_, payloads| {
+        let slow_rows = payloads.iter().filter(|payload| *payload == "0").count();
+        (
+            QUICK + Duration::from_millis(1_500 * slow_rows as u64),
+            None,
+        )
+    });
+    assert_within(1, &delays[1..]);
+}
+
+#[test]
+fn tenants_keep_sharing_writes_to_a_target_that_is_slow_for_all() {
+    let delays = worst_delays((20, Standing::Good), |_, _| (Duration::from_secs(2), None));
+    assert_within(7, &delays);
 }
 
 #[test]

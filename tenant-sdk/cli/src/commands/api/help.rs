@@ -89,7 +89,7 @@ fn route(operation: Operation) -> String {
     for part in operation.path.split_inclusive('/') {
         if line.len() + part.len() > COLUMNS_DEFAULT {
             text += &format!("{line}\n");
-            line = "  ".to_owned();
+            "  ".clone_into(&mut line);
         }
         line += part;
     }
