@@ -430,6 +430,9 @@ async fn no_cascade_leads_to_an_unbounded_number_of_rows() {
             "organizations > links",
             "organizations > members",
             "organizations > spend_limits",
+            // An organization has one rollout, and at most 32 templates.
+            "organizations > template_rollouts",
+            "organizations > templates",
             "tenants > api_keys",
             "tenants > quota_usage",
             "tenants > refused_connections",
