@@ -17,8 +17,26 @@ alter table integrations add column checked_state text not null default 'startin
 
 create index quota_usage_drops on quota_usage (tenant_id, reported_at) where name like 'dropped:%';
 
+-- When `exceeded` last grew. A trigger notes it, so that reports to control planes of an older version count too.
+alter table quota_usage add column exceeded_at timestamptz;
+create index quota_usage_exceeded on quota_usage (tenant_id, exceeded_at) where exceeded_at is not null;
+
+create function tessera_note_exceeded() returns trigger language plpgsql as $$
+begin
+    new.exceeded_at := new.reported_at;
+    return new;
+end
+$$;
+
+create trigger note_first_exceeded before insert on quota_usage for each row
+    when (new.exceeded > 0) execute function tessera_note_exceeded();
+create trigger note_exceeded before update on quota_usage for each row
+    when (new.exceeded > old.exceeded) execute function tessera_note_exceeded();
+
 -- What is known of these tenants, of those that the caller sees. `workers` is the fingerprint of the workers that are alive, or
 -- null if there are none. `severity` is 2 if messages do not arrive, 1 if something needs attention, and otherwise 0.
+-- `near_limits` also has the limits that were lately exceeded, each after `exceeded:`. In `drop_reasons`, those for which no
+-- accepted message was lost against the tenant's will stand after `refused:`.
 -- The view of an organization sees nothing inside its tenants, so this runs as the owner of the tables, and checks the view itself.
 create function tessera_tenant_health(tenant_ids bytea[], workers bigint, has_nodes boolean, drop_seconds float8)
     returns table (
@@ -31,20 +49,22 @@ declare
     is_platform constant boolean := coalesce(current_setting('tessera.platform', true) = 'on', false);
     own_id constant bytea := tessera_tenant();
     visible_ids constant bytea[] := tessera_organizations();
-    recent_ms constant numeric := (extract(epoch from now()) - drop_seconds) * 1000;
+    recent_at constant timestamptz := now() - make_interval(secs => drop_seconds);
+    recent_ms constant numeric := extract(epoch from recent_at) * 1000;
 begin
     return query select t.tenant_id, t.slug,
         case
             when t.status = 'suspended' or t.stopped_by_organization then 2
             when t.suspended_by_owner then 1
             when t.stopped_by_own_limit or not has_nodes or t.template_error is not null then 2
-            when i.is_failing or i.is_dropping or drops.reasons is not null then 2
+            when i.is_failing or i.is_dropping or drops.has_losses then 2
             when i.is_waiting or i.has_dead_letters or near.names is not null then 1
+            when exceeded.names is not null or drops.reasons is not null then 1
             else 0
         end,
         coalesce((select usage from quota_usage where tenant_id = t.tenant_id and name = 'connections'), 0),
-        coalesce(i.states, '[]'), coalesce(near.names, '{}'), coalesce(drops.reasons, '{}'), coalesce(i.is_dropping, false),
-        coalesce(i.has_dead_letters, false), t.template_error
+        coalesce(i.states, '[]'), coalesce(near.names || exceeded.names, '{}'), coalesce(drops.reasons, '{}'),
+        coalesce(i.is_dropping, false), coalesce(i.has_dead_letters, false), t.template_error
     -- The offset keeps the conditions of the view out of the search for the tenant.
     from unnest(tenant_ids) as asked (id), lateral (select * from tenants where tenant_id = asked.id offset 0) t,
         lateral (select jsonb_agg(state) as states, bool_or(state in ('failing', 'no_worker')) as is_failing,
@@ -59,10 +79,15 @@ begin
                 end as state
                 from integrations where tenant_id = t.tenant_id offset 0) each_one) i,
         lateral (select array_agg(name) as names from quota_usage where tenant_id = t.tenant_id and percent >= 80) near,
-        -- A client chooses when its messages and its session expire.
-        lateral (select array_agg(substr(name, length('dropped:') + 1)) as reasons from quota_usage
-            where tenant_id = t.tenant_id and name like 'dropped:%' and name not in ('dropped:expired', 'dropped:session_ended')
-                and reported_at > now() - make_interval(secs => drop_seconds)) drops
+        lateral (select array_agg('exceeded:' || name) as names from quota_usage
+            where tenant_id = t.tenant_id and exceeded_at > recent_at and name not like 'dropped:%') exceeded,
+        lateral (select array_agg(case when is_refusal then 'refused:' || reason else reason end) as reasons,
+                bool_or(not is_refusal) as has_losses
+            from (select substr(name, length('dropped:') + 1) as reason,
+                    name in ('dropped:refused', 'dropped:not_authorized') as is_refusal
+                from quota_usage where tenant_id = t.tenant_id and name like 'dropped:%' and reported_at > recent_at
+                    -- A client chooses when its messages and its session expire.
+                    and name not in ('dropped:expired', 'dropped:session_ended')) each_reason) drops
     where is_platform or t.tenant_id = own_id or t.organization_id = any (visible_ids);
 end
 $$;

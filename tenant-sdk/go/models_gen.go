@@ -1034,6 +1034,8 @@ const (
 	HealthProblemKindIntegrationFailing     HealthProblemKind = "integration_failing"
 	HealthProblemKindDropping               HealthProblemKind = "dropping"
 	HealthProblemKindTemplateError          HealthProblemKind = "template_error"
+	HealthProblemKindLimitExceeded          HealthProblemKind = "limit_exceeded"
+	HealthProblemKindMessagesRefused        HealthProblemKind = "messages_refused"
 	HealthProblemKindDeadLetters            HealthProblemKind = "dead_letters"
 	HealthProblemKindIntegrationPaused      HealthProblemKind = "integration_paused"
 	HealthProblemKindIntegrationUnconfirmed HealthProblemKind = "integration_unconfirmed"
@@ -3334,7 +3336,8 @@ type TemplateFailure struct {
 
 // TemplatePut is the body of PUT /v1/organizations/{organization}/templates/{template}.
 type TemplatePut struct {
-	// Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails.
+	// Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails,
+	// unless it has a policy, token issuer or event webhook that equals the copy.
 	Adopt *bool `json:"adopt,omitzero"`
 	// Upper bounds on the quotas of each tenant, by name of the quota.
 	Caps Caps `json:"caps,omitzero"`

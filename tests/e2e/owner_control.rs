@@ -82,16 +82,29 @@ async fn caps_and_suspensions_reach_devices_and_a_deletion_tells_what_it_discard
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     let customer = Customer::new(&sandbox).await;
-    Box::pin(caps(&customer)).await;
     Box::pin(suspensions(&customer)).await;
+    Box::pin(caps(&customer)).await;
     Box::pin(deletions(&customer)).await;
     dev.stop().await;
 }
 
 async fn caps(customer: &Customer<'_>) {
+    let zero = text(
+        &customer
+            .tessera("quota cap plant integrations=0")
+            .await
+            .stderr,
+    );
+    assert_eq!(zero.matches("must be at least 1").count(), 1, "{zero}");
     customer.run("quota cap plant connections=1").await;
-    let mut first = v311::Client::connect(&customer.device, "first", true).await;
+    // A takeover passes the cap, so it does not matter whether the node has seen the former connection end.
+    let mut first = v311::Client::connect(&customer.device, "pump", true).await;
     assert!(v311::Client::refused(&customer.device, "second").await);
+    until("the refusal is a problem", || async {
+        let health = customer.run("tenant health").await;
+        health.to_string().contains("limit_exceeded")
+    })
+    .await;
     let table = text(&customer.tessera("quota get plant").await.stdout);
     assert!(table.contains("cap"), "{table}");
     customer.run("quota uncap plant connections").await;
@@ -118,6 +131,11 @@ async fn suspensions(customer: &Customer<'_>) {
     connected.until_disconnected().await;
     assert!(v311::Client::refused(device, "pump").await);
     customer.until_health("warning").await;
+    let waited = sandbox
+        .tessera("integration wait plant backend --timeout 1s")
+        .await;
+    let said = text(&waited.stderr);
+    assert!(said.contains("while the tenant is suspended"), "{said}");
 
     let refusals = async || {
         let listed = customer.run("api list_connect_attempts tenant=plant").await;
@@ -132,11 +150,13 @@ async fn suspensions(customer: &Customer<'_>) {
 
     run(sandbox, "tenant suspend plant").await;
     let resumed = customer.tessera("tenant resume plant").await;
+    let said = text(&resumed.stderr);
+    assert_eq!(resumed.status.code(), Some(3), "{said}");
     assert!(
-        text(&resumed.stderr).contains("the operator keeps"),
-        "{}",
-        text(&resumed.stderr)
+        said.contains("still suspended; the operator keeps"),
+        "{said}"
     );
+    assert!(!said.contains("resumed"), "{said}");
     assert!(v311::Client::refused(device, "pump").await);
     run(sandbox, "tenant resume plant").await;
     assert!(!v311::Client::refused(device, "pump").await);

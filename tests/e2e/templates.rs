@@ -42,7 +42,29 @@ async fn a_token_of_one_tenant_is_refused_in_its_sibling() {
             "{username} {audience}"
         );
     }
+    warns_of_an_unlisted_claim(&sandbox, &keys).await;
     dev.stop().await;
+}
+
+async fn warns_of_an_unlisted_claim(sandbox: &Sandbox, keys: &str) {
+    let statement =
+        json!({"effect": "allow", "actions": ["publish"], "topics": ["{claim.site}/#"]});
+    let issuer = json!({"issuer": "saas", "algorithms": ["HS256"], "policy_name": "site",
+        "keys": serde_json::from_str::<Value>(keys).unwrap()});
+    let body = json!({"policies": {"site": {"statements": [statement]}}, "token_issuers": {"login": issuer}});
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("template.json");
+    std::fs::write(&file, body.to_string()).unwrap();
+    for line in [&format!("put sites --file {}", file.display()), "get sites"] {
+        let done = sandbox
+            .tessera(&format!("template {line} --organization saas"))
+            .await;
+        let said = text(&done.stderr);
+        assert!(
+            said.contains("token issuer login: Its policy has"),
+            "{said}"
+        );
+    }
 }
 
 /// As the organization's own login service would sign it.

@@ -45,7 +45,8 @@ pub struct TemplatePut {
     /// template pauses or resumes all copies.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub integrations: BTreeMap<String, IntegrationPut>,
-    /// Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails.
+    /// Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails,
+    /// unless it has a policy, token issuer or event webhook that equals the copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopt: bool,
 }

@@ -33,7 +33,8 @@ pub struct TenantHealth {
 pub enum HealthState {
     /// Messages do not arrive or were lost lately, or its template cannot be applied.
     Failing,
-    /// It is near a limit, an integration has made dead letters, is paused or is not confirmed yet, or its owner has suspended it.
+    /// It is near a limit or has exceeded one, messages were refused, an integration has made dead letters, is paused or is not
+    /// confirmed yet, or its owner has suspended it.
     Warning,
     /// It has no problem.
     Healthy,
@@ -59,16 +60,20 @@ pub struct HealthProblem {
 pub enum HealthProblemKind {
     /// Its devices cannot connect, and its integrations do not run.
     Suspended,
-    /// No node reports to the control plane.
+    /// No node that can serve devices reports to the control plane.
     NoReports,
     /// It has integrations, and no process runs them.
     NoWorker,
     /// Integrations cannot deliver.
     IntegrationFailing,
-    /// Messages were dropped in the last hour. Messages and sessions that expire do not count.
+    /// Messages were dropped in the last hour. Refused messages, and messages and sessions that expire, do not count.
     Dropping,
     /// Its template cannot be applied.
     TemplateError,
+    /// It has exceeded a limit in the last hour.
+    LimitExceeded,
+    /// Messages were refused in the last hour, because they were invalid or its policies deny them.
+    MessagesRefused,
     /// The target of an integration has rejected messages in the last hour.
     DeadLetters,
     /// Integrations are paused.

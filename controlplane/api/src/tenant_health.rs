@@ -1,23 +1,45 @@
 //! The health of tenants as REST shows it. It reads only the database, because asking nodes would load idle tenants.
 
+use std::time::Instant;
+
 use tessera_api_types::{
     HealthProblem, HealthProblemKind as Kind, HealthState, IntegrationState, TenantHealth,
 };
 use tessera_domain::Standing;
 use tessera_domain::integration::fingerprint_of;
-use tessera_store::{HealthRow, Reporters, Severity, StoreError, Tx, View};
-use tessera_tenancy::TenantId;
+use tessera_push::NodeView;
+use tessera_push::nodes::LIVE_FOR;
+use tessera_store::{CheckInRow, HealthRow, Reporters, Severity, StoreError, Tx, View};
+use tessera_tenancy::{KeyFingerprint, TenantId};
 
 use crate::app::App;
 
 /// Who reports at present. Call it before a request begins its own transaction, which may not see the workers.
 pub(crate) async fn reporters(app: &App) -> Result<Reporters, StoreError> {
     let mut tx = app.store.begin(View::Platform).await?;
-    let workers = tx.worker_ids().await?;
+    let (workers, check_ins) = (tx.worker_ids().await?, tx.check_ins().await?);
     tx.commit().await?;
+    let (nodes, now) = (app.hub.nodes(), Instant::now());
+    let keys = app.server_key.short_fingerprints();
+    let mut live = nodes.iter().filter(|node| node.is_live(now));
     Ok(Reporters {
         workers: (!workers.is_empty()).then(|| fingerprint_of(&workers)),
-        has_nodes: !app.live_nodes().is_empty(),
+        has_nodes: live.any(|node| is_serving(node, &check_ins, &keys)),
+    })
+}
+
+/// Whether its check-ins confirm that a live node serves devices. Its stream does not, because that stays open for minutes
+/// after the node has frozen or lost its power.
+fn is_serving(node: &NodeView, check_ins: &[CheckInRow], own_keys: &[KeyFingerprint]) -> bool {
+    let is_its =
+        |row: &&CheckInRow| row.node == node.node && row.incarnation.0 >= node.incarnation.0;
+    // Without one, it has a version that does not check in.
+    check_ins.iter().find(is_its).is_none_or(|row| {
+        let shares_key = own_keys
+            .iter()
+            .any(|key| row.profile.server_keys.contains(key));
+        // A node that lacks only some of the keys names a problem too, and goes on serving.
+        row.silent_for < LIVE_FOR && (row.profile.problem.is_none() || shares_key)
     })
 }
 
@@ -77,12 +99,13 @@ fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
         1 => Some(format!("1 integration is {what}.")),
         several => Some(format!("{several} integrations are {what}.")),
     };
-    let no_reports = "No broker node is reporting, so messages may not arrive.";
+    let no_reports = "No working broker node is reporting, so messages may not arrive.";
     let no_worker = "not running, because there is no worker";
     let unconfirmed = "starting, or not checked lately";
     let rejected = "An integration has made dead letters in the last hour.";
     let template = row.template_error.as_ref();
-    let near = listed(&row.near_limits);
+    let (near, exceeded) = (listed(&row.near_limits), listed(&row.exceeded_limits));
+    let refused = listed(&row.refusal_reasons);
     let all = [
         (Kind::NoReports, (!has_nodes).then(|| no_reports.to_owned())),
         (
@@ -97,6 +120,16 @@ fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
         (
             Kind::TemplateError,
             template.map(|error| format!("Its template cannot be applied: {error}")),
+        ),
+        (
+            Kind::LimitExceeded,
+            exceeded.map(|names| format!("A limit was exceeded in the last hour: {names}.")),
+        ),
+        (
+            Kind::MessagesRefused,
+            refused.map(|why| {
+                format!("Invalid or denied messages were dropped in the last hour: {why}.")
+            }),
         ),
         (
             Kind::DeadLetters,

@@ -95,7 +95,7 @@ pub struct ObjectPlan {
     pub copies: BTreeSet<ObjectId>,
 }
 
-/// The tenant has an object of its own where a copy belongs.
+/// The tenant has another object of its own where a copy belongs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NameTaken(pub ObjectType, pub ObjectName);
 
@@ -179,10 +179,11 @@ impl Contents {
             let (id, copy) = (id_of(of, name), self.copy_for(tenant, object, policy_id));
             match find(of, name) {
                 None => plan.writes.push(ObjectWrite::Create(id, copy)),
+                // Nothing is lost by taking over an equal object, such as a policy that stayed when the tenant left.
+                Some(same) if *same.object == copy => {}
                 Some(own) if !own.is_copy && !self.adopt => {
                     return Err(NameTaken(of, name.clone()));
                 }
-                Some(same) if *same.object == copy => {}
                 Some(_) => plan.writes.push(ObjectWrite::Replace(id, copy)),
             }
             plan.copies.insert(id);
@@ -309,9 +310,15 @@ mod tests {
     }
 
     #[test]
-    fn a_tenants_own_object_is_taken_over_only_on_request_and_keeps_its_id() {
+    fn a_tenants_own_object_is_taken_over_on_request_or_if_equal_and_keeps_its_id() {
         let own = contents(&[(1, policy("device")), (2, policy("other"))]);
-        let mut wanted = contents(&[(3, policy("device"))]);
+        let equal = contents(&[(3, policy("device"))]);
+        let kept = plan(&equal, (&own, false), FormerPolicies::Delete).unwrap();
+        assert_eq!((kept.writes, kept.copies), (vec![], [id(1)].into()));
+
+        let mut other = policy("device");
+        other["statements"] = json!([{"effect": "allow", "actions": ["publish"], "topics": ["a"]}]);
+        let mut wanted = contents(&[(3, other)]);
         let taken = NameTaken(ObjectType::Policy, "device".parse().unwrap());
         assert_eq!(
             plan(&wanted, (&own, false), FormerPolicies::Delete),
@@ -319,6 +326,10 @@ mod tests {
         );
         wanted.adopt = true;
         let adopted = plan(&wanted, (&own, false), FormerPolicies::Delete).unwrap();
-        assert_eq!((adopted.writes, adopted.copies), (vec![], [id(1)].into()));
+        let replace = ObjectWrite::Replace(id(1), wanted.objects[&id(3)].clone());
+        assert_eq!(
+            (adopted.writes, adopted.copies),
+            (vec![replace], [id(1)].into())
+        );
     }
 }

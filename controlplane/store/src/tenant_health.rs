@@ -10,7 +10,7 @@ use crate::error::StoreError;
 use crate::store::Tx;
 use crate::tenants::TenantRow;
 
-/// How long dropped messages and dead letters count as a problem.
+/// How long dropped messages, dead letters and exceeded limits count as a problem.
 const DROPS_COUNT_FOR: Duration = Duration::from_secs(60 * 60);
 /// Tenants that one statement of a search examines.
 const EXAMINED_MAX: i64 = 1_000;
@@ -20,7 +20,7 @@ const EXAMINED_MAX: i64 = 1_000;
 pub struct Reporters {
     /// The fingerprint of the integration workers that are alive, if any is.
     pub workers: Option<u64>,
-    /// Whether any node is alive.
+    /// Whether any node reports, and can serve devices.
     pub has_nodes: bool,
 }
 
@@ -53,8 +53,12 @@ pub struct HealthRow {
     pub integration_states: Vec<String>,
     /// The limits of which it uses 80 percent or more.
     pub near_limits: Vec<String>,
-    /// The reasons for which nodes have lately dropped messages.
+    /// The limits that it has lately exceeded.
+    pub exceeded_limits: Vec<String>,
+    /// The reasons for which nodes have lately dropped messages, other than those of `refusal_reasons`.
     pub drop_reasons: Vec<String>,
+    /// The reasons for which nodes have lately dropped messages that were invalid, or that its policies deny.
+    pub refusal_reasons: Vec<String>,
     /// Whether an integration has lost messages, and has not recovered yet.
     pub is_integration_dropping: bool,
     /// Whether an integration has lately made a dead letter.
@@ -110,13 +114,17 @@ impl Tx {
             let Some(tenant) = tenants.remove(&TenantId::from_bytes(id_bytes(&row.id)?)) else {
                 continue;
             };
+            let (near_limits, exceeded_limits) = divide(row.near_limits, "exceeded:");
+            let (drop_reasons, refusal_reasons) = divide(row.drop_reasons, "refused:");
             found.push(HealthRow {
                 tenant,
                 severity: severity_of(row.severity)?,
                 connections: unsigned(row.connections)?,
                 integration_states: from_json(row.integration_states, "states of integrations")?,
-                near_limits: row.near_limits,
-                drop_reasons: row.drop_reasons,
+                near_limits,
+                exceeded_limits,
+                drop_reasons,
+                refusal_reasons,
                 is_integration_dropping: row.is_dropping,
                 has_dead_letters: row.has_dead_letters,
                 template_error: row.rollout_error,
@@ -165,6 +173,14 @@ impl Tx {
         }
         Ok(HealthStep { found, next })
     }
+}
+
+/// The names without this prefix, and what follows it in the others.
+fn divide(mut names: Vec<String>, prefix: &str) -> (Vec<String>, Vec<String>) {
+    let marked = names.iter().filter_map(|name| name.strip_prefix(prefix));
+    let marked = marked.map(str::to_owned).collect();
+    names.retain(|name| !name.starts_with(prefix));
+    (names, marked)
 }
 
 fn severity_of(number: i32) -> Result<Severity, StoreError> {

@@ -37,6 +37,18 @@ impl std::fmt::Display for WrongArgument {
 
 impl std::error::Error for WrongArgument {}
 
+/// The API has done its part, and the caller may not do the rest.
+#[derive(Debug)]
+pub(crate) struct NotAuthorised(pub(crate) String);
+
+impl std::fmt::Display for NotAuthorised {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for NotAuthorised {}
+
 /// What a line break in the error of a command is.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum LineBreaks {
@@ -147,6 +159,9 @@ pub(crate) fn code_of(error: &anyhow::Error) -> Code {
 fn code_of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Code> {
     if cause.is::<WrongArgument>() {
         return Some(Code::WrongArgument);
+    }
+    if cause.is::<NotAuthorised>() {
+        return Some(Code::NotAuthorised);
     }
     if let Some(error) = cause.downcast_ref::<rest::Error>() {
         return Some(error.status().map_or(Code::Failed, code_of_status));

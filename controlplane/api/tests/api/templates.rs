@@ -514,6 +514,15 @@ async fn a_tenant_changes_or_leaves_its_template_and_loses_a_backlog_only_by_for
 }
 
 #[tokio::test]
+async fn a_tenant_that_has_left_its_template_gets_it_again() {
+    let (saas, _) = Saas::with_tenant().await;
+    for template in [json!(null), json!("standard")] {
+        saas.set_template("?force=true", template).expect(200).await;
+    }
+    assert_eq!(saas.belongings().await, all_copies());
+}
+
+#[tokio::test]
 async fn a_target_is_tested_before_any_tenant_has_it() {
     let saas = Saas::start().await;
     saas.put(TEMPLATE, &full()).expect(201).await;

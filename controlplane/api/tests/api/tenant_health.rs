@@ -7,6 +7,7 @@ use tessera_api_types::worker::ConsumerState;
 use tessera_domain::integration::fingerprint_of;
 use tessera_tenancy::NodeResponse;
 
+use crate::check_ins::be_raised_to;
 use crate::clients::AnsweringNode;
 use crate::integrations::body;
 use crate::integrations::mock_worker::MockWorker;
@@ -86,7 +87,7 @@ async fn problems_come_first_and_no_other_organization_is_shown() {
     }
     rig.execute(
         "insert into quota_usage (tenant_id, name, usage, percent, exceeded, reported_at)
-        select tenant_id, name, usage, percent, 1, now() - age::interval from tenants join (values
+        select tenant_id, name, usage, percent, (name like 'dropped:%')::int, now() - age::interval from tenants join (values
             ('a-well', 'connections', 7, 79, '0 s'), ('b-near', 'connections', 8, 80, '0 s'), ('foreign', 'sessions', 9, 99, '0 s'),
             ('d-drops', 'dropped:queue_full', 0, 0, '0 s'), ('g-expiry', 'dropped:expired', 0, 0, '0 s'),
             ('h-long-ago', 'dropped:queue_full', 0, 0, '61 min')) given (slug, name, usage, percent, age) using (slug);
@@ -235,6 +236,71 @@ async fn a_tenant_is_healthy_only_while_nodes_report_and_its_integrations_are_kn
     )
     .await;
     assert_eq!(of_acme(&rig).await, "acme warning integration_paused");
+}
+
+#[tokio::test]
+async fn a_live_node_counts_only_while_its_check_ins_say_that_it_serves() {
+    let rig = Rig::start().await;
+    rig.tenant_of(&rig.organization("corp").await, "acme").await;
+    be_raised_to(&rig, 6).await;
+    let _node = live_node(&rig).await;
+    for (change, expected) in [
+        (
+            "checked_in_at = now() - interval '11 s'",
+            "acme failing no_reports",
+        ),
+        ("checked_in_at = now() + interval '1 h'", "acme healthy"),
+        (
+            r#"profile = profile || '{"problem": "lacks a key"}'"#,
+            "acme healthy",
+        ),
+        (
+            r#"profile = profile || '{"server_keys": []}'"#,
+            "acme failing no_reports",
+        ),
+    ] {
+        let statement = format!("update node_check_ins set {change}");
+        rig.execute(&statement).await;
+        assert_eq!(of_acme(&rig).await, expected, "{change}");
+    }
+}
+
+#[tokio::test]
+async fn exceeded_limits_and_refused_messages_are_warnings_for_an_hour() {
+    let rig = Rig::start().await;
+    rig.tenant_of(&rig.organization("corp").await, "acme").await;
+    let _node = live_node(&rig).await;
+    for (name, count, age, expected) in [
+        ("sessions", 1, "61 min", "acme healthy"),
+        ("sessions", 0, "0 s", "acme healthy"),
+        ("dropped:refused", 1, "0 s", "acme warning messages_refused"),
+        (
+            "dropped:not_authorized",
+            1,
+            "0 s",
+            "acme warning messages_refused",
+        ),
+        (
+            "sessions",
+            1,
+            "0 s",
+            "acme warning limit_exceeded messages_refused",
+        ),
+        (
+            "dropped:queue_full",
+            1,
+            "0 s",
+            "acme failing dropping limit_exceeded messages_refused",
+        ),
+    ] {
+        let report = format!(
+            "insert into quota_usage as old (tenant_id, name, exceeded, reported_at)
+            select tenant_id, '{name}', {count}, now() - interval '{age}' from tenants
+            on conflict (tenant_id, name) do update set exceeded = old.exceeded + {count}, reported_at = excluded.reported_at"
+        );
+        rig.execute(&report).await;
+        assert_eq!(of_acme(&rig).await, expected, "{name}");
+    }
 }
 
 #[tokio::test]

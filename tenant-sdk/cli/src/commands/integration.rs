@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 use super::webhook::note_former_secret;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
-use crate::output::{Format, escape, json_text, print_prose, print_text};
+use crate::output::{Format, escape, json_text, note, print_prose, print_text};
 use crate::units::seconds;
 
 /// The pause between two reads of a status that is waited for.
@@ -184,8 +184,16 @@ impl Named {
             !integration.target.is_inward(),
             "the backlog of an inbound bridge is at the other broker: look for it there"
         );
-        let timeout = Duration::from_secs(seconds);
-        let status = self.status_when(client, timeout, has_caught_up).await?;
+        let (start, timeout) = (Instant::now(), Duration::from_secs(seconds));
+        let has_news =
+            |status: &IntegrationStatus| has_caught_up(status) || obstacle(status).is_some();
+        let mut status = self.status_when(client, timeout, has_news).await?;
+        // Somebody may be about to remove the obstacle, so the wait goes on.
+        if let Some(obstacle) = obstacle(&status) {
+            note(&format!("Waiting for {}. {obstacle}", self.name));
+            let left = timeout.saturating_sub(start.elapsed());
+            status = self.status_when(client, left, has_caught_up).await?;
+        }
         if has_caught_up(&status) {
             return report(format, &status, "The backlog is empty.");
         }
@@ -209,6 +217,18 @@ impl Named {
 
 fn has_caught_up(status: &IntegrationStatus) -> bool {
     status.state == IntegrationState::Active && status.backlog_messages == Some(0)
+}
+
+/// Why nothing is delivered, if that is so.
+fn obstacle(status: &IntegrationStatus) -> Option<String> {
+    let general = match (status.state, &status.last_error) {
+        (IntegrationState::Paused, _) => "It is paused.".to_owned(),
+        (IntegrationState::NoWorker, _) => "No integration worker is running.".to_owned(),
+        (IntegrationState::Failing, Some(error)) => format!("It is failing: {}", error.message),
+        (IntegrationState::Failing, None) => "It is failing.".to_owned(),
+        (IntegrationState::Starting | IntegrationState::Active | _, _) => return None,
+    };
+    Some(status.notice.clone().unwrap_or(general))
 }
 
 /// Prints a result for programs, or a sentence about it for people.

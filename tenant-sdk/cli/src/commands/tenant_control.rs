@@ -9,6 +9,7 @@ use tessera_sdk::rest::Client;
 use super::WaitArgs;
 use super::operation::deleted;
 use super::owner::{Identity, with_options};
+use crate::exit::NotAuthorised;
 use crate::output::{Format, Table, note, print, word};
 
 /// The most tenants that are listed.
@@ -73,15 +74,21 @@ impl SuspensionArgs {
 
     pub(super) async fn resume(self, client: &Client) -> anyhow::Result<TenantDetails> {
         let (api, tenant, wait) = (client.api(), &self.tenant, self.wait.wait());
-        let done = match self.is_for_owner(client).await? {
+        let is_for_owner = self.is_for_owner(client).await?;
+        let done = match is_for_owner {
             true => api.delete_owner_suspension(tenant).wait(wait).await,
             false => api.resume_tenant(tenant).wait(wait).await,
         };
         let resumed = done
             .with_context(|| format!("resuming tenant {tenant}"))?
             .value;
-        if let Some(cause) = resumed.suspended_for {
-            note(remaining_suspension(cause));
+        if let Some(why) = resumed.suspended_for.map(remaining_suspension) {
+            // Scripts of operators rely on the exit code 0 here.
+            if is_for_owner {
+                let message = format!("tenant {tenant} is still suspended; {why}");
+                return Err(NotAuthorised(message).into());
+            }
+            note(why);
         }
         Ok(resumed)
     }

@@ -1593,7 +1593,7 @@ class Health(TypedDict):
     """The version of the control plane."""
 
 
-HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_worker", "integration_failing", "dropping", "template_error", "dead_letters", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
+HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
 """What a problem of a tenant is about. More kinds may come in v1."""
 
 
@@ -4230,7 +4230,7 @@ class TemplatePut(TypedDict):
 
     adopt: NotRequired[bool]
     """Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant
-    fails.
+    fails, unless it has a policy, token issuer or event webhook that equals the copy.
     """
     caps: NotRequired[Caps]
     """Upper bounds on the quotas of each tenant, by name of the quota."""

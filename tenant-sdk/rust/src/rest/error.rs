@@ -51,7 +51,14 @@ impl std::fmt::Display for ApiError {
         let problem = &self.problem;
         write!(f, "{}: {}", problem.code.as_str(), problem.detail)?;
         for error in &problem.errors {
-            write!(f, "; {} {}", error.pointer, error.detail)?;
+            // The detail names the first few errors in this form.
+            let member = error.pointer.trim_start_matches('/').replace('/', ".");
+            if !problem
+                .detail
+                .contains(&format!("{member}: {}", error.detail))
+            {
+                write!(f, "; {} {}", error.pointer, error.detail)?;
+            }
         }
         write!(f, " (request {})", problem.request_id)
     }

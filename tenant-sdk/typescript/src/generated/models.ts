@@ -1286,7 +1286,7 @@ export interface HealthProblem {
 }
 
 /** What a problem of a tenant is about. More kinds may come in v1. */
-export type HealthProblemKind = "suspended" | "no_reports" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "dead_letters" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
+export type HealthProblemKind = "suspended" | "no_reports" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "limit_exceeded" | "messages_refused" | "dead_letters" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
 
 /** What the problems of a tenant amount to. More states may come in v1. */
 export type HealthState = "failing" | "warning" | "healthy" | "unknown";
@@ -3839,7 +3839,10 @@ export interface TemplateFailure {
 
 /** `PUT /v1/organizations/{organization}/templates/{template}` */
 export interface TemplatePut {
-  /** Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails. */
+  /**
+   * Whether a copy takes over what a tenant has under the same name, with its backlog. Otherwise that tenant fails,
+   * unless it has a policy, token issuer or event webhook that equals the copy.
+   */
   adopt?: boolean | undefined;
   /** Upper bounds on the quotas of each tenant, by name of the quota. */
   caps?: Caps | undefined;

@@ -7,13 +7,13 @@ import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { Prose } from "../../ui/Prose";
 
-/** The page has notices with more details for the other kinds. */
-const KINDS: readonly HealthProblemKind[] = [
-  "template_error",
+const INTEGRATION_KINDS: readonly HealthProblemKind[] = [
   "dead_letters",
   "integration_paused",
   "integration_unconfirmed",
 ];
+/** The page has notices with more details for the other kinds. */
+const KINDS: readonly HealthProblemKind[] = ["template_error", "limit_exceeded", ...INTEGRATION_KINDS];
 
 /** Tells what else keeps the tenant from being healthy in its organization's list. */
 export function HealthNotices(): ReactNode {
@@ -28,7 +28,7 @@ export function HealthNotices(): ReactNode {
   return problems
     .filter(({ kind }) => KINDS.includes(kind))
     .map(({ kind, detail }) => (
-      <Notice key={kind} tone="warn" action={kind !== "template_error" && integrations}>
+      <Notice key={kind} tone="warn" action={INTEGRATION_KINDS.includes(kind) && integrations}>
         <Prose text={detail} />
       </Notice>
     ));

@@ -2,12 +2,14 @@ import { ShieldCheck, Ticket } from "lucide-react";
 import type { ReactNode } from "react";
 import { draftOf as issuerDraftOf, requestOf } from "../../parts/issuers/draft";
 import { IssuerFields } from "../../parts/issuers/IssuerFields";
+import { IssuerWarnings } from "../../parts/issuers/IssuerWarnings";
 import { PolicyField } from "../../parts/policy/PolicyField";
 import { PolicyName } from "../../parts/policy/PolicySummary";
 import { DEVICE_STATEMENTS } from "../../parts/policy/presets";
 import { StatementLines } from "../../parts/policy/StatementLines";
 import { StatementsField } from "../../parts/policy/StatementsField";
 import { draftOf, statementsOf } from "../../parts/policy/statements";
+import { Badge } from "../../ui/Badge";
 import { useDraft } from "../../ui/draft";
 import { Mono } from "../../ui/Mono";
 import { Notice } from "../../ui/Notice";
@@ -33,7 +35,14 @@ export const ISSUERS: EntryKind<"token_issuers"> = {
   description: "Accept JWTs from one identity provider in all tenants. A token opens only the tenant that it names.",
   loss: "In every tenant, devices that use its tokens are disconnected and can no longer connect.",
   columns: [
-    { title: "Issuer", cell: ({ issuer }) => <Mono text={issuer} /> },
+    {
+      title: "Issuer",
+      cell: ({ issuer, warnings = [] }) => (
+        <>
+          {warnings.length > 0 && <Badge tone="warn">Warning</Badge>} <Mono text={issuer} />
+        </>
+      ),
+    },
     { title: "Policy", width: "w-36", from: "sm", cell: (issuer) => <PolicyName of={issuer} /> },
   ],
   Editor: IssuerEditor,
@@ -57,6 +66,7 @@ function IssuerEditor({ template, stored, form }: EditorProps<"token_issuers">):
   return form(
     () => ({ ...requestOf(draft), audience: undefined, any_audience: undefined }),
     <>
+      {stored && <IssuerWarnings issuer={stored} />}
       <IssuerFields bind={bind} audience={audience} />
       <PolicyField {...bind("policy")} policies={Object.values(template.policies)} />
     </>,

@@ -35,6 +35,7 @@ pub(super) fn list(format: Format, templates: &[Template]) -> anyhow::Result<()>
 }
 
 pub(super) fn contents(format: Format, template: &Template) -> anyhow::Result<()> {
+    note_warnings(template);
     print(format, template, || {
         let mut table = Table::new(&["kind", "name", "value"]);
         let mut add = |kind: &str, name: &str, value: String| {
@@ -83,11 +84,20 @@ pub(super) fn written(format: Format, template: &Template) -> anyhow::Result<()>
     if has_secrets {
         note("Store the signing secrets now: they cannot be shown again.");
     }
+    note_warnings(template);
     let (name, revision) = (&template.info.name, template.info.revision);
     note(&format!(
         "written: revision {revision}. Follow its rollout with `tessera template status {name} --wait`."
     ));
     Ok(())
+}
+
+fn note_warnings(template: &Template) {
+    for (name, issuer) in &template.token_issuers {
+        for warning in &issuer.warnings {
+            note(&format!("warning: token issuer {name}: {warning}"));
+        }
+    }
 }
 
 pub(super) fn tests(format: Format, tests: &Tests) -> anyhow::Result<()> {

@@ -3,10 +3,10 @@ import type { TokenIssuer } from "tessera-sdk";
 import { useTenant } from "../../../api/context";
 import { draftOf, type IssuerDraft, requestOf } from "../../../parts/issuers/draft";
 import { IssuerFields } from "../../../parts/issuers/IssuerFields";
+import { IssuerWarnings } from "../../../parts/issuers/IssuerWarnings";
 import { PolicyField } from "../../../parts/policy/PolicyField";
 import { type Bind, useDraft } from "../../../ui/draft";
 import { RadioField, TextField } from "../../../ui/fields";
-import { Notice } from "../../../ui/Notice";
 import { Prose } from "../../../ui/Prose";
 import type { EditorProps } from "../objects/kind";
 import { ObjectForm } from "../objects/ObjectForm";
@@ -24,14 +24,6 @@ export function IssuerEditor(props: EditorProps<TokenIssuer>): ReactNode {
       <PolicyField {...bind("policy")} />
     </ObjectForm>
   );
-}
-
-export function IssuerWarnings({ issuer: { warnings = [] } }: { issuer: TokenIssuer }): ReactNode {
-  return warnings.map((warning) => (
-    <Notice key={warning} tone="warn">
-      <Prose text={warning} />
-    </Notice>
-  ));
 }
 
 function AudienceFields({ bind }: { bind: Bind<IssuerDraft> }): ReactNode {
