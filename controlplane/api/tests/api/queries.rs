@@ -88,8 +88,8 @@ async fn no_statement_without_a_limit_reads_all_credentials_of_a_tenant() {
         }
         let parameters = file["describe"]["parameters"]["Left"].as_array().unwrap();
         let nulls = vec!["null"; parameters.len()].join(", ");
-        let explain =
-            format!("deallocate all; prepare asked as {query}; explain execute asked({nulls})");
+        let call = format!("asked({nulls})").replace("()", "");
+        let explain = format!("deallocate all; prepare asked as {query}; explain execute {call}");
         let plan = sqlx::raw_sql(AssertSqlSafe(explain))
             .fetch_all(&mut owner)
             .await
