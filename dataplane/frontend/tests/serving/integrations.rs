@@ -158,7 +158,11 @@ pub(crate) fn stamp_of(publish: &Publish) -> Stamp {
     }
 }
 
-pub(crate) async fn respond(frontend: &Frontend, tenant: u8, kind: NodeRequestKind) -> NodeResponse {
+pub(crate) async fn respond(
+    frontend: &Frontend,
+    tenant: u8,
+    kind: NodeRequestKind,
+) -> NodeResponse {
     let request = NodeRequest {
         id: NodeRequestId::from_bytes([1; 16]),
         tenant: Some(tenant_id(tenant)),
