@@ -82,7 +82,8 @@ async fn copies_are_marked(sandbox: &Sandbox) {
 async fn a_failed_tenant_is_named(sandbox: &Sandbox) {
     let wrong = json!({"policies": {"taken": {"statements": [{"effect": "maybe"}]}}});
     let refusal = put(sandbox, "small", &wrong, 1).await;
-    assert!(refusal.contains("policies/taken"), "{refusal}");
+    let entry = "policies.taken.statements.0.effect";
+    assert!(refusal.contains(entry), "{refusal}");
     put(sandbox, "small", &json!({}), 0).await;
     run(sandbox, "tenant template globex-other small", 5).await;
     run(sandbox, "tenant template globex-other small --force", 0).await;
