@@ -1,4 +1,4 @@
-//! Real files, but a test can hold the syncs of the log back.
+//! Real files, but a test can hold the syncs of the log back, and say how much space is free.
 
 use std::fs::{self, File};
 use std::io;
@@ -12,6 +12,7 @@ use tokio::sync::watch;
 
 /// The name of the files of the log, without their extensions.
 const LOG: &str = "log";
+const SIZE_BYTES: u64 = 10 << 30;
 
 /// A disk on which a test can hold back the syncs of the log. Clones control the same disk.
 #[derive(Debug, Clone)]
@@ -23,6 +24,8 @@ struct Gate {
     opened: Condvar,
     /// The number of syncs that wait.
     waiting: watch::Sender<usize>,
+    /// `None`: the disk has no limit.
+    free_percent: Mutex<Option<u64>>,
 }
 
 impl HeldDisk {
@@ -31,7 +34,13 @@ impl HeldDisk {
             is_closed: Mutex::new(false),
             opened: Condvar::new(),
             waiting: watch::Sender::new(0),
+            free_percent: Mutex::new(None),
         }))
+    }
+
+    /// The next measurement finds this.
+    pub(crate) fn set_free_percent(&self, percent: u64) {
+        *self.0.free_percent.lock() = Some(percent);
     }
 
     /// All syncs of the log wait from now on, until [`release`](Self::release).
@@ -73,6 +82,11 @@ impl Disk for HeldDisk {
 
     fn exists(&self, path: &Path) -> io::Result<bool> {
         path.try_exists()
+    }
+
+    fn space(&self) -> io::Result<Option<(u64, u64)>> {
+        let free = *self.0.free_percent.lock();
+        Ok(free.map(|percent| (SIZE_BYTES / 100 * percent, SIZE_BYTES)))
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {

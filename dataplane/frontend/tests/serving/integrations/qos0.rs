@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tessera_frontend::DropReason;
-use tessera_shard::{Capacity, DiskState};
+use tessera_shard::DiskState;
 use tessera_tenancy::LimitCode;
 
 use super::*;
@@ -114,30 +114,28 @@ async fn a_full_backlog_counts_it_although_its_publisher_has_left_and_only_the_r
 
 #[tokio::test(start_paused = true)]
 async fn a_full_disk_drops_and_counts_it_and_its_publisher_goes_on() {
-    let capacity = Capacity::Bytes(8 << 20);
-    let harness = Harness::start_tuned(|options| options.capacity = capacity).await;
+    let disk = HeldDisk::new();
+    disk.set_free_percent(50);
+    let harness = Harness::start_tuned(|options| {
+        options.environment.disk = Some(Arc::new(disk.clone()));
+    });
+    let harness = harness.await;
     let mut publisher = queue_for_offline(&harness, "t/#").await;
     let hello = Hello {
         will: Some(("t/left", "will")),
         ..Hello::new(ACME, "leaving")
     };
     let leaving = harness.connected(&hello).await;
-    let (payload, mut sent) = ("x".repeat(100_000), 0);
-    while *harness.inbox.disk_state().borrow() != DiskState::Full {
-        publish_at_qos0(&mut publisher, "t/a", &payload, 1).await;
-        sent += 1;
-        accounted(&harness, sent).await;
-    }
-    let before = accounted(&harness, sent).await.dropped;
-    // On a fast machine, the queue overflows too before the disk is measured again.
-    let not_stored = dropped_for(&harness, DropReason::NotStored);
+    publish_at_qos0(&mut publisher, "t/a", "m", 5).await;
+    assert_eq!(accounted(&harness, 5).await.dropped, 0);
+    disk.set_free_percent(3);
+    let mut state = harness.inbox.disk_state();
+    let filling = state.wait_for(|state| *state == DiskState::Full);
+    drop(tokio::time::timeout(TIMEOUT, filling).await.unwrap());
     publish_at_qos0(&mut publisher, "t/a", "m", 10).await;
     leaving.hang_up().await;
-    assert_eq!(accounted(&harness, sent + 11).await.dropped, before + 11);
-    assert_eq!(
-        dropped_for(&harness, DropReason::NotStored),
-        not_stored + 11
-    );
+    assert_eq!(accounted(&harness, 16).await.dropped, 11);
+    assert_eq!(dropped_for(&harness, DropReason::NotStored), 11);
     publisher.expect_nothing().await;
 }
 

@@ -27,7 +27,7 @@ pub(crate) fn measure_room(
     files: &[MeasuredFile],
     kept: u64,
 ) -> io::Result<Option<DiskSpace>> {
-    let (mut used, mut reusable) = (0_u64, 0_u64);
+    let (mut used, mut reusable) = (0, 0);
     for file in files {
         let blocks = storage.used(&file.path)?;
         let needed = |rows: u64| rows.saturating_mul(SPACE_PER_ROW_BYTE) + EMPTY_FILE_BYTES;
@@ -37,11 +37,7 @@ pub(crate) fn measure_room(
             .map_or(0, |rows| blocks.saturating_sub(needed(rows)));
     }
     let (free, total) = match capacity {
-        Capacity::Bytes(total) => {
-            // The files can outgrow it between two measurements. What is free inside them then pays for that first.
-            reusable = reusable.saturating_sub(used.saturating_sub(total));
-            (total.saturating_sub(used), total)
-        }
+        Capacity::Bytes(total) => (total.saturating_sub(used), total),
         Capacity::Measured => match storage.space(folder)? {
             Some(space) => space,
             None => return Ok(None),
