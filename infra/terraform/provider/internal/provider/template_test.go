@@ -93,6 +93,7 @@ func TestAccATenantWithATemplate(t *testing.T) {
 			policies     = { %s = { statements = [] } }
 			integrations = { backend = { filters = ["up/#"], http = { url = %q } } }`, policy, url))
 	}
+	denial := api.Object{"effect": "deny", "actions": []string{"connect"}}
 	settings := inTenant("tessera_settings", `values = jsonencode({ event_log = "off", over_rate = "wait" })`)
 	i.run([]resource.TestStep{
 		{Config: template("device") + i.ownedTenant(attached), Check: i.has(i.path("integrations", "backend"), `"managed_by":"customer"`)},
@@ -101,7 +102,7 @@ func TestAccATenantWithATemplate(t *testing.T) {
 		{Config: template("device") + i.ownedTenant(attached) + settings, Check: i.has(i.path(), `"event_log":"on"`)},
 		// Neither is a tenant in which a change fails.
 		{
-			PreConfig: i.change(http.MethodPut, i.path("policies", "taken"), api.Object{"statements": []any{}}),
+			PreConfig: i.change(http.MethodPut, i.path("policies", "taken"), api.Object{"statements": []any{denial}}),
 			Config:    template("taken") + i.ownedTenant(attached),
 		},
 		{Config: template("taken") + i.ownedTenant(""), ExpectError: message("discard_backlogs = true")},
