@@ -6,6 +6,7 @@ with every request, and a made-up one is rightly refused. Requests that break th
 
 import json
 import os
+import re
 import uuid
 from collections.abc import MutableMapping
 from typing import Any
@@ -74,6 +75,10 @@ def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any
     if isinstance(case.body, dict) and case.operation.path.startswith("/v1/tenants"):
         case.body.pop("organization", None)
         case.body.pop("template", None)
+        # These settings would rightly refuse the messages of later requests.
+        settings: Any = case.body.get("settings") or {}
+        for name in ["maximum_qos", "retain_available"]:
+            settings.pop(name, None)
         if "plan" in case.body:
             case.body["plan"] = "free"
         make_real(case.operation.path, case.body)
@@ -144,6 +149,10 @@ def make_real(path: str, body: dict[str, Any]) -> None:
     if path.endswith("/resend"):
         body.pop("after", None)
         return
+    if path.endswith("/tokens"):
+        # A token has the schema of a policy's statements, but no labels or claims.
+        for statement in body["statements"]:
+            statement["topics"] = [topic for topic in statement.get("topics", []) if not re.search(r"\{(label|claim)\.", topic)]
     resource = path.split("/")[4] if path.count("/") > 3 else ""
     body.update(REAL.get(resource, {}))
     # Each stands in place of the other.

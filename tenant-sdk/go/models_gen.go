@@ -1954,7 +1954,8 @@ type NewToken struct {
 	// How long it is valid: 60 to 86,400 seconds, 900 unless given.
 	ExpiresInSeconds *int `json:"expires_in_seconds,omitzero"`
 	// What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024 bytes together
-	// (JSON without white space). None: nothing is allowed but to connect.
+	// (JSON without white space). None: nothing is allowed but to connect. They cannot have `{label.NAME}` or
+	// `{claim.NAME}`.
 	Statements []PolicyStatement `json:"statements"`
 	// Who its holder is. It needs no credential.
 	Username string `json:"username"`

@@ -22,7 +22,7 @@ pub struct NewToken {
     #[schema(value_type = Username)]
     pub username: String,
     /// What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024 bytes together
-    /// (JSON without white space). None: nothing is allowed but to connect.
+    /// (JSON without white space). None: nothing is allowed but to connect. They cannot have `{label.NAME}` or `{claim.NAME}`.
     pub statements: Vec<PolicyRule>,
     /// How long it is valid: 60 to 86,400 seconds, 900 unless given.
     #[serde(default, skip_serializing_if = "Option::is_none")]

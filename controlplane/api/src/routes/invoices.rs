@@ -62,6 +62,7 @@ struct OrganizationInvoiceParams {
     /// The `next_cursor` of the response before.
     cursor: Option<String>,
     /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    #[param(minimum = 1, maximum = 500)]
     summary: Option<u32>,
 }
 
@@ -75,6 +76,7 @@ struct NumberedInvoiceParams {
     /// The `next_cursor` of the response before.
     cursor: Option<String>,
     /// Adds a `summary` with so many of the tenants that cost the most: 1 to 500.
+    #[param(minimum = 1, maximum = 500)]
     summary: Option<u32>,
 }
 

@@ -2617,7 +2617,8 @@ class NewToken(TypedDict):
     """How long it is valid: 60 to 86,400 seconds, 900 unless given."""
     statements: list[PolicyStatement]
     """What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024
-    bytes together (JSON without white space). None: nothing is allowed but to connect.
+    bytes together (JSON without white space). None: nothing is allowed but to connect. They cannot have
+    `{label.NAME}` or `{claim.NAME}`.
     """
     username: Username
     """Who its holder is. It needs no credential."""

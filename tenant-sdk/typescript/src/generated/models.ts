@@ -2273,7 +2273,8 @@ export interface NewToken {
   expires_in_seconds?: number | null | undefined;
   /**
    * What its holder may do, if the policy of the token issuer allows it too. At most 16, of at most 1,024 bytes
-   * together (JSON without white space). None: nothing is allowed but to connect.
+   * together (JSON without white space). None: nothing is allowed but to connect. They cannot have `{label.NAME}`
+   * or `{claim.NAME}`.
    */
   statements: PolicyStatement[];
   /** Who its holder is. It needs no credential. */
