@@ -15,7 +15,7 @@
 //! - A message becomes a dead letter only if it fails alone while the target accepts something else.
 //! - A consumer has one batch in flight, and at most 512 unacknowledged messages. A kill repeats no more than these.
 //! - The bytes of received messages are bounded for each consumer, and for each tenant or integration of a template.
-//! - Only a pool holds messages of two tenants, and both are of one organization. No consumer is told of another's failure.
+//! - Only a pool holds messages of two tenants, and both are of one organization. No error quotes another tenant's message.
 //!
 //! # Decisions
 //! - The broker's queue is the only buffer. A batch is tried again from memory, because each redelivery is billed.

@@ -3,8 +3,8 @@
 //! A consumer keeps its own backlog, order and rule. It hands the pool one `part` at a time, and waits for the reply. The
 //! `schedule` joins waiting parts into writes, and the `writer` runs those. A consumer's `standing` says with whom it may write.
 //!
-//! **A consumer is told only of the failure of a write that had nothing but its own messages.** So its rule never convicts a
-//! message because of a neighbour, and no error quotes a neighbour's payload.
+//! **A consumer's rule never sees the failure of a shared write.** So it convicts no message because of a neighbour. The
+//! status may show such a failure, but without the target's response, which could quote a neighbour's payload.
 
 mod part;
 mod schedule;

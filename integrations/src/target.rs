@@ -38,7 +38,8 @@ const UNKNOWN_KIND: &str =
 
 /// After so long without a message, connections to a target are closed, and a consumer frees its buffers.
 pub(crate) const IDLE_AFTER: Duration = Duration::from_mins(1);
-/// The connections of one pool. A producer of Kafka has one for each partition, so a second one serves only failing tenants.
+/// The connections of one pool. A Kafka producer has one for each partition, so two producers are enough: one stays free
+/// of failing tenants.
 const SHARED_CONNECTIONS_MAX: usize = 4;
 const SHARED_PRODUCERS_MAX: usize = 2;
 

@@ -4,7 +4,7 @@
 //! fresh ──its write fails──> split ──fails again──> split further ──fails alone──> its consumer is told, and writes alone
 //! ```
 //!
-//! The consumers of a slow write are split in the same way, but for their next parts.
+//! A throttled write is repeated twice before it is split. The consumers of a slow write are split too, for their next parts.
 //!
 //! The three queues take turns. Failing consumers get at most half of the connections, and with the search for them all
 //! but one, so the others go on.
