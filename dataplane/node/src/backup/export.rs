@@ -20,7 +20,7 @@ use super::purpose::Purpose;
 use super::records::{Record, Records};
 
 /// The file is synced after so many bytes. More unwritten pages would delay the fsync of the log.
-const UNSYNCED_BYTES_MAX: u64 = 4 << 20;
+const UNSYNCED_BYTES_MAX: u64 = 1 << 20;
 
 /// A job that writes a tenant's data of one moment into a file.
 pub(super) struct Export {

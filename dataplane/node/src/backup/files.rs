@@ -12,6 +12,7 @@ use std::os::unix::fs::{DirBuilderExt as _, FileExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use tessera_shard::{open_intact, remove_in_steps};
 use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::{CHUNK_BYTES_MAX, Checksum};
 use tracing::warn;
@@ -40,6 +41,7 @@ impl Files {
     pub(super) fn create(&self, tenant: TenantId) -> io::Result<(File, Unfinished)> {
         self.create_folder()?;
         let path = self.folder.join(format!("{tenant}.export"));
+        unless_missing(remove_in_steps(&path))?;
         Ok((File::create(&path)?, Unfinished(path)))
     }
 
@@ -114,8 +116,8 @@ impl Files {
     }
 
     pub(super) fn remove(&self, tenant: TenantId, file: Checksum) -> io::Result<()> {
-        unless_missing(fs::remove_file(self.part(tenant, file)))?;
-        unless_missing(fs::remove_file(self.whole(tenant, file)))
+        unless_missing(remove_in_steps(&self.part(tenant, file)))?;
+        unless_missing(remove_in_steps(&self.whole(tenant, file)))
     }
 
     /// Removes the files that interrupted commands have left.
@@ -145,7 +147,7 @@ impl Files {
 
 impl Drop for Unfinished {
     fn drop(&mut self) {
-        if let Err(error) = unless_missing(fs::remove_file(&self.0)) {
+        if let Err(error) = unless_missing(remove_in_steps(&self.0)) {
             warn!(path = %self.0.display(), %error, "a file of a backup is not removed");
         }
     }
@@ -153,7 +155,7 @@ impl Drop for Unfinished {
 
 /// Opens a file, and notes that it is still needed.
 fn open_used(path: &Path) -> Result<File, BackupError> {
-    match File::open(path) {
+    match open_intact(path) {
         Ok(file) => Ok(file.set_modified(SystemTime::now()).map(|()| file)?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Err(BackupError::NoFile),
         Err(error) => Err(error.into()),

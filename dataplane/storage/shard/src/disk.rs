@@ -5,6 +5,7 @@ pub(crate) mod checksum;
 pub(crate) mod database;
 mod direct;
 pub(crate) mod folder;
+pub(crate) mod freeing;
 pub(crate) mod identity;
 pub(crate) mod local;
 pub(crate) mod measure;
@@ -20,14 +21,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use redb::backends::FileBackend;
 use redb::{Builder, Database, DatabaseError, StorageBackend};
 
 pub(crate) use self::direct::BLOCK_BYTES_MIN;
 use self::direct::DirectFile;
-use self::folder::{Format, sync_names, write_format};
+use self::folder::{Format, folder_of, sync_names, write_format};
+use self::freeing::{free_behind, remove_then};
 use self::reserve::{Reserve, ReservedFile};
-use self::writeback::Writeback;
+use self::writeback::{PauseBudget, SyncSteps, Writeback};
 
 /// The unit in which stat(2) counts blocks, on all file systems.
 const STAT_BLOCK_BYTES: u64 = 512;
@@ -112,8 +113,8 @@ impl Storage {
     ) -> Result<Database, DatabaseError> {
         match self {
             Self::Files(reserve) => {
-                let file = FileBackend::new(open_real(path)?)?;
-                builder.create_with_backend(ReservedFile::new(file, reserve.clone(), writeback))
+                let file = ReservedFile::new(open_real(path)?, reserve.clone(), writeback)?;
+                builder.create_with_backend(file)
             }
             Self::Other(disk) => {
                 let file = disk.open(path)?;
@@ -125,7 +126,11 @@ impl Storage {
     /// Opens a file that is not a database, and creates it if necessary.
     pub(crate) fn open_file(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         match self {
-            Self::Files(_) => Ok(Box::new(RealFile(open_real(path)?))),
+            Self::Files(_) => Ok(Box::new(RealFile {
+                file: open_real(path)?,
+                // A snapshot arrives in parts, which leaves time for other files.
+                steps: SyncSteps::new(Writeback::InSteps(PauseBudget::default())),
+            })),
             Self::Other(disk) => disk.open(path),
         }
     }
@@ -158,12 +163,12 @@ impl Storage {
         }
     }
 
+    /// Removes a file, if it exists. Nobody may read it afterwards. Durable when this returns.
     pub(crate) fn remove(&self, path: &Path) -> io::Result<()> {
         match self {
-            Self::Files(_) => match fs::remove_file(path) {
-                Ok(()) => path.parent().map_or(Ok(()), sync_names),
+            Self::Files(_) => match remove_then(path, || sync_names(folder_of(path))) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-                Err(error) => Err(error),
+                removed => removed,
             },
             Self::Other(disk) => disk.remove(path),
         }
@@ -235,28 +240,34 @@ fn open_real(path: &Path) -> io::Result<File> {
     options.open(path)
 }
 
+/// It is synced and freed in steps.
 #[derive(Debug)]
-struct RealFile(File);
+struct RealFile {
+    file: File,
+    steps: SyncSteps,
+}
 
 impl DiskFile for RealFile {
     fn len(&self) -> io::Result<u64> {
-        Ok(self.0.metadata()?.len())
+        Ok(self.file.metadata()?.len())
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
+        free_behind(&self.file, len, &self.steps)?;
+        self.file.set_len(len)
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.0.read_exact_at(out, offset)
+        self.file.read_exact_at(out, offset)
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.0.write_all_at(data, offset)
+        self.file.write_all_at(data, offset)?;
+        self.steps.after_write(&self.file, data.len())
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.0.sync_data()
+        self.steps.sync(&self.file).map(drop)
     }
 }
 

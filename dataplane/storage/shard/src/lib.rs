@@ -145,6 +145,7 @@ pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
 pub use commands::proposal::Proposal;
 pub use commands::submission::{DiskUse, Submission};
 pub use disk::folder::{check_log_exists, salvage_format};
+pub use disk::freeing::{open_intact, remove_in_steps};
 pub use disk::identity::{IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity};
 pub use disk::local::{LocalStore, LocalStoreError};
 pub use disk::reserve::release_reserve;

@@ -83,7 +83,7 @@ pub struct EngineOptions {
     /// How much may be stored. Default: as much as the file system can hold.
     pub capacity: Capacity,
     /// Whether to reserve disk space in a file, so that the engine can continue, start and delete
-    /// data when other programs have filled the disk. Default: no.
+    /// data when other programs have filled the disk. The journal then takes its space at once too. Default: no.
     pub has_reserve: bool,
     /// Whether the disk keeps the rest of a physical sector intact if the power fails while a part of it is written. Then records
     /// of the journal share sectors. Default: no.

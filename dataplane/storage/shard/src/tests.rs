@@ -2,7 +2,7 @@
 
 mod after_split;
 mod attachments;
-mod cluster;
+pub(crate) mod cluster;
 mod conformance;
 mod crash;
 mod damage;

@@ -15,11 +15,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use redb::backends::FileBackend;
-use redb::{BackendError, StorageBackend};
+use redb::{BackendError, DatabaseError, StorageBackend};
 use rustix::fs::{FallocateFlags, fallocate};
 use rustix::io::Errno;
-use tokio::time::Instant;
 
+use crate::disk::freeing::free_behind;
 use crate::disk::space::SharedDiskGauge;
 use crate::disk::writeback::{SyncSteps, Writeback};
 
@@ -178,18 +178,24 @@ fn shorten(path: &Path, len: u64) -> io::Result<()> {
 #[derive(Debug)]
 pub(crate) struct ReservedFile {
     file: FileBackend,
+    /// The same file, for the calls that redb's backend lacks.
+    plain: File,
     reserve: Reserve,
     steps: SyncSteps,
 }
 
 impl ReservedFile {
-    pub(crate) fn new(file: FileBackend, reserve: Reserve, writeback: Writeback) -> Self {
-        let steps = SyncSteps::new(writeback);
-        Self {
-            file,
+    pub(crate) fn new(
+        plain: File,
+        reserve: Reserve,
+        writeback: Writeback,
+    ) -> Result<Self, DatabaseError> {
+        Ok(Self {
+            file: FileBackend::new(plain.try_clone()?)?,
+            plain,
             reserve,
-            steps,
-        }
+            steps: SyncSteps::new(writeback),
+        })
     }
 }
 
@@ -203,28 +209,19 @@ impl StorageBackend for ReservedFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
+        if self.steps.has_steps() {
+            free_behind(&self.plain, len, &self.steps)?;
+        }
         self.reserve.with_room(|| self.file.set_len(len))
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let began = Instant::now();
-        self.file.sync_data()?;
-        self.steps.note_sync(began.elapsed());
-        Ok(())
+        self.steps.sync(&self.plain).map(drop)
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.reserve.with_room(|| self.file.write(offset, data))?;
-        if self.steps.note_write(data.len()) {
-            let began = Instant::now();
-            self.sync_data()?;
-            #[expect(
-                clippy::disallowed_methods,
-                reason = "only the thread that writes a real file pauses"
-            )]
-            std::thread::sleep(self.steps.take_pause(began.elapsed()));
-        }
-        Ok(())
+        self.steps.after_write(&self.plain, data.len())
     }
 
     fn close(&self) -> io::Result<()> {

@@ -4,11 +4,14 @@
 //! replicas begin their checkpoints at the same entry, so no faster majority hides that. Therefore steps keep a distance while
 //! the checkpoint has time to spare.
 
+use std::fs::File;
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
 /// The bytes that are written between two syncs, on the fastest disks and on the slowest.
 const STEP_BYTES_MIN: usize = 256 * 1024;
@@ -65,15 +68,47 @@ impl SyncSteps {
         }
     }
 
-    /// Counts a write. Returns whether it completes a step, so that the file has to be synced.
-    pub(crate) fn note_write(&self, bytes: usize) -> bool {
-        let unsynced_bytes = self.unsynced_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
+    /// Whether others' syncs are to come in between.
+    pub(crate) const fn has_steps(&self) -> bool {
         matches!(self.writeback, Writeback::InSteps(_))
-            && unsynced_bytes >= self.step_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Syncs and pauses if a write of so many bytes has completed a step. Blocks.
+    pub(crate) fn after_write(&self, file: &File, bytes: usize) -> io::Result<()> {
+        if self.note_write(bytes) {
+            self.pause(self.sync(file)?);
+        }
+        Ok(())
+    }
+
+    /// Returns how long it took. Blocks.
+    pub(crate) fn sync(&self, file: &File) -> io::Result<Duration> {
+        let began = Instant::now();
+        file.sync_data()?;
+        let took = began.elapsed();
+        self.note_sync(took);
+        Ok(took)
+    }
+
+    /// Leaves the disk to others after a step that took this long. Blocks.
+    pub(crate) fn pause(&self, step_took: Duration) {
+        #[cfg(test)]
+        AT_PAUSE.with_borrow(|look| look());
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "only the thread that writes a real file pauses"
+        )]
+        std::thread::sleep(self.take_pause(step_took));
+    }
+
+    /// Counts a write. Returns whether it completes a step, so that the file has to be synced.
+    fn note_write(&self, bytes: usize) -> bool {
+        let unsynced_bytes = self.unsynced_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
+        self.has_steps() && unsynced_bytes >= self.step_bytes.load(Ordering::Relaxed)
     }
 
     /// How long to pause after a step whose sync took this long.
-    pub(crate) fn take_pause(&self, sync_took: Duration) -> Duration {
+    fn take_pause(&self, sync_took: Duration) -> Duration {
         let wanted = sync_took.saturating_mul(PAUSE_FACTOR).min(PAUSE_MAX);
         match &self.writeback {
             Writeback::InSteps(budget) => budget.take(wanted),
@@ -82,7 +117,7 @@ impl SyncSteps {
     }
 
     /// Begins a new step.
-    pub(crate) fn note_sync(&self, took: Duration) {
+    fn note_sync(&self, took: Duration) {
         // A sync with nothing to write may not reach the disk.
         if self.unsynced_bytes.swap(0, Ordering::Relaxed) > 0 {
             let bytes = usize::try_from(took.as_micros() * STEP_BYTES_PER_MICROSECOND);
@@ -90,6 +125,17 @@ impl SyncSteps {
             self.step_bytes.fetch_min(bytes, Ordering::Relaxed);
         }
     }
+}
+
+#[cfg(test)]
+thread_local! {
+    static AT_PAUSE: std::cell::RefCell<Box<dyn Fn()>> = std::cell::RefCell::new(Box::new(|| ()));
+}
+
+/// Lets a test look at its files between two steps of this thread.
+#[cfg(test)]
+pub(super) fn at_each_pause(look: impl Fn() + 'static) {
+    AT_PAUSE.set(Box::new(look));
 }
 
 #[cfg(test)]

@@ -29,6 +29,8 @@ const CHECKSUM_LEN: usize = 4;
 const HEADER_LEN: usize = CHECKSUM_LEN + 8 + 4 + 4;
 /// The file grows by at most this many zeros at a time.
 const GROWTH_BYTES_MAX: usize = 256 * 1024;
+/// The whole ring is written at once only if the disk has room for so many of them.
+const RINGS_FREE_MIN: u64 = 16;
 /// The physical sector of most disks, whatever size they accept for writes.
 pub(super) const SECTOR_BYTES: usize = 4096;
 /// The beginning of the block that marks the end of the file.
@@ -134,6 +136,8 @@ pub(super) struct Journal {
     capacity: usize,
     /// No two records share a block of this size.
     block_bytes_min: usize,
+    /// The file gets its whole length when it is opened.
+    is_preallocated: bool,
     file: Option<OpenFile>,
     start: JournalStart,
     /// Where each record begins that is not released, the oldest first.
@@ -165,11 +169,18 @@ impl Journal {
             path,
             capacity,
             block_bytes_min,
+            is_preallocated: false,
             file: None,
             start,
             offsets: VecDeque::new(),
             end: 0,
         }
+    }
+
+    /// Writes the whole ring before the first record, if the disk has room. Each sync of a file that grows needs a commit of
+    /// the file system, which waits for the writes of other files.
+    pub(super) const fn preallocate(&mut self) {
+        self.is_preallocated = true;
     }
 
     pub(super) const fn capacity(&self) -> usize {
@@ -247,11 +258,22 @@ impl Journal {
     fn open_file(&mut self) -> io::Result<&mut OpenFile> {
         Ok(match &mut self.file {
             Some(open) => open,
-            closed @ None => closed.insert(OpenFile::open(
-                &self.storage,
-                &self.path,
-                self.block_bytes_min,
-            )?),
+            closed @ None => {
+                let mut open = OpenFile::open(&self.storage, &self.path, self.block_bytes_min)?;
+                let has_room = |(free, _total)| free / RINGS_FREE_MIN >= self.capacity as u64;
+                if self.is_preallocated
+                    && open.marker_at < self.capacity
+                    && self
+                        .storage
+                        .space(folder_of(&self.path))?
+                        .is_some_and(has_room)
+                {
+                    let after_marker = open.marker_at + open.block_bytes;
+                    let end = self.capacity.next_multiple_of(open.block_bytes);
+                    open.write_marker(after_marker, end)?;
+                }
+                closed.insert(open)
+            }
         })
     }
 

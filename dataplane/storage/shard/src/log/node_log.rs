@@ -38,6 +38,8 @@ pub(crate) struct LogOptions {
     pub(crate) journal_bytes: usize,
     /// No two records of the journal share a block of this size.
     pub(crate) block_bytes_min: usize,
+    /// Whether the journal gets its whole length before its first record.
+    pub(crate) is_preallocated: bool,
     pub(crate) level: KnownLevel,
     pub(crate) random: Option<Random>,
 }
@@ -56,6 +58,7 @@ impl LogOptions {
                 true => BLOCK_BYTES_MIN,
                 false => SECTOR_BYTES,
             },
+            is_preallocated: options.has_reserve,
             level: options.level.clone(),
             random: options.environment.random.clone(),
         }
@@ -67,6 +70,7 @@ impl LogOptions {
             cache_bytes: bytes,
             journal_bytes: bytes,
             block_bytes_min: SECTOR_BYTES,
+            is_preallocated: false,
             level: KnownLevel::new(ClusterLevel::LATEST),
             random: None,
         }
@@ -127,13 +131,16 @@ impl NodeLog {
                 Ok(())
             },
         )?;
-        let journal = Journal::new(
+        let mut journal = Journal::new(
             storage.clone(),
             journal_path,
             options.journal_bytes,
             options.block_bytes_min,
             start,
         );
+        if options.is_preallocated {
+            journal.preallocate();
+        }
         let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
         let syncs = writer.syncs();

@@ -272,7 +272,7 @@ impl Cluster {
 }
 
 /// Waits until `look` returns something.
-pub(super) async fn until<T>(mut look: impl FnMut() -> Option<T>) -> T {
+pub(crate) async fn until<T>(mut look: impl FnMut() -> Option<T>) -> T {
     let looking = async {
         loop {
             if let Some(found) = look() {

@@ -56,6 +56,21 @@ fn a_record_has_this_form() {
 }
 
 #[test]
+fn a_preallocated_journal_never_grows_and_a_cut_is_noticed() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut journal = journal_in(temp.path());
+    journal.preallocate();
+    let first = append(&mut journal, &[b"one"]);
+    let last = append(&mut journal, &[&[2; 100_000][..]; 10]);
+    assert_eq!(first.len(), last.len());
+    assert_eq!(values(&last, START).unwrap().len(), 11);
+    assert_eq!(
+        values(&first[..first.len() / 2], START.marked(true)),
+        Err(CUT)
+    );
+}
+
+#[test]
 fn only_the_records_since_the_last_restart_are_replayed() {
     let temp = tempfile::tempdir().unwrap();
     let mut journal = journal_in(temp.path());
