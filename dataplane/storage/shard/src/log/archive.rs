@@ -83,7 +83,10 @@ pub(super) fn write_start(txn: &WriteTransaction, start: JournalStart) -> Result
 }
 
 /// Writes the votes, purged positions and other rows of the meta table that these operations have.
-pub(super) fn write_meta(txn: &WriteTransaction, ops: &[Op]) -> Result<(), RowError> {
+pub(super) fn write_meta<'a>(
+    txn: &WriteTransaction,
+    ops: impl Iterator<Item = &'a Op>,
+) -> Result<(), RowError> {
     let mut table = txn.open_table(META).map_err(RowError::storage)?;
     let mut insert = |key: &[u8], value: &[u8]| {
         insert_sealed(&mut table, Tag::Meta, key, &[value]).map_err(RowError::storage)

@@ -80,14 +80,29 @@ impl Op {
         }
     }
 
-    /// Whether it is written only to the archive, and only together with all operations before it.
+    /// Whether it is written only to the archive, and only together with all operations before it. A replay of the journal
+    /// would bring back the entries that it removes.
     pub(super) const fn needs_whole_archive(&self) -> bool {
         match self {
-            Self::Truncate { .. }
+            Self::Truncate { .. } | Self::DeleteGroup { .. } => true,
+            Self::Append { .. }
+            | Self::Purge { .. }
             | Self::Vote { .. }
-            | Self::Meta { .. }
-            | Self::DeleteGroup { .. } => true,
-            Self::Append { .. } | Self::Purge { .. } | Self::Committed { .. } => false,
+            | Self::Committed { .. }
+            | Self::Meta { .. } => false,
+        }
+    }
+
+    /// Whether it concerns no entry, so that it can be written after the journal's record. Its caller waits for it, so no
+    /// append of the same record depends on it.
+    pub(super) const fn follows_record(&self) -> bool {
+        match self {
+            Self::Vote { .. } | Self::Meta { .. } => true,
+            Self::Append { .. }
+            | Self::Truncate { .. }
+            | Self::Purge { .. }
+            | Self::Committed { .. }
+            | Self::DeleteGroup { .. } => false,
         }
     }
 

@@ -143,7 +143,6 @@ impl Writer {
         written.inspect_err(|error| self.fence.trip("writing the log", error))
     }
 
-    /// The archive is written first, because an append may follow a purge beyond the end of its log.
     fn write(&mut self, ops: &[Op]) -> Result<(), RowError> {
         for op in ops {
             self.note(op);
@@ -153,6 +152,12 @@ impl Writer {
         if needs_archive {
             return self.write_archive(ops, Archiving::Everything);
         }
+        self.write_record(ops)?;
+        self.write_votes(ops)
+    }
+
+    /// The archive is written first, because an append may follow a purge beyond the end of its log.
+    fn write_record(&mut self, ops: &[Op]) -> Result<(), RowError> {
         let record = record_of(ops)?;
         if let Some(archiving) = self.plan(ops, record.as_ref()) {
             self.write_archive(ops, archiving)?;
@@ -167,6 +172,19 @@ impl Writer {
             }
             Some(_too_large) => self.write_archive(&[], Archiving::Everything),
         }
+    }
+
+    /// Writes votes and other rows of the meta table. It moves no entry, because an election waits for it.
+    fn write_votes(&self, ops: &[Op]) -> Result<(), RowError> {
+        if !ops.iter().any(Op::follows_record) {
+            return Ok(());
+        }
+        let database = self.database.get_open()?;
+        let txn = database.begin_write().map_err(RowError::storage)?;
+        write_meta(&txn, ops.iter().filter(|op| op.follows_record()))?;
+        txn.commit().map_err(RowError::storage)?;
+        self.syncs.fetch_add(1, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Stores whether the next start must find the journal's end marker.
@@ -236,7 +254,8 @@ impl Writer {
                 self.journal.number_after(step.max(excess)),
             ));
         }
-        let must_purge = !self.sweeps.is_empty() || ops.iter().any(Op::is_meta);
+        let is_purge = |op: &Op| matches!(op, Op::Purge { .. });
+        let must_purge = !self.sweeps.is_empty() || ops.iter().any(is_purge);
         must_purge.then_some(Archiving::Nothing)
     }
 
@@ -254,8 +273,10 @@ impl Writer {
         let mut table = txn.open_table(ENTRIES).map_err(RowError::storage)?;
         let archived = self.write_entries(&mut table, ops, archiving)?;
         drop(table);
-        if ops.iter().any(Op::is_meta) {
-            write_meta(&txn, ops)?;
+        let is_due =
+            |op: &&Op| op.is_meta() && (archiving == Archiving::Everything || !op.follows_record());
+        if ops.iter().any(|op| is_due(&op)) {
+            write_meta(&txn, ops.iter().filter(is_due))?;
         }
         let start = self.start_after(archiving);
         if start != self.journal.start() {

@@ -17,7 +17,7 @@ use crate::commands::batch::EncodedBatch;
 use crate::disk::Storage;
 use crate::disk::folder::{ARCHIVE_FILE, JOURNAL_FILE};
 use crate::error::fence::Fence;
-use crate::log::raft_types::{Entry, Types, log_id};
+use crate::log::raft_types::{Entry, Types, Vote, log_id};
 use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
 use crate::{Engine, KnownLevel, ShardId, Workers};
 
@@ -42,6 +42,7 @@ enum Step {
     Purge(usize),
     /// A purge beyond the last entry, as after a snapshot.
     Skip,
+    Vote,
     PowerFailure,
 }
 
@@ -52,6 +53,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (1..6usize).prop_map(Step::Truncate),
         5 => (1..12usize).prop_map(Step::Purge),
         1 => Just(Step::Skip),
+        3 => Just(Step::Vote),
         1 => Just(Step::PowerFailure),
     ]
 }
@@ -105,6 +107,10 @@ impl Logs {
                 let upto = log_id(self.term, next_index(log).await + 5);
                 log.purge(upto).await.unwrap();
             }
+            Step::Vote => {
+                self.term += 1;
+                log.save_vote(&Vote::new(self.term, 1)).await.unwrap();
+            }
             Step::Truncate(_) | Step::Purge(_) | Step::PowerFailure => {}
         }
         let index = next_index(log).await;
@@ -147,6 +153,35 @@ async fn a_truncation_is_durable_before_the_entries_that_replace_it_can_be_appli
     for logs in [logs, reopened] {
         logs.log.close().await;
     }
+}
+
+#[tokio::test]
+async fn a_vote_survives_a_power_failure_with_the_entries_before_it_and_archives_none() {
+    let mut disk = TestDisk::new();
+    let mut logs = Logs::open(&disk);
+    for _ in 0..7 {
+        logs.take(0, Step::Append { bytes: 1_000 }).await;
+    }
+    let ((log, entries), vote) = (&mut logs.groups[0], Vote::new(2, 3));
+    // The writer gets this append together with the vote.
+    let batch = EncodedBatch::from_stored(Bytes::from(vec![7; 1_000]));
+    entries.push(Entry {
+        log_id: log_id(1, 7),
+        payload: EntryPayload::Normal(batch),
+    });
+    let (done, _flushed) = Types::oneshot();
+    let appended = log.append(entries.last().cloned(), IOFlushed::signal(done));
+    appended.await.unwrap();
+    log.save_vote(&vote).await.unwrap();
+    logs.log.write_meta(Vec::new()).await.unwrap();
+    let temp = tempfile::tempdir().unwrap();
+    disk.cut(temp.path(), || true);
+    let archive = std::fs::read(temp.path().join(ARCHIVE_FILE)).unwrap();
+    let mut runs = archive.chunk_by(|a, b| a == b);
+    assert!(!runs.any(|run| run.len() >= 1_000 && (1..=7).contains(&run[0])));
+    let mut logs = logs.after_power_failure(&mut disk).await;
+    assert_eq!(logs.groups[0].0.read_vote().await.unwrap(), Some(vote));
+    logs.assert_complete().await;
 }
 
 proptest! {

@@ -130,7 +130,8 @@ mod tests {
         let (log, mut group) = open(temp.path());
         append(&mut group, 0..5, true).await;
         // This archives the entries.
-        log.write_meta(Vec::new()).await.unwrap();
+        let other = ShardId::from_u64(u64::MAX);
+        log.delete_group(other, Vec::new()).await.unwrap();
         let change = |index, value: Option<&[u8]>| {
             let txn = log.database().get_open().unwrap().begin_write().unwrap();
             let mut table = txn.open_table(ENTRIES).unwrap();
