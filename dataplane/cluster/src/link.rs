@@ -2,6 +2,7 @@
 
 mod dial;
 mod direct;
+mod gone;
 mod listen;
 mod outages;
 mod own_address;
@@ -16,7 +17,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
-use tessera_shard::{KnownLevel, Lane, Transport, TransportError};
+use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
 use tessera_tenancy::{ClusterId, ClusterLevel, NodeId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -26,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use self::direct::DirectCalls;
+use self::gone::OpenConnections;
 use self::outages::PeerOutages;
 use self::own_address::OwnAddress;
 pub use self::streams::ArrivedStream;
@@ -91,6 +93,8 @@ pub(crate) struct Shared {
     /// One for each caller and lane: the newest.
     pub(crate) incoming: Mutex<HashMap<(NodeId, Lane), Arc<IncomingLane>>>,
     lives: KnownLives,
+    connections: OpenConnections,
+    gone: GoneNodes,
     outages: PeerOutages,
     own_address: OwnAddress,
     frames_sent: FrameCounter,
@@ -128,6 +132,8 @@ impl Link {
             outgoing: RwLock::default(),
             incoming: Mutex::default(),
             lives: KnownLives::default(),
+            connections: OpenConnections::default(),
+            gone: GoneNodes::default(),
             outages: PeerOutages::default(),
             own_address: OwnAddress::default(),
             frames_sent: FrameCounter::default(),
@@ -290,6 +296,8 @@ impl Link {
         self.0.lives.remove(node);
         self.0.addresses.write().remove(&node);
         self.0.outages.forget(node);
+        self.0.connections.forget(node);
+        self.0.gone.forget(node);
         let all = self.0.incoming.lock();
         let lanes = all.iter().filter(|((from, _), _)| *from == node);
         lanes.for_each(|(_, lane)| lane.cut_off(CutOff::Removed));
@@ -328,6 +336,10 @@ impl Transport for Link {
 
     fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
         self.0.relay.send_one_way(to, request)
+    }
+
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        Some(self.0.gone.clone())
     }
 }
 

@@ -25,7 +25,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
-use tessera_shard::{KnownLevel, Lane, Transport, TransportError};
+use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
 use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
@@ -54,6 +54,11 @@ pub trait Network: fmt::Debug + Send + Sync + 'static {
     /// See [`Transport::send_one_way`]. Default: the network has only calls.
     fn send_one_way(&self, _to: NodeId, _request: Bytes) -> bool {
         false
+    }
+
+    /// See [`Transport::gone_nodes`].
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        None
     }
 
     /// Gives a relayed call to a service of this node, if a direct call of this caller would be admitted. `None`: there
@@ -338,6 +343,10 @@ impl Transport for Relay {
         self.0.level.allows(ClusterLevel::ONE_WAY_BATCHES)
             && self.peer(to).is_none_or(is_direct)
             && self.0.network.send_one_way(to, request)
+    }
+
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        self.0.network.gone_nodes()
     }
 }
 

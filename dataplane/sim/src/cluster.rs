@@ -563,6 +563,9 @@ impl Node {
                 world.replace(self);
             }
         }
+        if matches!(stop, Stop::Kill | Stop::Shutdown) {
+            world.net.close_port(self.id());
+        }
         self.disk.end_life();
         world.net.disconnect(self.id());
         *self.last_replicas.lock() = Some(shards.iter().map(Shard::status).collect());

@@ -42,7 +42,7 @@ pub fn measure_failover(seed: u64) -> io::Result<Duration> {
         for node in &world.nodes {
             world.net.cut(node.id(), leader.id());
         }
-        leader.request_stop(Stop::Kill, DOWN);
+        leader.request_stop(Stop::CutPower, DOWN);
         let died = Instant::now();
         while !probe(&world, &other, KEY).await {
             sleep(RETRY_AFTER).await;

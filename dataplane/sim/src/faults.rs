@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::{Node, Stop, World};
@@ -95,6 +96,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
         }
         Fault::LoseNode => lose(world, rng),
         Fault::CutOneWay | Fault::CutBothWays => part(world, fault, rng),
+        Fault::ReportGone => report_gone(world, node.id(), rng),
     }
 }
 
@@ -184,6 +186,23 @@ fn part(world: &Arc<World>, fault: Fault, rng: &mut Rng) {
         .iter()
         .map(|node| node.id())
         .partition(|_| rng.chance(400));
+    cut(world, (&left, &right), fault, rng);
+}
+
+/// A firewall resets the connections of a node that runs. It may go on refusing them for a while.
+fn report_gone(world: &Arc<World>, node: NodeId, rng: &mut Rng) {
+    let others = world.nodes.iter().map(|other| other.id());
+    let told: Vec<_> = others
+        .filter(|other| *other != node && rng.chance(800))
+        .collect();
+    world.journal.count(FaultKind::ReportedGone);
+    world.net.report_gone(node, |other| told.contains(&other));
+    if rng.chance(500) {
+        cut(world, (&[node], &told), Fault::CutBothWays, rng);
+    }
+}
+
+fn cut(world: &Arc<World>, (left, right): (&[NodeId], &[NodeId]), fault: Fault, rng: &mut Rng) {
     let pairs = left.iter().flat_map(|a| right.iter().map(|b| (*a, *b)));
     let mut pairs: Vec<_> = pairs.collect();
     if pairs.is_empty() {

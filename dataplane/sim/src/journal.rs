@@ -65,6 +65,8 @@ pub enum FaultKind {
     CutOneWay,
     /// Two sides no longer reached each other.
     CutBothWays,
+    /// Others found a node gone, although it ran.
+    ReportedGone,
     /// Another node became the leader of a shard, as ordered.
     LeaderTransferred,
     /// A member was added, promoted or removed.
@@ -75,7 +77,7 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// All of them.
-    pub const ALL: [Self; 27] = [
+    pub const ALL: [Self; 28] = [
         Self::ProcessKilled,
         Self::PowerCut,
         Self::PowerCutMidWrite,
@@ -100,6 +102,7 @@ impl FaultKind {
         Self::MessageReordered,
         Self::CutOneWay,
         Self::CutBothWays,
+        Self::ReportedGone,
         Self::LeaderTransferred,
         Self::MembersChanged,
         Self::NodeReplaced,
@@ -132,6 +135,7 @@ impl FaultKind {
             Self::MessageReordered => "message reordered",
             Self::CutOneWay => "cut one way",
             Self::CutBothWays => "cut both ways",
+            Self::ReportedGone => "living node reported",
             Self::LeaderTransferred => "leader transferred",
             Self::MembersChanged => "members changed",
             Self::NodeReplaced => "node replaced",

@@ -18,7 +18,7 @@
 //! - [`run_seed`], [`Course`], [`Outcome`]: one run. [`Tally`]: the sum of many runs.
 //! - `plan`: what a seed chooses. `faults`: makes faults happen. `run`: the phases.
 //! - `watch` reads the status of all replicas; `observer` checks it, and everything that they apply.
-//! - [`measure_failover`]: how long a shard accepts nothing after its leader has died.
+//! - [`measure_failover`]: how long a shard accepts nothing after the machine of its leader has died.
 //! - `disk`, `net`: the simulated machine. `cluster`: the nodes; their processes end and start again.
 //! - `damage`: what is done to stored data. `lives`: what tells a node that its disk was rolled back.
 //! - `machine`, `register`: what is replicated. `client`, `history`: the requests and their answers.

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
 use parking_lot::Mutex;
-use tessera_shard::{Lane, Transport, TransportError, WeakEngine};
+use tessera_shard::{GoneNodes, Lane, Transport, TransportError, WeakEngine};
 use tessera_tenancy::NodeId;
 use tokio::sync::oneshot;
 
@@ -19,6 +19,8 @@ use crate::rng::{Rng, hash_bytes};
 
 /// A message that takes longer than this counts as delayed.
 const DELAYED: Duration = Duration::from_millis(20);
+/// A process that ends closes its sockets one by one, so the others notice it within this time.
+const NOTICED_WITHIN_MS: u64 = 40;
 
 /// What the network does to messages.
 #[derive(Debug, Clone, Copy)]
@@ -73,6 +75,8 @@ struct State {
     faults: NetFaults,
     /// The number of each node's present process.
     alive: BTreeMap<NodeId, u64>,
+    /// What the last process of each node has found out about the others.
+    gone: BTreeMap<NodeId, GoneNodes>,
     /// Those that can be reached.
     up: BTreeMap<NodeId, (u64, Arc<dyn RequestHandler>)>,
     /// Messages from the first node do not reach the second.
@@ -102,6 +106,7 @@ impl SimNet {
             rng,
             faults,
             alive: BTreeMap::new(),
+            gone: BTreeMap::new(),
             up: BTreeMap::new(),
             cut: BTreeSet::new(),
             slow_lanes: Vec::new(),
@@ -118,10 +123,13 @@ impl SimNet {
 
     /// The connection to other nodes for the `life`th process of `node`.
     pub(crate) fn line(&self, node: NodeId, life: u64) -> Arc<dyn Transport> {
-        self.0.state.lock().alive.insert(node, life);
+        let (mut state, gone) = (self.0.state.lock(), GoneNodes::default());
+        state.alive.insert(node, life);
+        state.gone.insert(node, gone.clone());
         Arc::new(Line {
             node,
             life,
+            gone,
             net: self.clone(),
         })
     }
@@ -142,6 +150,30 @@ impl SimNet {
         let mut state = self.0.state.lock();
         state.alive.remove(&node);
         state.up.remove(&node);
+    }
+
+    /// The chosen nodes soon find that the present process of `node` is gone, whether that is true or not.
+    pub(crate) fn report_gone(&self, node: NodeId, mut is_told: impl FnMut(NodeId) -> bool) {
+        let (life, others) = {
+            let state = self.0.state.lock();
+            (state.alive.get(&node).copied(), state.gone.clone())
+        };
+        let Some(life) = life else { return };
+        for (other, gone) in others {
+            if other != node && is_told(other) {
+                let after = self.0.state.lock().rng.millis(0, NOTICED_WITHIN_MS);
+                self.0.journal.note("gone", &[node.0, other.0]);
+                tokio::spawn(async move {
+                    tokio::time::sleep(after).await;
+                    gone.report(node, life);
+                });
+            }
+        }
+    }
+
+    /// The process of the node is about to end on a machine that goes on. Those who reach that machine are refused.
+    pub(crate) fn close_port(&self, node: NodeId) {
+        self.report_gone(node, |other| self.is_linked(node, other));
     }
 
     pub(crate) fn set_faults(&self, faults: NetFaults) {
@@ -317,6 +349,7 @@ impl State {
 struct Line {
     node: NodeId,
     life: u64,
+    gone: GoneNodes,
     net: SimNet,
 }
 
@@ -327,6 +360,10 @@ impl fmt::Debug for Line {
 }
 
 impl Transport for Line {
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        Some(self.gone.clone())
+    }
+
     fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
         let way = Way {
             from: self.node,

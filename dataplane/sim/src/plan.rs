@@ -36,10 +36,12 @@ pub(crate) enum Fault {
     ChangeMembers,
     LoseNode,
     Split,
+    /// A node that runs is reported as gone, with or without a cut.
+    ReportGone,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Self; 19] = [
+    const FIRST: [Self; 19] = [
         Self::Kill,
         Self::CutPower,
         Self::CutPowerMidWrite,
@@ -60,6 +62,15 @@ impl Fault {
         Self::LoseNode,
         Self::Split,
     ];
+
+    /// Those that a seed may have. The last has its own random numbers, so that recorded seeds keep their other choices.
+    fn choose(seed: u64, rng: &mut Rng) -> Vec<Self> {
+        let last = Rng::of_part(seed, 901)
+            .chance(600)
+            .then_some(Self::ReportGone);
+        let first = Self::FIRST.into_iter().filter(|_| rng.chance(600));
+        first.chain(last).collect()
+    }
 }
 
 /// One seed's choices.
@@ -139,7 +150,7 @@ impl Plan {
             },
             load: Load::of(rng, faults_for),
             net: net_faults(rng),
-            faults: Fault::ALL.into_iter().filter(|_| rng.chance(600)).collect(),
+            faults: Fault::choose(seed, rng),
             fault_gap: rng.millis(250, 2_000),
             faults_for,
             filler_rows: rng.pick(&[0, 0, 0, 2_500]),

@@ -7,6 +7,7 @@ mod connections;
 mod consumers;
 mod costs;
 mod exactly_once;
+mod failover;
 mod forwarding;
 mod full_queues;
 mod qos2_bursts;

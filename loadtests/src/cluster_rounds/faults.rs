@@ -57,6 +57,8 @@ pub(super) enum Fault {
     OneWay,
     /// No node can call a node, although that one can call them
     ClosedPort,
+    /// A firewall resets the connections of a node, and refuses new ones. The others take it for dead, but it goes on
+    Reject,
     /// Everything between nodes takes 50 ms longer in each direction
     Delay,
     /// 5 % of the packets between nodes are lost
@@ -121,7 +123,12 @@ impl Round<'_> {
         match fault {
             Fault::Upgrade => self.upgrade().await?,
             Fault::RollingUpdate => self.restart_all(NODES).await?,
-            Fault::Kill => self.kill().await?,
+            Fault::Kill => {
+                // Its proxy lives on, and would accept connections.
+                network::refuse(&[(next, node), (last, node)]).await?;
+                self.kill().await?;
+                network::heal().await?;
+            }
             Fault::PowerOff => {
                 network::cut(&isolated).await?;
                 self.kill().await?;
@@ -135,6 +142,7 @@ impl Round<'_> {
                     .await?;
             }
             Fault::ClosedPort => self.disturb(network::close_port(node)).await?,
+            Fault::Reject => self.disturb(self.proxies.reject(&isolated)).await?,
             Fault::Delay => self.proxies.delay(Duration::from_millis(50), LASTS).await,
             Fault::Loss => self.disturb(network::lose(5)).await?,
             Fault::SlowDisk => self.slow_disk([next, last]).await?,

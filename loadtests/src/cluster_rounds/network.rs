@@ -1,6 +1,7 @@
 //! Faults of the network between nodes. nftables drops packets, and proxies delay bytes. Clients are not concerned.
 
 use std::io;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -25,6 +26,16 @@ pub(super) async fn cut(pairs: &[(usize, usize)]) -> anyhow::Result<()> {
     let rules = pairs
         .iter()
         .map(|(from, to)| format!("ip saddr {} ip daddr {} drop;", ip(from), ip(to)));
+    filter(&rules.collect::<String>()).await
+}
+
+/// Refuses the new connections from the first node of each pair to the second one. Those that exist go on.
+pub(super) async fn refuse(pairs: &[(usize, usize)]) -> anyhow::Result<()> {
+    let ip = |node: &usize| *address(*node, 0).ip();
+    let rules = pairs.iter().map(|(from, to)| {
+        let (from, to) = (ip(from), ip(to));
+        format!("ip saddr {from} ip daddr {to} tcp dport {PROXY_PORT} tcp flags syn reject with tcp reset;")
+    });
     filter(&rules.collect::<String>()).await
 }
 
@@ -58,27 +69,46 @@ async fn filter(rules: &str) -> anyhow::Result<()> {
 #[derive(Debug)]
 pub(super) struct Proxies {
     delay: watch::Sender<Duration>,
+    /// When it is set, the connections from the first node of each pair to the second one end.
+    reset: watch::Sender<Vec<(usize, usize)>>,
     _tasks: JoinSet<()>,
 }
 
 impl Proxies {
     pub(super) async fn start(nodes: usize) -> io::Result<Self> {
         let (delay, mut tasks) = (watch::Sender::default(), JoinSet::new());
+        let reset = watch::Sender::default();
         for node in 0..nodes {
             let (listener, delay) = (
                 TcpListener::bind(address(node, PROXY_PORT)).await?,
                 delay.subscribe(),
             );
+            let reset = reset.clone();
             tasks.spawn(async move {
-                while let Ok((caller, _address)) = listener.accept().await {
-                    tokio::spawn(proxy(caller, node, delay.clone()));
+                while let Ok((caller, from)) = listener.accept().await {
+                    let proxy = proxy(caller, node, delay.clone());
+                    let ended = until_reset(reset.subscribe(), from.ip(), node);
+                    tokio::spawn(async move {
+                        tokio::select! {
+                            _closed = proxy => {}
+                            () = ended => {}
+                        }
+                    });
                 }
             });
         }
         Ok(Self {
             delay,
+            reset,
             _tasks: tasks,
         })
+    }
+
+    /// Ends the connections from the first node of each pair to the second one, and [refuses](refuse) new ones.
+    pub(super) async fn reject(&self, pairs: &[(usize, usize)]) -> anyhow::Result<()> {
+        refuse(pairs).await?;
+        self.reset.send_replace(pairs.to_vec());
+        Ok(())
     }
 
     /// Delays all bytes, for some time.
@@ -87,6 +117,11 @@ impl Proxies {
         sleep(lasts).await;
         self.delay.send_replace(Duration::ZERO);
     }
+}
+
+async fn until_reset(mut reset: watch::Receiver<Vec<(usize, usize)>>, caller: IpAddr, node: usize) {
+    let is_this = |(from, to): &(usize, usize)| caller == *address(*from, 0).ip() && *to == node;
+    while reset.changed().await.is_ok() && !reset.borrow().iter().any(is_this) {}
 }
 
 async fn proxy(

@@ -31,9 +31,12 @@ pub(super) async fn connect(shared: Arc<Shared>, to: NodeId, lane: Lane, calls: 
         Ok(pump) => {
             calls.connected();
             shared.outages.note_connected(to);
+            let reached = pump.stream().get_ref().0.get_ref().peer_addr();
+            shared.connections.note_opened(to, reached.ok());
             shared.own_address.dialed.fetch_add(1, Ordering::Relaxed);
             let error = pump.run(&*calls).await;
             shared.own_address.dialed.fetch_sub(1, Ordering::Relaxed);
+            shared.note_closed(to);
             error
         }
         Err(error) => {

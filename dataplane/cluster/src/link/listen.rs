@@ -131,7 +131,7 @@ impl Guest {
 }
 
 impl Caller {
-    async fn serve(self, shared: &Shared) -> ConnectionError {
+    async fn serve(self, shared: &Arc<Shared>) -> ConnectionError {
         let Self { node, lane, pump } = self;
         let limits = LaneLimits::of(lane);
         let (services, relay) = (Arc::clone(&shared.services), shared.relay.clone());
@@ -149,7 +149,9 @@ impl Caller {
         if let Some(former) = former {
             former.cut_off(CutOff::Replaced);
         }
+        shared.connections.note_opened(node, None);
         let error = pump.run(&*calls).await;
+        shared.note_closed(node);
         let mut incoming = shared.incoming.lock();
         let is_newest = incoming
             .get(&(node, lane))

@@ -8,6 +8,7 @@
 
 mod calls;
 mod engines;
+mod gone;
 mod join;
 mod members;
 mod nodes;

@@ -9,10 +9,10 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use tessera_dist::{RENEW_EVERY, Renewal, RenewalOutcome};
+use tessera_dist::{Renewal, RenewalOutcome};
 use tessera_shard::{RangeStatus, ShardId};
 use tessera_tenancy::NodeId;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::outbox::EndReason;
 use crate::peers::{Peers, Request, Response};
@@ -68,13 +68,11 @@ pub(crate) async fn keep_routes_current(state: Arc<FrontendState>) {
 
 /// Ends the sessions of crashed nodes in the shards that this node leads, until shutdown.
 pub(crate) async fn end_overdue(state: Arc<FrontendState>) {
-    let mut ticks = interval(RENEW_EVERY);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             biased;
             () = state.shutdown.cancelled() => return,
-            _ = ticks.tick() => {}
+            () = state.dist.overdue_check_due() => {}
         }
         tokio::select! {
             biased;

@@ -91,6 +91,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
         }
         Fault::CutOneWay | Fault::CutBothWays | Fault::CutPair => return part(world, fault, rng),
         Fault::Split => split(world, rng),
+        Fault::ReportGone => return report_gone(world, node.id, rng),
     }
     None
 }
@@ -110,6 +111,30 @@ fn stop(world: &World, node: &Node, stop: Stop, down: Duration) {
 fn part(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
     let nodes = world.members().into_iter().map(|node| node.id);
     let (left, right): (Vec<_>, Vec<_>) = nodes.partition(|_| rng.chance(400));
+    cut_between(world, (&left, &right), fault, rng)
+}
+
+/// A firewall resets the connections of a node that runs. It may go on refusing them. Returns when that cut ends.
+fn report_gone(world: &Arc<World>, node: NodeId, rng: &mut Rng) -> Option<Instant> {
+    let others = world.members().into_iter().map(|other| other.id);
+    let told: Vec<_> = others
+        .filter(|other| *other != node && rng.chance(800))
+        .collect();
+    world.env.journal.count(FaultKind::ReportedGone);
+    world
+        .env
+        .shards
+        .report_gone(node, |other| told.contains(&other));
+    let is_cut = rng.chance(500);
+    is_cut.then(|| cut_between(world, (&[node], &told), Fault::CutBothWays, rng))?
+}
+
+fn cut_between(
+    world: &Arc<World>,
+    (left, right): (&[NodeId], &[NodeId]),
+    fault: Fault,
+    rng: &mut Rng,
+) -> Option<Instant> {
     let ways = left.iter().flat_map(|a| right.iter().map(|b| (*a, *b)));
     let mut ways: Vec<_> = ways.collect();
     if ways.is_empty() {

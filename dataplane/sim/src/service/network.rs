@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
 use tessera_cluster::{Caller, Network, Relay, Service};
-use tessera_shard::{KnownLevel, Lane, Transport, TransportError};
+use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
 use tessera_tenancy::NodeId;
 
 use crate::net::{RequestHandler, SimNet};
@@ -93,6 +93,10 @@ impl Network for Lines {
     fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
         self.of(Service::Frontend)
             .is_some_and(|(_net, line)| line.send_one_way(to, request))
+    }
+
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        self.of(Service::Engine)?.1.gone_nodes()
     }
 
     fn deliver(

@@ -477,6 +477,9 @@ impl Node {
                 }
             }
         }
+        if !matches!(stop, Stop::CutPower) {
+            env.shards.close_port(self.id);
+        }
         self.disk.end_life();
         env.disconnect(self.id);
         self.clock.stop(env, &process.clock);

@@ -43,10 +43,12 @@ pub(crate) enum Fault {
     CutBothWays,
     CutPair,
     Split,
+    /// A node that runs is reported as gone, with or without a cut.
+    ReportGone,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Self; 12] = [
+    const FIRST: [Self; 12] = [
         Self::Kill,
         Self::CutPower,
         Self::CutPowerMidWrite,
@@ -60,6 +62,15 @@ impl Fault {
         Self::CutPair,
         Self::Split,
     ];
+
+    /// Those that a seed may have. The last has its own random numbers, so that recorded seeds keep their other choices.
+    fn choose(seed: u64, rng: &mut Rng) -> Vec<Self> {
+        let last = Rng::of_part(seed, 901)
+            .chance(500)
+            .then_some(Self::ReportGone);
+        let first = Self::FIRST.into_iter().filter(|_| rng.chance(500));
+        first.chain(last).collect()
+    }
 }
 
 /// How many of a thousand clusters have ephemeral nodes, if their level allows it.
@@ -215,7 +226,7 @@ impl Plan {
                 sync: rng.micros(100, 4_000),
             },
             net: net_faults(rng),
-            faults: Fault::ALL.into_iter().filter(|_| rng.chance(500)).collect(),
+            faults: Fault::choose(seed, rng),
             fault_gap: rng.millis(500, 2_500),
             work_for: rng.millis(2_000, 7_000),
             clients: u32::try_from(rng.between(4, 7)).unwrap_or(4),

@@ -69,6 +69,17 @@ impl Grants {
         self.ending.extend(&overdue);
         overdue
     }
+
+    /// When [`overdue`](Self::overdue) may have a further session, if the shard is led in this term now.
+    pub(crate) fn next_due(&self, term: Option<u64>) -> Option<Duration> {
+        if self.led != term {
+            return Some(Duration::ZERO);
+        }
+        let open = self.answered.iter();
+        let open = open.filter(|(session, _)| !self.ending.contains(session));
+        let oldest = open.map(|(_, answered)| *answered).min()?;
+        Some(oldest + LEASE + DRIFT_MARGIN + Duration::from_millis(1))
+    }
 }
 
 #[cfg(test)]
@@ -102,6 +113,19 @@ mod tests {
         assert!(!grants.grant(session(1), 1, at(4_502)), "it is being ended");
         assert!(!grants.grant(session(3), 2, at(4_502)), "another term");
         assert!(grants.grant(session(3), 1, at(4_502)));
+    }
+
+    #[test]
+    fn the_next_look_is_due_with_a_new_term_or_when_the_oldest_lease_is_over() {
+        let (mut grants, live) = (Grants::default(), [session(1), session(2)]);
+        assert_eq!(grants.next_due(None), None);
+        assert_eq!(grants.next_due(Some(1)), Some(at(0)));
+        grants.note_led(Some(1));
+        grants.overdue(&live, at(0));
+        grants.grant(session(1), 1, at(1_000));
+        assert_eq!(grants.next_due(Some(1)), Some(at(3_501)));
+        assert_eq!(grants.overdue(&live, at(3_501)), [session(2)]);
+        assert_eq!(grants.next_due(Some(1)), Some(at(4_501)));
     }
 
     #[test]

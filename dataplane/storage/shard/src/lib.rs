@@ -84,6 +84,8 @@
 //!   long as the transfer makes progress.
 //! - *If the process ends while a snapshot is installed, the installation is finished when the file
 //!   is opened*, before the replica may vote.
+//! - *A leader that is [gone](GoneNodes) is replaced at once*, if a majority has the report. That may be wrong, so no read
+//!   relies on a leader's lease.
 //! - *A restarted leader must be elected again*, so that a term belongs to one leader in one run of
 //!   its process. This makes a term usable as a fencing token.
 //! - *A proposer keeps a batch until its outcome is known*, and sends it again with the same number
@@ -187,6 +189,7 @@ pub use state::digest::StateDigest;
 pub use state::{DamagedFile, LostRoutes, LostTenants, StateSalvage};
 pub use store::handle::Shard;
 pub use store::{SteppedRead, Store};
+pub use transport::gone::GoneNodes;
 pub use transport::{Lane, MESSAGE_BYTES_MAX, Transport, TransportError};
 
 #[cfg(test)]

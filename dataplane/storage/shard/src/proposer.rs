@@ -118,6 +118,8 @@ struct Queue {
     attachments: AttachmentPace,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
+    /// Set when this node has learnt of a new leader.
+    new_leader: Option<NodeId>,
     /// When a batch was last answered, or when a command was queued while nothing was in flight.
     progress_at: Instant,
 }
@@ -199,6 +201,7 @@ impl Proposer {
                 linger: Linger::new(Instant::now()),
                 attachments: AttachmentPace::Ready,
                 redirect: None,
+                new_leader: None,
                 progress_at: Instant::now(),
             }),
             wake,

@@ -7,6 +7,7 @@ pub(crate) mod members;
 pub(crate) mod purge;
 pub(crate) mod split;
 pub(crate) mod status;
+mod succession;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

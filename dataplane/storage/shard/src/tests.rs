@@ -34,4 +34,5 @@ mod space;
 mod split;
 mod status;
 mod stopping;
+mod succession;
 mod time;

@@ -3,11 +3,15 @@
 //! A transport (for example gRPC, or channels in one process) does not need to understand the
 //! bytes.
 
+pub(crate) mod gone;
+
 use std::fmt;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tessera_tenancy::NodeId;
+
+use self::gone::GoneNodes;
 
 /// Largest request or answer in bytes: a batch with the largest command, and some reserve.
 pub const MESSAGE_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -56,6 +60,11 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
     /// `false`: that is not possible now, and nothing was sent.
     fn send_one_way(&self, _to: NodeId, _request: Bytes) -> bool {
         false
+    }
+
+    /// Where it reports the nodes whose process seems to have ended. Default: it cannot tell.
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        None
     }
 }
 

@@ -11,7 +11,7 @@ use tessera_shard::{ProposeError, RangeStatus, Shard, ShardId};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Dist, RouteError};
 use crate::apply::Routes;
@@ -21,7 +21,7 @@ use crate::nodes::Sessions;
 
 /// How often a node renews its lease, and looks for sessions whose lease is over.
 pub const RENEW_EVERY: Duration = Duration::from_millis(500);
-/// How often a node looks for new leaders, to renew its lease with them at once.
+/// How often a node looks for changes of its ranges that it is not told of.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// How long a leader waits for the majority before it answers a renewal.
@@ -184,11 +184,12 @@ impl Dist {
     pub async fn has_new_leader(&self) {
         let Some(leases) = &self.leases else { return };
         loop {
+            let elected = self.store.next_leader();
             let leaders = self.store.leaders();
             if leaders != leases.last_round.lock().leaders {
                 return;
             }
-            sleep(LOOK_EVERY).await;
+            let _is_late = timeout(LOOK_EVERY, elected).await;
         }
     }
 
@@ -283,55 +284,79 @@ impl Dist {
         }
     }
 
+    /// Returns when [`end_overdue`](Self::end_overdue) has to be called again: after [`RENEW_EVERY`], or as soon as a lease is
+    /// over or a shard has a new leader.
+    pub async fn overdue_check_due(&self) {
+        let elected = self.store.next_leader();
+        let mut due = Instant::now() + RENEW_EVERY;
+        if let Some(leases) = &self.leases {
+            for shard in self.store.shards() {
+                let term = term_led(&shard);
+                let mut grants = leases.grants.lock();
+                let next = grants.entry(shard.id()).or_default().next_due(term);
+                due = next.map_or(due, |next| due.min(leases.began + next));
+            }
+        }
+        let _is_late = timeout_at(due, elected).await;
+    }
+
     /// Where this node is the leader: ends the sessions whose lease is over, and removes their
-    /// routes. Returns whether there were any. Call it every [`RENEW_EVERY`].
+    /// routes. Returns whether there were any. Call it when it is [due](Self::overdue_check_due).
     pub async fn end_overdue(&self) -> Result<bool, RouteError> {
-        let mut ended = false;
-        for shard in self.store.shards() {
-            let range = || RangeStatus::from(&shard.status());
-            if self.begins_to_lead(&shard) {
-                // The leader before may have ended sessions without removing all their routes.
-                for node in shard.machine().nodes().read(Sessions::known) {
-                    self.end_former_sessions(&range(), node).await?;
-                }
-            }
-            for (session, term) in self.overdue(&shard) {
-                tracing::info!(node = %session.node, number = session.number, shard = %shard.id(),
-                    "node session ended: its lease is over");
-                let command = Command::EndNodeSession { session, term };
-                self.submit_to_group(&range(), &command).await?;
-                self.end_former_sessions(&range(), session.node).await?;
-                ended = true;
-            }
-        }
-        Ok(ended)
+        // All terms are noted before any command is awaited: until then, a new leader grants nothing and counts no time.
+        let shards = self.store.shards();
+        let found: Vec<_> = shards
+            .filter_map(|shard| self.find_overdue(shard))
+            .collect();
+        let has_any = found.iter().any(|overdue| !overdue.sessions.is_empty());
+        let ended = join_all(found.into_iter().map(|overdue| self.end_sessions(overdue))).await;
+        ended.into_iter().try_for_each(|ended| ended)?;
+        Ok(has_any)
     }
 
-    /// Whether this node has become the leader of a shard since the last call.
-    fn begins_to_lead(&self, shard: &Shard<Routes>) -> bool {
-        let Some(leases) = &self.leases else {
-            return false;
-        };
+    /// Notes the term of a shard. `None`: this node does not lead it.
+    fn find_overdue(&self, shard: Shard<Routes>) -> Option<Overdue> {
+        let leases = self.leases.as_ref()?;
+        let (term, now) = (term_led(&shard), leases.began.elapsed());
         let mut grants = leases.grants.lock();
         let grants = grants.entry(shard.id()).or_default();
-        grants.note_led(term_led(shard))
+        let (is_new_term, term) = (grants.note_led(term), term?);
+        let sessions = grants.overdue(&shard.machine().nodes().read(Sessions::live), now);
+        Some(Overdue {
+            shard,
+            term,
+            is_new_term,
+            sessions,
+        })
     }
 
-    fn overdue(&self, shard: &Shard<Routes>) -> Vec<(NodeSession, u64)> {
-        let Some(leases) = &self.leases else {
-            return Vec::new();
-        };
-        let (term, now) = (term_led(shard), leases.began.elapsed());
-        let mut grants = leases.grants.lock();
-        let grants = grants.entry(shard.id()).or_default();
-        if grants.note_led(term) {
-            // This node was elected again meanwhile: look again in the new term.
-            return Vec::new();
+    async fn end_sessions(&self, overdue: Overdue) -> Result<(), RouteError> {
+        let Overdue { shard, term, .. } = overdue;
+        let range = || RangeStatus::from(&shard.status());
+        if overdue.is_new_term {
+            // The leader before may have ended sessions without removing all their routes.
+            for node in shard.machine().nodes().read(Sessions::known) {
+                self.end_former_sessions(&range(), node).await?;
+            }
         }
-        let overdue = grants.overdue(&shard.machine().nodes().read(Sessions::live), now);
-        let in_term = |session| term.map(|term| (session, term));
-        overdue.into_iter().filter_map(in_term).collect()
+        for session in overdue.sessions {
+            tracing::info!(node = %session.node, number = session.number, shard = %shard.id(),
+                "node session ended: its lease is over");
+            let command = Command::EndNodeSession { session, term };
+            self.submit_to_group(&range(), &command).await?;
+            self.end_former_sessions(&range(), session.node).await?;
+        }
+        Ok(())
     }
+}
+
+/// The sessions that the leader of a shard has to end.
+struct Overdue {
+    shard: Shard<Routes>,
+    term: u64,
+    /// This node has become the leader since it last looked.
+    is_new_term: bool,
+    sessions: Vec<NodeSession>,
 }
 
 /// The term in which this node leads a shard, as far as it knows.

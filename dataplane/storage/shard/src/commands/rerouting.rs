@@ -43,6 +43,8 @@ pub(crate) struct Rerouting {
     pub(crate) settled_version: AtomicU64,
     /// Notified when a command begins to wait.
     pub(crate) added: Notify,
+    /// Notifies all who wait when a proposer of the store learns of a new leader.
+    pub(crate) new_leader: Notify,
     pub(crate) failing: FailingTenants,
 }
 

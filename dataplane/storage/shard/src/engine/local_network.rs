@@ -14,6 +14,7 @@ use tokio::time::sleep;
 
 use crate::engine::WeakEngine;
 use crate::runtime::Random;
+use crate::transport::gone::GoneNodes;
 use crate::transport::{Lane, Transport, TransportError};
 
 /// Connects engines in one process. Cheap to clone.
@@ -67,6 +68,7 @@ impl LocalNetwork {
         Arc::new(NodeTransport {
             from: node,
             shared: Arc::downgrade(&self.0),
+            gone: GoneNodes::default(),
         })
     }
 
@@ -180,6 +182,8 @@ async fn pause(after: Duration) {
 struct NodeTransport {
     from: NodeId,
     shared: Weak<Shared>,
+    /// Only its user makes reports.
+    gone: GoneNodes,
 }
 
 impl fmt::Debug for Shared {
@@ -199,5 +203,9 @@ impl Transport for NodeTransport {
             Some(shared) => shared.carry(self.from, to, request).boxed(),
             None => std::future::ready(Err(TransportError::Unreachable { to })).boxed(),
         }
+    }
+
+    fn gone_nodes(&self) -> Option<GoneNodes> {
+        Some(self.gone.clone())
     }
 }

@@ -68,7 +68,7 @@ impl Proposer {
             None => Target::Unknown(Instant::now()),
         };
         let mut new_leaders = self.destination.leaders();
-        let mut counting = pin!(self.count_leader_changes(self.destination.leaders()));
+        let mut following = pin!(self.follow_leaders(self.destination.leaders()));
         let mut fenced = pin!(self.fence.tripped());
         // This timer is not reset in each turn: that would cost one timer per batch.
         let check_every = self.limits.answer_timeout / 4;
@@ -94,7 +94,7 @@ impl Proposer {
                     self.end(&ProposeError::Fenced);
                     return;
                 }
-                never = &mut counting => match never {},
+                never = &mut following => match never {},
                 () = self.wake.notified() => {}
                 () = context.until_has_time(), if !has_time => {}
                 () = sleep_until(retry_at.unwrap_or_else(Instant::now)), if retry_at.is_some() => {}
@@ -106,9 +106,13 @@ impl Proposer {
         }
     }
 
-    async fn count_leader_changes(&self, mut leaders: Leaders) -> Infallible {
+    /// Wakes those who wait for a leader, and counts its changes.
+    async fn follow_leaders(&self, mut leaders: Leaders) -> Infallible {
         let mut leader = leaders.first().await;
         loop {
+            self.queue.lock().new_leader = Some(leader);
+            self.wake.notify_one();
+            self.rerouting.new_leader.notify_waiters();
             leader = leaders.next_but(leader).await;
             self.figures.note_leader_change();
         }
@@ -121,14 +125,18 @@ impl Proposer {
         new_leaders: &mut Leaders,
         target: Target,
     ) -> Target {
-        let target = match self.queue.lock().redirect.take() {
+        let (redirect, new_leader) = {
+            let mut queue = self.queue.lock();
+            (queue.redirect.take(), queue.new_leader.take())
+        };
+        let target = match redirect {
             Some(Redirect(leader)) => context.target(leader, target),
             None => target,
         };
         let target = match target {
-            Target::Unknown(at) if at <= Instant::now() => {
-                let leader = self.destination.leader().map(|node| node.0);
-                context.target(leader, target)
+            Target::Unknown(at) if new_leader.is_some() || at <= Instant::now() => {
+                let leader = new_leader.or_else(|| self.destination.leader());
+                context.target(leader.map(|node| node.0), target)
             }
             Target::Unknown(_) | Target::Local | Target::Remote(_) => target,
         };

@@ -41,6 +41,11 @@ impl<M: StateMachine> Store<M> {
             .collect()
     }
 
+    /// Returns when this node has learnt of a new leader of one of them, after the call.
+    pub fn next_leader(&self) -> impl Future<Output = ()> + Send + '_ {
+        self.0.replicas.rerouting().new_leader.notified()
+    }
+
     /// Submits a command with [`Scope::Group`]. It fails with [`ProposeError::RangeMoved`] if the range is split before it is
     /// applied.
     pub fn submit_to_group(

@@ -3,12 +3,15 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
 use crate::error::fence::Fence;
 use crate::running::open_store::OpenStore;
 use crate::running::replicas::Replicas;
+use crate::transport::gone::Reports;
 
 /// How often the leader looks for unfinished changes of members.
 const FINISH_INTERVAL: Duration = Duration::from_secs(1);
@@ -45,6 +48,10 @@ pub(super) fn start(store: &Arc<OpenStore>) -> Vec<JoinHandle<()>> {
     ];
     let of_spread_tenants = replicas.of_spread_tenants.clone();
     background.extend(of_spread_tenants.map(|replicas| tokio::spawn(replicas.reroute())));
+    if let Some(gone) = options.transport.as_ref().and_then(|one| one.gone_nodes()) {
+        let replacing = replace_gone_leaders(gone.reports(), Arc::clone(replicas), fence.clone());
+        background.push(tokio::spawn(replacing));
+    }
     if let Some(bytes_max) = options.range_bytes_max {
         let (replicas, ranges_max) = (Arc::clone(replicas), options.ranges_max);
         let splitting = split_grown(weak, replicas, fence.clone(), bytes_max, ranges_max);
@@ -78,6 +85,26 @@ async fn after_checkpoints(
     }
     for replica in replicas.all() {
         replica.stop().await;
+    }
+}
+
+/// Starts elections in the shards whose leader is reported as gone. No shard waits for another one.
+async fn replace_gone_leaders(mut reports: Reports, replicas: Arc<Replicas>, fence: Fence) {
+    // Each ends within a second, and each run of a node is reported once.
+    let mut elections = FuturesUnordered::new();
+    loop {
+        let gone = tokio::select! {
+            biased;
+            () = fence.tripped() => return,
+            Some(()) = elections.next() => continue,
+            gone = reports.next() => gone,
+        };
+        let Some(gone) = gone else { return };
+        for node in gone {
+            for replica in replicas.all() {
+                elections.push(async move { replica.replace_leader(node).await });
+            }
+        }
     }
 }
 

@@ -1,0 +1,73 @@
+//! How long devices wait after the process of a node was killed.
+
+use tokio::time::Instant;
+
+use super::*;
+use crate::service::node::Stop;
+
+/// Each run kills each node once.
+const SEEDS: std::ops::Range<u64> = 1..4;
+/// The others have gone on long before the node is back.
+const AWAY: Duration = Duration::from_secs(6);
+const PUBACK_MAX: Duration = Duration::from_millis(300);
+/// The dead node's lease and its margin, which count from the election if it led dist.
+const TAKEOVER: std::ops::Range<Duration> = Duration::from_secs(3)..Duration::from_millis(3_900);
+
+#[test]
+fn after_a_kill_the_others_go_on_at_once_and_its_devices_when_its_lease_is_over() {
+    for seed in SEEDS {
+        on_plan(Plan::plain(seed, 3), async |nodes| {
+            for killed in 0..3 {
+                let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+                let others = [killed + 1, killed + 2];
+                tenant.store_subscription(others[0], "reader", "a").await?;
+                let mut publishers = Vec::new();
+                for node in others {
+                    publishers.push(tenant.device(node, &node.to_string()).await?);
+                }
+                let _former = tenant.stored(killed, "moving").await?;
+                sleep(MOMENT * u32::try_from(seed)?).await;
+                nodes.world.nodes[killed].request_stop(Stop::Kill, AWAY);
+                let died = Instant::now();
+                sleep(Duration::from_millis(1)).await;
+                for publisher in &mut publishers {
+                    let mut message = message("a", "stored", Qos::AtLeastOnce);
+                    message.retain = true;
+                    publisher.publish(message).await?;
+                }
+                let waited = died.elapsed();
+                assert!(
+                    waited < PUBACK_MAX,
+                    "seed {seed}, node {killed}: {waited:?}"
+                );
+                tenant.stored(others[1], "moving").await?;
+                let waited = died.elapsed();
+                assert!(
+                    TAKEOVER.contains(&waited),
+                    "seed {seed}, node {killed}: {waited:?}"
+                );
+                nodes.until_recovered().await?;
+            }
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn a_node_that_is_reported_but_lives_keeps_its_devices() {
+    in_all_orders(async |tenant, [reported, other, _]| {
+        let world = tenant.nodes.world;
+        let mut device = tenant.subscriber(reported, "device", "a").await?;
+        world
+            .env
+            .shards
+            .report_gone(world.nodes[reported].id, |_| true);
+        sleep(AWAY).await;
+        let mut publisher = tenant.device(other, "publisher").await?;
+        publisher
+            .publish(message("a", "alive", Qos::AtLeastOnce))
+            .await?;
+        assert_eq!(payloads(&mut device, MOMENT).await?, ["alive"]);
+        Ok(())
+    });
+}
