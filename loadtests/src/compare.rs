@@ -2,7 +2,7 @@
 //!
 //! # Contents
 //! - [`rows`]: what is measured. [`figure`]: CPU time and memory of a broker. [`table`]: the result.
-//! - [`footprint`]: what else a broker takes from the machine.
+//! - [`footprint`]: what else a broker takes from the machine. [`disk_probe`]: how long the disk stalls meanwhile.
 //! - [`deployment`]: the clusters that are measured. [`coordination`]: what their nodes send and commit.
 //! - [`growth`]: another scenario, which repeats a measurement with more and more tenants and connections.
 //! - [`pairs`]: another one, which sends the traffic that its options describe to any running broker.
@@ -19,6 +19,7 @@ pub(crate) mod broker;
 pub(crate) mod clients;
 pub(crate) mod coordination;
 mod deployment;
+mod disk_probe;
 mod figure;
 mod footprint;
 pub(crate) mod growth;
@@ -38,6 +39,7 @@ use rustix::process::{Resource, Rlimit, geteuid, getrlimit, setrlimit};
 use crate::{interruption, machines};
 use broker::Broker;
 use deployment::Deployment;
+use disk_probe::DiskProbe;
 use figure::Figure;
 use programs::{Peers, Program, ProgramPaths, Source};
 use rows::Row;
@@ -145,13 +147,22 @@ impl CompareOptions {
             rows.extend(Row::value_variants());
             rows.retain(|row| self.clusters.is_empty() || row.needs_cluster());
         }
-        let (on_clusters, single): (Vec<_>, Vec<_>) =
+        let (mut on_clusters, single): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.needs_cluster());
         let mut batches = Vec::from_iter(single.into_iter().map(Batch::Single));
-        if !on_clusters.is_empty() {
-            let default = self.clusters.is_empty().then(Deployment::default);
-            let clusters = self.clusters.iter().copied().chain(default);
-            batches.extend(clusters.map(|cluster| Batch::Cluster(cluster, on_clusters.clone())));
+        // A cluster that has lost a node serves no other row.
+        let failover = Vec::from_iter(
+            on_clusters
+                .contains(&Row::Failover)
+                .then_some(Row::Failover),
+        );
+        on_clusters.retain(|row| *row != Row::Failover);
+        let default = self.clusters.is_empty().then(Deployment::default);
+        for cluster in self.clusters.iter().copied().chain(default) {
+            let with_rows = [&on_clusters, &failover]
+                .into_iter()
+                .filter(|rows| !rows.is_empty());
+            batches.extend(with_rows.map(|rows| Batch::Cluster(cluster, rows.clone())));
         }
         batches
     }
@@ -181,12 +192,23 @@ impl Run<'_> {
     ) -> anyhow::Result<()> {
         self.save()?;
         for round in 1..=self.options.rounds {
+            let mut probes = vec![DiskProbe::default(); programs.len()];
             for batch in batches {
-                for program in &mut *programs {
-                    self.measure_batch(program, batch, round).await?;
+                for (program, probe) in programs.iter_mut().zip(&mut probes) {
+                    self.measure_batch(program, batch, round, probe).await?;
                     program.rest().await?;
                 }
             }
+            for (program, probe) in programs.iter().zip(probes) {
+                let (row, cluster) = ("disk".to_owned(), None);
+                let what = (round, program.name(), Case { row, cluster });
+                note(
+                    &mut self.comparison,
+                    what,
+                    Ok(Vec::from_iter(probe.figure())),
+                );
+            }
+            self.save()?;
         }
         Ok(())
     }
@@ -196,6 +218,7 @@ impl Run<'_> {
         program: &mut Program,
         batch: &Batch,
         round: u32,
+        probe: &mut DiskProbe,
     ) -> anyhow::Result<()> {
         let (broker, mut running) = (program.name(), None);
         let time = Duration::from_secs(self.options.seconds);
@@ -217,7 +240,7 @@ impl Run<'_> {
                         Some(started) => started,
                         None => start(program, batch, time).await?,
                     };
-                    let figures = measure(row, &started, time).await?;
+                    let figures = probe.beside(measure(row, &started, time, round)).await?;
                     running = Some(started);
                     Ok(figures)
                 };
@@ -231,6 +254,11 @@ impl Run<'_> {
     fn cannot(&self, program: &Program, batch: &Batch) -> Option<&'static str> {
         match batch {
             Batch::Single(row) => program.cannot(*row),
+            Batch::Cluster(deployment, rows)
+                if *rows == [Row::Failover] && !deployment.can_lose_a_node() =>
+            {
+                Some("this row needs three permanent nodes, and two for clients")
+            }
             Batch::Cluster(deployment, _) if self.has_private_network => {
                 program.cannot_form(*deployment)
             }
@@ -283,14 +311,19 @@ async fn start(program: &mut Program, batch: &Batch, time: Duration) -> anyhow::
         Batch::Cluster(deployment, _) => program.start_cluster(*deployment).await?,
     };
     if program.needs_warm_up() {
-        measure(Row::DevicesCluster, &broker, WARM_UP_FACTOR * time).await?;
+        measure(Row::DevicesCluster, &broker, WARM_UP_FACTOR * time, 1).await?;
     }
     Ok(broker)
 }
 
-async fn measure(row: Row, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
+async fn measure(
+    row: Row,
+    broker: &Broker,
+    time: Duration,
+    round: u32,
+) -> anyhow::Result<Vec<Figure>> {
     let broker = broker.clone();
-    tokio::task::spawn_blocking(move || row.measure(&broker, time)).await?
+    tokio::task::spawn_blocking(move || row.measure(&broker, time, round)).await?
 }
 
 /// Where Tessera comes from. `None`: its program is not beside this one.

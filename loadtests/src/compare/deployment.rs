@@ -16,6 +16,13 @@ pub(crate) struct Deployment {
     pub(crate) is_spread: bool,
 }
 
+impl Deployment {
+    /// Whether a majority and a node for clients are left if one node for clients is killed.
+    pub(crate) fn can_lose_a_node(self) -> bool {
+        self.topology.permanent >= 3 && self.topology.serving().len() >= 2
+    }
+}
+
 impl Default for Deployment {
     fn default() -> Self {
         Self {

@@ -3,10 +3,12 @@
 //! A row checks that the broker did all the work. If not, it returns an error and no figure.
 
 mod connects;
+mod failover;
 mod handshakes;
 mod idle;
 mod latency;
 mod offline;
+mod ramp;
 mod retain;
 mod subscribe;
 pub(super) mod traffic;
@@ -83,6 +85,14 @@ pub(crate) enum Row {
     SharedBursts,
     /// CPU, writes to disk and context switches at 100 messages per second to persistent sessions
     Light,
+    /// Open MQTT Benchmark Suite: 1,000 publishers send one message per second to one subscriber each
+    SuitePairs,
+    /// Open MQTT Benchmark Suite: one publisher sends one message per second to 1,000 subscribers
+    SuiteFanOut,
+    /// Open MQTT Benchmark Suite: 1,000 publishers send one message per second to a shared subscription with 5 members
+    SuiteFanIn,
+    /// Open MQTT Benchmark Suite: 100 clients connect per second, up to 10,000 with --seconds 100
+    SuiteConnections,
     /// On each of --clusters: 200 publishers send 500 messages per second in all to one persistent session each
     LightCluster,
     /// The same as light-cluster with 2,000 messages per second, at QoS 0 and to transient sessions
@@ -91,11 +101,18 @@ pub(crate) enum Row {
     DevicesCluster,
     /// The same as devices-cluster with 50 publishers, and 32 messages in flight each
     BurstsCluster,
+    /// On each of --clusters: the longest wait for a PUBACK after kill -9 of a node that stays away. Each round kills the next node
+    Failover,
 }
 
 impl Row {
-    /// Measures the row once. The broker's port must have the row's transport.
-    pub(crate) fn measure(self, broker: &Broker, time: Duration) -> anyhow::Result<Vec<Figure>> {
+    /// Measures the row once. The broker's port must have the row's transport. Rounds count from 1.
+    pub(crate) fn measure(
+        self,
+        broker: &Broker,
+        time: Duration,
+        round: u32,
+    ) -> anyhow::Result<Vec<Figure>> {
         match self {
             Self::PairsQos0 => traffic::run(shapes::PAIRS_QOS_0, broker, time),
             Self::PairsQos1 => traffic::run(shapes::PAIRS_QOS_1, broker, time),
@@ -125,6 +142,11 @@ impl Row {
             Self::StoredPublishers => traffic::run(shapes::STORED_PUBLISHERS, broker, time),
             Self::SharedBursts => traffic::run(shapes::SHARED_BURSTS, broker, time),
             Self::Light => traffic::run(shapes::LIGHT, broker, time),
+            Self::SuitePairs => traffic::run(shapes::SUITE_PAIRS, broker, time),
+            Self::SuiteFanOut => traffic::run(shapes::SUITE_FAN_OUT, broker, time),
+            Self::SuiteFanIn => traffic::run(shapes::SUITE_FAN_IN, broker, time),
+            Self::SuiteConnections => ramp::run(broker, time),
+            Self::Failover => failover::run(broker, time, round),
             Self::LightCluster => traffic::run(shapes::LIGHT_CLUSTER, broker, time),
             Self::TransientCluster => traffic::run(shapes::TRANSIENT_CLUSTER, broker, time),
             Self::DevicesCluster => traffic::run(shapes::DEVICES_CLUSTER, broker, time),
@@ -140,6 +162,7 @@ impl Row {
                 | Self::TransientCluster
                 | Self::DevicesCluster
                 | Self::BurstsCluster
+                | Self::Failover
         )
     }
 
@@ -167,6 +190,11 @@ impl Row {
             | Self::StoredPublishers
             | Self::SharedBursts
             | Self::Light
+            | Self::SuitePairs
+            | Self::SuiteFanOut
+            | Self::SuiteFanIn
+            | Self::SuiteConnections
+            | Self::Failover
             | Self::LightCluster
             | Self::TransientCluster
             | Self::DevicesCluster

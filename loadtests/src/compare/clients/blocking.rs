@@ -10,7 +10,7 @@ use tessera_mqtt::Qos;
 use super::arrivals::{check_connack, check_suback};
 use super::frames::{Frame, Split};
 use super::packets::{self, Session};
-use crate::compare::broker::Broker;
+use crate::compare::broker::{Broker, Endpoint};
 
 /// How long the next packet may take.
 const PACKET_MAX: Duration = Duration::from_secs(15);
@@ -26,24 +26,32 @@ pub(crate) struct BlockingClient {
 
 impl BlockingClient {
     pub(crate) fn connect(broker: &Broker, name: &str) -> anyhow::Result<Self> {
-        let stream = TcpStream::connect(broker.port.address)?;
+        Self::connect_to(&broker.into(), Session::Clean, name)
+    }
+
+    pub(crate) fn connect_to(
+        node: &Endpoint,
+        session: Session,
+        name: &str,
+    ) -> anyhow::Result<Self> {
+        let stream = TcpStream::connect(node.port.address)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(PACKET_MAX))?;
         let mut client = Self {
             stream,
             received: Vec::new(),
         };
-        client.send(&packets::connect(
-            name,
-            Session::Clean,
-            broker.login.as_ref(),
-        )?)?;
+        client.send(&packets::connect(name, session, node.login.as_ref())?)?;
         client.receive(|packet| check_connack(0, packet))??;
         Ok(client)
     }
 
     pub(crate) fn subscribe(&mut self, filter: &str) -> anyhow::Result<()> {
-        self.send(&packets::subscribe(1, [filter], Qos::AtMostOnce)?)?;
+        self.subscribe_at(filter, Qos::AtMostOnce)
+    }
+
+    pub(crate) fn subscribe_at(&mut self, filter: &str, qos: Qos) -> anyhow::Result<()> {
+        self.send(&packets::subscribe(1, [filter], qos)?)?;
         self.receive(|packet| check_suback(0, packet))?
     }
 

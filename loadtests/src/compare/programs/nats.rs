@@ -50,6 +50,9 @@ fn configuration(setup: &Setup, store_options: &str) -> String {
 }
 
 fn cannot(row: Row) -> Option<&'static str> {
-    matches!(row, Row::Shared | Row::SharedBursts | Row::Fleet)
-        .then_some("it has no shared subscriptions for MQTT")
+    matches!(
+        row,
+        Row::Shared | Row::SharedBursts | Row::Fleet | Row::SuiteFanIn
+    )
+    .then_some("it has no shared subscriptions for MQTT")
 }

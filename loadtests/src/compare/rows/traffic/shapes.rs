@@ -192,6 +192,31 @@ pub(crate) const LIGHT: Shape = Shape {
     pace: Pace::Rate(Rate { per_second: 100 }),
     ..DEVICES
 };
+/// This and the next two are basic scenarios of the Open MQTT Benchmark Suite.
+pub(crate) const SUITE_PAIRS: Shape = Shape {
+    name: "Suite, point-to-point",
+    figures: Figures::Details("Suite, point-to-point"),
+    topics: "compare/suite/+",
+    publishers: 1_000,
+    subscriber_session: Session::Clean,
+    payload_bytes: 16,
+    pace: Pace::Rate(Rate { per_second: 1_000 }),
+    ..DEVICES
+};
+pub(crate) const SUITE_FAN_OUT: Shape = Shape {
+    name: "Suite, fan-out",
+    figures: Figures::Details("Suite, fan-out"),
+    publishers: 1,
+    audience: Audience::AllOf(1_000),
+    pace: Pace::Rate(Rate { per_second: 1 }),
+    ..SUITE_PAIRS
+};
+pub(crate) const SUITE_FAN_IN: Shape = Shape {
+    name: "Suite, fan-in",
+    figures: Figures::Details("Suite, fan-in"),
+    audience: Audience::OneOf(5),
+    ..SUITE_PAIRS
+};
 pub(crate) const LIGHT_CLUSTER: Shape = Shape {
     name: "Light: 500 messages per second of 200 persistent pairs, QoS 1, 256 B",
     figures: Figures::Both("Light"),
