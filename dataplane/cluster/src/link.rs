@@ -1,5 +1,6 @@
 //! The link of a node to all others.
 
+mod callers;
 mod dial;
 mod direct;
 mod gone;
@@ -26,6 +27,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use self::callers::Callers;
 use self::direct::DirectCalls;
 use self::gone::OpenConnections;
 use self::outages::PeerOutages;
@@ -89,6 +91,7 @@ pub(crate) struct Shared {
     source: OnceLock<IpAddr>,
     /// `HOST:PORT` of other nodes.
     addresses: RwLock<HashMap<NodeId, Arc<str>>>,
+    callers: Callers,
     outgoing: RwLock<HashMap<(NodeId, Lane), Arc<OutgoingLane>>>,
     /// One for each caller and lane: the newest.
     pub(crate) incoming: Mutex<HashMap<(NodeId, Lane), Arc<IncomingLane>>>,
@@ -129,6 +132,7 @@ impl Link {
             level,
             source: OnceLock::new(),
             addresses: RwLock::default(),
+            callers: Callers::default(),
             outgoing: RwLock::default(),
             incoming: Mutex::default(),
             lives: KnownLives::default(),
@@ -295,6 +299,7 @@ impl Link {
     pub(crate) fn remove(&self, node: NodeId) {
         self.0.lives.remove(node);
         self.0.addresses.write().remove(&node);
+        self.0.callers.forget(node);
         self.0.outages.forget(node);
         self.0.connections.forget(node);
         self.0.gone.forget(node);

@@ -87,7 +87,8 @@ async fn open(
     lane: Lane,
 ) -> Result<Pump<TlsStream<BufReader<TcpStream>>>, ConnectionError> {
     let address = shared.address(to).ok_or(ConnectionError::NoAddress)?;
-    let stream = shake_hands(shared, to, &address).await?;
+    let shake = |address: String| async move { shake_hands(shared, to, &address).await };
+    let stream = shared.reach(to, &address, shake).await?;
     let body_bytes_max = LaneLimits::of(lane).body_bytes_max;
     let mut pump = Pump::new(stream, body_bytes_max, shared.frames_sent.clone());
     pump.write_hello(&shared.hello(to, lane)).await?;

@@ -96,6 +96,7 @@ async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, Connection
     if streams::is_stream(&stream).await? {
         return Ok(Greeted::Stream(stream));
     }
+    let source = stream.peer_addr()?.ip();
     let acceptor = TlsAcceptor::from(Arc::clone(&shared.tls.load().server));
     let mut stream = acceptor.accept(BufReader::new(stream)).await?;
     if stream.get_ref().1.peer_certificates().is_none() {
@@ -111,6 +112,7 @@ async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, Connection
     pump.write_hello(&shared.hello(hello.node, hello.lane))
         .await?;
     shared.agree(&hello)?;
+    shared.callers.note(hello.node, source);
     pump.allow(LaneLimits::of(hello.lane).body_bytes_max);
     Ok(Greeted::Node(Caller {
         node: hello.node,

@@ -44,6 +44,15 @@ impl Link {
     /// Opens a stream to another node, on the caller's runtime. The caller limits the time.
     pub async fn open_stream(&self, to: NodeId) -> io::Result<client::TlsStream<TcpStream>> {
         let address = self.0.address(to).ok_or(io::ErrorKind::NotFound)?;
+        let open = |address| self.open_stream_at(to, address);
+        self.0.reach(to, &address, open).await
+    }
+
+    async fn open_stream_at(
+        &self,
+        to: NodeId,
+        address: String,
+    ) -> io::Result<client::TlsStream<TcpStream>> {
         let mut stream = connect_from(self.0.source(), &address).await?;
         stream.set_nodelay(true)?;
         stream.write_u8(FIRST_BYTE).await?;

@@ -179,3 +179,26 @@ async fn a_one_way_request_needs_its_level_and_takes_one_frame() {
     let after = [&caller, &called].map(|link| link.frames_sent().get());
     assert_eq!(after, [before[0] + 2, before[1] + 1]);
 }
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_member_whose_name_leads_to_its_former_address_is_reached_where_it_calls_from() {
+    let key = Arc::new(ClusterKey::generate().unwrap());
+    let (stayed, address) = listening(options(1, &key)).await;
+    // It accepts and never answers, like an address whose packets are dropped.
+    let former = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = former.local_addr().unwrap().port();
+    let moved = tessera_cluster::Link::start(options(2, &key)).unwrap();
+    let present = tokio::net::TcpListener::bind(("127.0.0.2", port)).await;
+    moved.listen(present.unwrap());
+    stayed.set_address(NodeId(2), &format!("localhost:{port}"));
+    moved.set_address(NodeId(1), &address.to_string());
+    for link in [&stayed, &moved] {
+        let echo = |_from, request| std::future::ready(request).boxed();
+        serve(link, Service::Engine, Arc::new(echo));
+    }
+    for (from, to) in [(&moved, 1), (&stayed, 2)] {
+        let called = from.call(NodeId(to), Lane::Urgent, Service::Engine, "hello".into());
+        assert_eq!(called.await.unwrap(), "hello");
+    }
+}
