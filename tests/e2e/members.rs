@@ -167,3 +167,22 @@ async fn a_node_with_a_wrong_advertised_address_says_so() {
     .await;
     assert!(!installation.logged("first").contains("seems wrong"));
 }
+
+#[tokio::test]
+async fn a_node_without_a_quorum_names_the_member_that_it_waits_for() {
+    let database = migrated_database();
+    let (installation, _) = Installation::start_without_node(&database).await;
+    let mut first = Member::start(&installation, "first", "--init-cluster");
+    let second = Member::start(&installation, "second", &first.invite(&installation).await);
+    second.says("ready").await;
+    first.kill().await;
+    let awaited = format!("at 127.0.0.1:{}", first.cluster_port);
+    let names_it = |text: &str| {
+        (text.lines()).any(|line| line.contains("have no quorum") && line.contains(&awaited))
+    };
+    until("the log and /readyz name it", async || {
+        let (_, body) = get(&format!("127.0.0.1:{}", second.admin_port), "/readyz");
+        names_it(&body) && names_it(&installation.logged("second"))
+    })
+    .await;
+}

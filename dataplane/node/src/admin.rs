@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::acceptance::Acceptance;
-use crate::cluster::{CatchUp, ClusterView, Ports};
+use crate::cluster::{CatchUp, ClusterView, Ports, Quorums};
 use crate::config_gate::ConfigGate;
 use crate::control_plane::PushProblem;
 use crate::figures::{FiguresError, TenantFigures};
@@ -38,6 +38,8 @@ pub(crate) struct Admin {
     pub(crate) gate: ConfigGate,
     /// `None`: the node is alone.
     pub(crate) link: Option<Link>,
+    /// `None`: the node is alone.
+    pub(crate) quorums: Option<Quorums>,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) tenants: TenantFigures,
     pub(crate) life: Life,
@@ -119,8 +121,10 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     let verdict = admin.acceptance.verdict();
     let obstacle = verdict.obstacle().or_else(|| admin.gate.obstacle());
     let address_problem = admin.link.as_ref().and_then(Link::address_problem);
+    let quorum_problem = admin.quorums.as_ref().and_then(Quorums::problem);
     if let Some(why) = obstacle.or_else(|| admin.life.obstacle()) {
-        let why = Vec::from_iter([why].into_iter().chain(address_problem)).join("; ");
+        let reasons = [Some(why), quorum_problem, address_problem];
+        let why = Vec::from_iter(reasons.into_iter().flatten()).join("; ");
         return (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     }
     match admin.config.position() {
@@ -131,6 +135,7 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
             );
             let problems = [
                 admin.problem.get(),
+                quorum_problem,
                 address_problem,
                 verdict.problem().map(str::to_owned),
                 admin.metrics.clock.status().problem(),

@@ -3,7 +3,7 @@
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
-//! - `locked_out`: ends a node that has missed a replacement of the key.
+//! - `locked_out`: ends a node that has missed a replacement of the key. `quorum`: whom ranges without a quorum wait for.
 //! - `threads`: where the link and Raft run. `writes` lets the others notice an older copy of this disk.
 //! - `operator` sends requests; `requests` carries them out, if the `rules` allow it. `status` and `tenant_placement`:
 //!   what operators see.
@@ -17,6 +17,7 @@ mod leave;
 mod locked_out;
 mod member_info;
 mod operator;
+mod quorum;
 mod requests;
 mod rules;
 mod serving;
@@ -57,6 +58,7 @@ use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
 use self::member_info::{MemberInfo, OwnMemberInfo};
 pub use self::operator::{OperatorError, join_token, request_cluster};
+pub(crate) use self::quorum::Quorums;
 pub(crate) use self::requests::OperatorRequests;
 use self::serving::Serving;
 use self::threads::ClusterThreads;

@@ -31,7 +31,7 @@ use crate::acceptance::Verdict;
 use crate::admin::{self, Admin, Life};
 use crate::backup::{BackupParts, Backups};
 use crate::clock;
-use crate::cluster::{CatchUp, ClusterLevel, ServingMember};
+use crate::cluster::{CatchUp, ClusterLevel, Quorums, ServingMember};
 use crate::config_gate::ConfigGate;
 use crate::control_plane::{
     CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, ReportSender, Reporter,
@@ -319,7 +319,15 @@ impl Node {
         pushes: &PushClient,
         tasks: &Tasks,
     ) -> Admin {
+        let quorums = self.member.as_ref().map(|member| Quorums {
+            membership: member.membership.clone(),
+            engine: self.engine.clone(),
+        });
+        if let Some(quorums) = &quorums {
+            tasks.spawn_until_stop(quorums.clone().keep_logging());
+        }
         Admin {
+            quorums,
             config: self.config.clone(),
             problem: pushes.problem(),
             gate: pushes.gate(),
