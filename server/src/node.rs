@@ -129,6 +129,10 @@ impl NodeArgs {
             merged.join = flags.join;
         }
         merged.join_token_file = flags.join_token_file.or(merged.join_token_file);
+        merged.join_secret_file = flags.join_secret_file.or(merged.join_secret_file);
+        if !flags.founders.is_empty() {
+            merged.founders = flags.founders;
+        }
         if !flags.roles.is_empty() {
             merged.roles = flags.roles;
         }

@@ -46,6 +46,9 @@ pub(crate) struct NodeFile {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) join: Vec<String>,
     pub(crate) join_token_file: Option<PathBuf>,
+    pub(crate) join_secret_file: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) founders: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) roles: Vec<Role>,
     pub(crate) power_loss_protection: Option<bool>,

@@ -25,16 +25,20 @@ struct Member<'a> {
 impl<'a> Member<'a> {
     /// Its data folder and its log are named after it.
     fn start(installation: &Installation, name: &'a str, options: &str) -> Self {
-        let mut member = Self {
+        let mut member = Self::new(name, options);
+        member.spawn(installation);
+        member
+    }
+
+    fn new(name: &'a str, options: &str) -> Self {
+        Self {
             name,
             options: options.to_owned(),
             mqtt_port: free_port(),
             admin_port: free_port(),
             cluster_port: free_port(),
             process: None,
-        };
-        member.spawn(installation);
-        member
+        }
     }
 
     fn spawn(&mut self, installation: &Installation) {
@@ -57,6 +61,21 @@ impl<'a> Member<'a> {
 
     async fn kill(&mut self) {
         self.process.take().unwrap().kill().await.unwrap();
+    }
+
+    /// Kills the node, and starts it with an empty data folder.
+    async fn lose_disk(&mut self, installation: &Installation) {
+        if self.process.is_some() {
+            self.kill().await;
+        }
+        fs::remove_dir_all(installation.sandbox.path(self.name)).unwrap();
+        self.spawn(installation);
+    }
+
+    /// Waits until the node gives this reason, and checks that it has begun no cluster.
+    async fn waits_because(&self, installation: &Installation, why: &str) {
+        until(why, async || installation.logged(self.name).contains(why)).await;
+        assert!(!installation.logged(self.name).contains("this node begins"));
     }
 
     /// Waits until the node is ready, and `/readyz` has this text.
@@ -185,4 +204,59 @@ async fn a_node_without_a_quorum_names_the_member_that_it_waits_for() {
         names_it(&body) && names_it(&installation.logged("second"))
     })
     .await;
+}
+
+/// Three nodes with the same options, which have not started.
+fn founders(installation: &Installation) -> [Member<'static>; 3] {
+    fs::write(installation.sandbox.path("join.secret"), "s".repeat(32)).unwrap();
+    let mut members = ["first", "second", "third"].map(|name| Member::new(name, ""));
+    let addresses = (members.each_ref()).map(|one| format!("127.0.0.1:{}", one.cluster_port));
+    for member in &mut members {
+        member.options = format!(
+            "--join-secret-file join.secret --join {} --founders {}",
+            addresses[0],
+            addresses.join(",")
+        );
+    }
+    members
+}
+
+#[tokio::test]
+async fn founders_begin_a_cluster_once_and_another_only_with_permission() {
+    let database = migrated_database();
+    let (mut installation, login) = Installation::start_without_node(&database).await;
+    let [mut first, mut second, mut third] = founders(&installation);
+    // The database knows no node, but the third disk could have a cluster.
+    first.spawn(&installation);
+    second.spawn(&installation);
+    let silent = format!("a cluster: 127.0.0.1:{}: ", third.cluster_port);
+    first.waits_because(&installation, &silent).await;
+
+    installation.stop_control();
+    third.spawn(&installation);
+    let unanswered = "the control plane has not said";
+    first.waits_because(&installation, unanswered).await;
+
+    installation.start_control().await;
+    for member in [&first, &second, &third] {
+        member.says("ready").await;
+    }
+    assert!(third.accepts(&login).await);
+
+    for member in [&mut first, &mut second, &mut third] {
+        member.kill().await;
+    }
+    for member in [&mut first, &mut second, &mut third] {
+        member.lose_disk(&installation).await;
+    }
+    let known = "the control plane knows a former cluster";
+    first.waits_because(&installation, known).await;
+    let permission = installation.sandbox.path("first/init-cluster");
+    fs::create_dir_all(installation.sandbox.path("first")).unwrap();
+    fs::write(&permission, "").unwrap();
+    until("the third node has joined a new cluster", async || {
+        installation.sandbox.path("third/identity").exists()
+    })
+    .await;
+    assert!(!permission.exists());
 }

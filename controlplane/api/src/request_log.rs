@@ -20,7 +20,12 @@ use crate::metrics::RequestTimes;
 /// How the paths begin that only nodes call, each about once a second.
 const NODES_PATHS: &str = "/internal/";
 /// The routes that load balancers, supervisors and nodes call every few seconds, whatever the answer is.
-const PROBES: [&str; 3] = ["/healthz", "/readyz", "/internal/v1/check-in"];
+const PROBES: [&str; 4] = [
+    "/healthz",
+    "/readyz",
+    "/internal/v1/check-in",
+    "/internal/v1/knows-nodes",
+];
 /// The header with which a caller makes the request a part of its own trace (W3C Trace Context).
 const TRACE_PARENT: &str = "traceparent";
 

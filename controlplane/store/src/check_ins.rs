@@ -38,6 +38,14 @@ pub struct CheckedIn {
 }
 
 impl Store {
+    /// Whether any node has ever checked in or taken the configuration.
+    pub async fn knows_nodes(&self) -> Result<bool, StoreError> {
+        let mut tx = self.begin(View::Platform).await?;
+        let knows_nodes = tx.roster().await?.is_some() || !tx.sightings().await?.is_empty();
+        tx.commit().await?;
+        Ok(knows_nodes)
+    }
+
     /// Records a check-in, and decides whether its node belongs.
     pub async fn check_in(&self, check_in: &CheckIn) -> Result<CheckedIn, StoreError> {
         let mut tx = self.begin(View::Platform).await?;

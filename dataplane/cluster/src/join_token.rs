@@ -17,9 +17,9 @@ use crate::key::{ClusterKey, KeyError};
 const PREFIX: &str = "tjn_";
 /// The current form of a token.
 const FORM: u8 = 1;
-const PROOF_LEN: usize = 32;
+pub(crate) const PROOF_LEN: usize = 32;
 /// A public key of the curve P-256.
-const AUTHORITY_KEY_LEN: usize = 89;
+pub(crate) const AUTHORITY_KEY_LEN: usize = 89;
 /// Longer ones are refused unread.
 const TOKEN_BYTES_MAX: usize = 1_024;
 /// Keeps this use of the cluster's key apart from others.
@@ -52,6 +52,22 @@ impl JoinToken {
             proof: proof(key, ends_at).finalize().into_bytes().into(),
             authority_key: authority_key.map_err(|_length| KeyError::OtherKind)?,
         })
+    }
+
+    /// A token with the proof of a [`JoinSecret`](crate::JoinSecret). It ends when the members get another secret.
+    pub(crate) const fn of_secret(
+        proof: [u8; PROOF_LEN],
+        authority_key: [u8; AUTHORITY_KEY_LEN],
+    ) -> Self {
+        Self {
+            ends_at: 0,
+            proof,
+            authority_key,
+        }
+    }
+
+    pub(crate) const fn proof(&self) -> &[u8] {
+        &self.proof
     }
 
     /// Whether a member may let its owner in.

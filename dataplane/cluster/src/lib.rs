@@ -19,7 +19,7 @@
 //! - [`ClusterKey`], `tls`: who may connect. [`Life`]: why a node with a restored disk may not.
 //! - [`ClusterKeys`]: how the key is replaced.
 //! - [`Link::open_stream`]: a connection of its own for the bytes of one device.
-//! - [`join`], [`JoinToken`]: how a new node becomes a member. [`MemberFolder`]: what a member has on
+//! - [`join`], [`JoinToken`], [`JoinSecret`]: how a new node becomes a member. [`MemberFolder`]: what a member has on
 //!   its disk.
 //! - [`operate`]: how an operator asks a member. `guest`: the protocol for this and for joining.
 //! - [`Membership`]: the list of members, on the disk of each, and who can be reached now.
@@ -51,6 +51,7 @@ pub mod fuzzing;
 mod guest;
 mod incoming;
 mod join;
+mod join_secret;
 mod join_token;
 mod key;
 mod keys;
@@ -71,6 +72,7 @@ mod wire;
 
 pub use folder::{FolderError, MemberFolder};
 pub use join::{Admission, JoinError, join};
+pub use join_secret::{Found, JoinSecret};
 pub use join_token::{JoinToken, NoJoinToken};
 pub use key::{ClusterKey, KeyError};
 pub use keys::{ClusterKeys, KeyStep};

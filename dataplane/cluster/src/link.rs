@@ -36,6 +36,7 @@ pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
 use crate::incoming::IncomingLane;
+use crate::join_secret::JoinSecret;
 use crate::join_token::JoinToken;
 use crate::keys::ClusterKeys;
 use crate::life::{KnownLives, Life, Outdated};
@@ -103,6 +104,7 @@ pub(crate) struct Shared {
     frames_sent: FrameCounter,
     /// The encoded list of members for nodes that join. `None`: there is none yet.
     members: ArcSwapOption<Vec<u8>>,
+    join_secret: ArcSwapOption<JoinSecret>,
     /// Whether others know a later run of this node, or have removed it.
     outdated: watch::Sender<Option<Outdated>>,
     runtime: Handle,
@@ -142,6 +144,7 @@ impl Link {
             own_address: OwnAddress::default(),
             frames_sent: FrameCounter::default(),
             members: ArcSwapOption::empty(),
+            join_secret: ArcSwapOption::empty(),
             outdated: watch::Sender::new(None),
             runtime: Handle::current(),
             started: Instant::now(),
@@ -209,6 +212,11 @@ impl Link {
     /// Says where a node is reached: `HOST:PORT`. Connections that exist stay.
     pub fn set_address(&self, node: NodeId, address: &str) {
         self.0.addresses.write().insert(node, address.into());
+    }
+
+    /// Admits the nodes that have this secret from now on, and none with a former one.
+    pub fn set_join_secret(&self, secret: Option<JoinSecret>) {
+        self.0.join_secret.store(secret.map(Arc::new));
     }
 
     /// The keys that this node accepts.
@@ -424,7 +432,10 @@ impl Shared {
     }
 
     pub(crate) fn admits(&self, token: &JoinToken) -> bool {
-        self.tls.load().keys.accepted().any(|key| token.admits(key))
+        let secret = self.join_secret.load();
+        self.tls.load().keys.accepted().any(|key| {
+            token.admits(key) || (secret.as_ref()).is_some_and(|secret| secret.admits(token, key))
+        })
     }
 
     /// Answers a guest with a valid token.

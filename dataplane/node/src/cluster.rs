@@ -1,6 +1,7 @@
 //! This node as a member of a cluster of several nodes.
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
+//! - `join_secret`: reads the secret with which this node admits others.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
 //! - `locked_out`: ends a node that has missed a replacement of the key. `quorum`: whom ranges without a quorum wait for.
@@ -12,6 +13,7 @@ mod catch_up;
 mod forward;
 #[cfg(test)]
 mod golden;
+mod join_secret;
 pub(crate) mod layout;
 mod leave;
 mod locked_out;
@@ -79,6 +81,8 @@ pub struct ClusterOptions {
     pub advertise: String,
     /// Where the node finds other members.
     pub join: Option<JoinOptions>,
+    /// The file with the secret that this node joins with, and admits others with. It may be missing, and may change.
+    pub join_secret_file: Option<PathBuf>,
     /// What the node may do for tenants. At least one.
     pub roles: Vec<Role>,
     /// Whether it joins as a new member at each start, keeps no sessions or messages, and leaves when it is stopped. Its only
@@ -101,6 +105,8 @@ pub struct JoinOptions {
     pub through: Vec<String>,
     /// The file with the token. Only a new node needs one.
     pub token_file: Option<PathBuf>,
+    /// The advertised addresses of all permanent nodes. The first one begins a cluster if there has never been one.
+    pub founders: Vec<String>,
 }
 
 /// Why a node cannot be a member of its cluster.
@@ -321,6 +327,9 @@ impl ClusterMember {
         let address = self.options.listen;
         let listener = TcpListener::bind(address).await;
         let listener = listener.map_err(|source| ClusterError::Listen { address, source })?;
+        if let Some(file) = self.options.join_secret_file.clone() {
+            tokio::spawn(join_secret::keep_reading(file, self.link.clone()));
+        }
         self.link.listen(listener);
         self.link.check_address(self.options.advertise.clone());
         if let Some(join) = &self.options.join {

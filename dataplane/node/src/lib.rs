@@ -9,6 +9,7 @@
 //!   `dispatch`: which part of the node carries out such a request. `event_requests` carries out those about events.
 //! - `copies`: an ephemeral node copies the tenants that it needs from the permanent ones, and a permanent node that returns
 //!   copies a newer configuration. `config_gate` keeps devices out until then.
+//! - `newcomer`: how a node with a join secret joins, and when it may begin a cluster.
 //! - `acceptance`: whether the node belongs to its installation, and so may serve devices.
 //! - `events`: who gets the events of this node. [`SettingsSource`]: who gives tenants limits and settings.
 //!   [`EgressOptions`]: what the webhooks of tenants may reach.
@@ -53,6 +54,7 @@ mod identity;
 mod load;
 mod metering;
 mod metrics;
+mod newcomer;
 mod options;
 mod recover;
 mod repair;

@@ -34,7 +34,7 @@ use crate::clock;
 use crate::cluster::{CatchUp, ClusterLevel, Quorums, ServingMember};
 use crate::config_gate::ConfigGate;
 use crate::control_plane::{
-    CheckInClient, ControlPlane, Endpoint, MeterReportSender, PushClient, ReportSender, Reporter,
+    CheckInClient, ControlPlane, MeterReportSender, PushClient, ReportSender, Reporter,
     RequestPoller,
 };
 use crate::copies::{ConfigCatchUp, CopySource, Fingerprints};
@@ -46,6 +46,7 @@ use crate::eraser::Eraser;
 use crate::error::NodeError;
 use crate::events::Collectors;
 use crate::figures::TenantFigures;
+use crate::identity::control_plane;
 use crate::load::DevicesLoad;
 use crate::metering::{BacklogFigures, Metering};
 use crate::metrics::NodeMetrics;
@@ -556,12 +557,6 @@ async fn until_over(
         None => std::future::pending().await,
     }
     Ok(Ending::Left)
-}
-
-fn control_plane(options: &NodeOptions) -> Result<ControlPlane, NodeError> {
-    let endpoint = Endpoint::new(&options.control_url, options.control_ca_file.as_deref())?;
-    ControlPlane::new(endpoint, options.push_key.clone())
-        .map_err(|error| NodeError::Setup(error.to_string()))
 }
 
 async fn admin_listener(address: SocketAddr) -> Result<TcpListener, NodeError> {

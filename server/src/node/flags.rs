@@ -134,12 +134,25 @@ pub(super) struct Flags {
     /// The file with the token to join with, if the data folder is empty. `tessera cluster token` makes one.
     #[arg(long, value_name = "FILE")]
     pub(super) join_token_file: Option<PathBuf>,
+    /// A file with a secret of at least 32 random characters, in place of a token. A new node joins with it, and a member
+    /// admits the nodes that have it. Reloaded when the file changes.
+    #[arg(long, value_name = "FILE", env = "TESSERA_JOIN_SECRET_FILE")]
+    pub(super) join_secret_file: Option<PathBuf>,
+    /// The advertised addresses of all permanent nodes, separated by commas. With --join and --join-secret-file, the first
+    /// one begins a cluster if there are three or more, all say that they are empty, and the control plane has never known a node.
+    #[arg(
+        long,
+        value_name = "ADDRESSES",
+        value_delimiter = ',',
+        env = "TESSERA_FOUNDERS"
+    )]
+    pub(super) founders: Vec<String>,
     /// What this member of a cluster may do, separated by commas: serve `devices`, and vote for routes (`dist`), sessions
     /// (`inbox`) or retained messages (`retain`). Default: all.
     #[arg(long, value_name = "ROLES", value_delimiter = ',', value_parser = role_named)]
     pub(super) roles: Vec<Role>,
     /// Make this an ephemeral node, which can be added and removed in seconds. It serves the devices of all tenants, and
-    /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join and --join-token-file.
+    /// keeps no sessions or messages. It joins as a new member at each start, so it needs --join, and a token or a secret.
     #[arg(long)]
     pub(super) ephemeral: bool,
     /// Dedicate this node to one tenant, which moves to it and its other dedicated nodes. No other tenant gets a share of

@@ -1,5 +1,6 @@
 //! Checks a node's configuration, reads the keys that it names, and makes the node's options of it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -145,8 +146,12 @@ fn cluster_options(
         (through, token_file) => Some(JoinOptions {
             through: through.to_vec(),
             token_file: token_file.clone(),
+            founders: config.founders.clone(),
         }),
     };
+    if !config.founders.is_empty() {
+        check_founders(config, &advertise)?;
+    }
     let level_max = config
         .cluster_level_max
         .map_or(ClusterLevel::LATEST, ClusterLevel);
@@ -165,6 +170,7 @@ fn cluster_options(
         listen,
         advertise,
         join,
+        join_secret_file: config.join_secret_file.clone(),
         roles: roles.to_vec(),
         is_ephemeral,
         zone: config.zone.clone(),
@@ -174,10 +180,33 @@ fn cluster_options(
     }))
 }
 
+fn check_founders(config: &NodeFile, advertise: &str) -> anyhow::Result<()> {
+    ensure!(
+        !config.join.is_empty() && config.join_secret_file.is_some(),
+        "--founders needs --join and --join-secret-file"
+    );
+    let is_common = config.ephemeral != Some(true) && config.dedicated_to.is_none();
+    ensure!(
+        is_common
+            || config
+                .founders
+                .first()
+                .is_none_or(|first| first != advertise),
+        "the first of --founders may begin a cluster, so it cannot be ephemeral or dedicated"
+    );
+    let distinct = BTreeSet::from_iter(&config.founders);
+    ensure!(
+        distinct.len() == config.founders.len(),
+        "--founders has an address twice"
+    );
+    Ok(())
+}
+
 fn check_ephemeral(config: &NodeFile) -> anyhow::Result<()> {
     ensure!(
-        !config.join.is_empty() && config.join_token_file.is_some(),
-        "an ephemeral node joins at each start, so it needs --join and --join-token-file"
+        !config.join.is_empty()
+            && (config.join_token_file.is_some() || config.join_secret_file.is_some()),
+        "an ephemeral node joins at each start, so it needs --join and --join-token-file, or --join-secret-file"
     );
     ensure!(
         config.roles.iter().all(|role| *role == Role::Devices),

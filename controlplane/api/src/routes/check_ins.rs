@@ -1,5 +1,5 @@
 //! `/internal/v1/check-in`: a node asks whether it belongs to the installation. Signed by the frame key both ways, and
-//! not part of the API document.
+//! not part of the API document. So is `/internal/v1/knows-nodes`, which an empty node asks before it begins a cluster.
 
 use std::sync::Arc;
 
@@ -8,6 +8,8 @@ use axum::extract::{Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tessera_api_types::headers::SIGNATURE;
 use tessera_store::CheckedIn;
 use tessera_tenancy::{CheckIn, CheckInResponse};
@@ -19,7 +21,27 @@ use crate::json::read_json;
 use crate::routes::push::check_signature;
 
 pub(crate) fn router() -> Router<Arc<App>> {
-    Router::new().route("/internal/v1/check-in", post(take_check_in))
+    Router::new()
+        .route("/internal/v1/check-in", post(take_check_in))
+        .route("/internal/v1/knows-nodes", post(tell_if_nodes_are_known))
+}
+
+#[derive(Deserialize)]
+struct Question {
+    nonce: String,
+}
+
+async fn tell_if_nodes_are_known(
+    State(app): State<Arc<App>>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let headers = request.headers().clone();
+    let bytes = read_body(request, CheckIn::BYTES_MAX).await?;
+    check_signature(&app, &headers, &bytes)?;
+    let Question { nonce } = read_json(&bytes, |_| Vec::new())?;
+    let knows_nodes = app.store.knows_nodes().await?;
+    let response = json!({ "nonce": nonce, "knows_nodes": knows_nodes });
+    Ok(signed(&app, &response))
 }
 
 async fn take_check_in(
@@ -51,14 +73,18 @@ async fn take_check_in(
         refusal: checked_in.decision.refusal,
         server_keys: app.server_key.short_fingerprints(),
     };
+    Ok(signed(&app, &response))
+}
+
+fn signed(app: &App, response: &impl Serialize) -> Response {
     // Serialising these types cannot fail: no map has keys that are not text.
-    let body = serde_json::to_vec(&response).unwrap_or_default();
+    let body = serde_json::to_vec(response).unwrap_or_default();
     let signature = app.push_key.sign(&body);
     let headers = [
         (header::CONTENT_TYPE.as_str(), "application/json"),
         (SIGNATURE, &signature),
     ];
-    Ok((headers, body).into_response())
+    (headers, body).into_response()
 }
 
 /// Each change is logged by the one control plane that has recorded it.

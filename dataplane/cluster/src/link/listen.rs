@@ -16,6 +16,7 @@ use tokio_rustls::server::TlsStream;
 use super::{Shared, streams};
 use crate::guest::{self, RESPONSE_TIME_MAX, Request, Response};
 use crate::incoming::IncomingLane;
+use crate::join_secret;
 use crate::limits::{CONNECT_MAX, LaneLimits};
 use crate::pump::{ConnectionError, Pump};
 use crate::served::CutOff;
@@ -93,8 +94,18 @@ struct Caller {
 
 async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, ConnectionError> {
     stream.set_nodelay(true)?;
-    if streams::is_stream(&stream).await? {
-        return Ok(Greeted::Stream(stream));
+    let mut first = [0];
+    stream.peek(&mut first).await?;
+    match first {
+        [streams::FIRST_BYTE] => return Ok(Greeted::Stream(stream)),
+        [join_secret::FIRST_BYTE] => {
+            if let Some(secret) = shared.join_secret.load_full() {
+                let tls = shared.tls.load_full();
+                secret.answer_as_member(stream, tls.keys.used()).await?;
+            }
+            return Err(ConnectionError::Guest);
+        }
+        _ => {}
     }
     let source = stream.peer_addr()?.ip();
     let acceptor = TlsAcceptor::from(Arc::clone(&shared.tls.load().server));

@@ -17,7 +17,7 @@ use super::dial::connect_from;
 use super::{Link, Shared};
 use crate::tls::{certified_node, expected_name};
 
-const FIRST_BYTE: u8 = b'S';
+pub(super) const FIRST_BYTE: u8 = b'S';
 /// Streams that wait to be taken. More are closed, and their nodes try another one.
 const WAITING_MAX: usize = 1_024;
 
@@ -67,13 +67,6 @@ impl Link {
         self.0.streams.get_or_init(|| sender);
         receiver
     }
-}
-
-/// Waits for the first byte of a connection, and leaves it there.
-pub(super) async fn is_stream(stream: &TcpStream) -> io::Result<bool> {
-    let mut first = [0];
-    stream.peek(&mut first).await?;
-    Ok(first == [FIRST_BYTE])
 }
 
 /// Gives a stream to whoever has asked for them, or closes it.

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 use tessera_cluster::{
-    JoinError, JoinToken, Life, Link, LinkOptions, MemberFolder, Membership, join,
+    Found, JoinError, JoinSecret, JoinToken, Life, Link, LinkOptions, MemberFolder, Membership,
+    join,
 };
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 use tokio::net::TcpListener;
@@ -103,4 +104,29 @@ async fn a_token_that_has_ended_or_is_for_another_cluster_lets_nobody_in() {
     for member in [member, other] {
         member.link.shutdown().await;
     }
+}
+
+#[tokio::test]
+async fn a_join_secret_admits_until_it_is_changed() {
+    let [former, present] = ["a", "b"].map(|letter| {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, letter.repeat(32)).unwrap();
+        JoinSecret::read(file.path()).unwrap()
+    });
+    let member = Member::first().await;
+    let addresses = [member.address.clone()];
+    let refusal = async || former.ask(&member.address).await.unwrap_err().to_string();
+    assert_eq!(refusal().await, "it has no join secret");
+
+    member.link.set_join_secret(Some(former.clone()));
+    let Ok(Found::Member(token)) = former.ask(&member.address).await else {
+        panic!("no member was found");
+    };
+    assert_eq!(join(&addresses, &token).await.unwrap().cluster, CLUSTER);
+
+    member.link.set_join_secret(Some(present));
+    assert!(refusal().await.contains("another join secret"));
+    let refused = join(&addresses, &token).await;
+    assert!(matches!(refused, Err(JoinError::Refused(_))), "{refused:?}");
+    member.link.shutdown().await;
 }

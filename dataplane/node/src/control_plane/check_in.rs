@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use reqwest::StatusCode;
+use reqwest::{Response, StatusCode};
+use serde_json::{Value, json};
 use tessera_cluster::{Membership, Standing};
 use tessera_config::Config;
 use tessera_outage::{Outage, with_causes};
@@ -29,7 +30,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Why a check-in has failed.
 #[derive(Debug, thiserror::Error)]
-enum CheckInError {
+pub(crate) enum CheckInError {
     #[error("{}", with_causes(.0))]
     Http(#[from] reqwest::Error),
     #[error("the control plane answers {0}")]
@@ -42,6 +43,48 @@ enum CheckInError {
     Malformed(#[from] serde_json::Error),
     #[error("no random bytes: {0}")]
     Random(getrandom::Error),
+}
+
+/// `None`: the version of the control plane does not know the request.
+async fn signed_body(
+    mut response: Response,
+    key: &FrameKey,
+) -> Result<Option<Vec<u8>>, CheckInError> {
+    match response.status() {
+        StatusCode::OK => {}
+        StatusCode::NOT_FOUND => return Ok(None),
+        StatusCode::UNAUTHORIZED => {
+            return Err(CheckInError::PushKey(key.short_fingerprints()));
+        }
+        status => return Err(CheckInError::Status(status)),
+    }
+    let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await? {
+        body.extend_from_slice(&chunk);
+        if body.len() > CheckIn::BYTES_MAX {
+            return Err(CheckInError::NotOurs);
+        }
+    }
+    let signature = signature.as_ref().and_then(|text| text.to_str().ok());
+    if !signature.is_some_and(|text| key.verifies(&body, text)) {
+        return Err(CheckInError::PushKey(key.short_fingerprints()));
+    }
+    Ok(Some(body))
+}
+
+impl ControlPlane {
+    /// Whether any node has ever been in its database. Asking records nothing.
+    pub(crate) async fn knows_nodes(&self) -> Result<bool, CheckInError> {
+        let nonce = nonce().map_err(CheckInError::Random)?;
+        let request = json!({ "nonce": nonce });
+        let sent = self.post_signed("/internal/v1/knows-nodes", &request, RESPONSE_TIMEOUT);
+        let body = signed_body(sent.await?, &self.key).await?;
+        let body = body.ok_or(CheckInError::Status(StatusCode::NOT_FOUND))?;
+        let response: Value = serde_json::from_slice(&body)?;
+        let knows_nodes = response["knows_nodes"].as_bool();
+        (knows_nodes.filter(|_| response["nonce"] == nonce)).ok_or(CheckInError::NotOurs)
+    }
 }
 
 /// Checks in, and keeps the [`Acceptance`] up to date.
@@ -104,27 +147,9 @@ impl CheckInClient {
         let sent =
             self.control_plane
                 .post_signed("/internal/v1/check-in", &request, RESPONSE_TIMEOUT);
-        let mut response = sent.await?;
-        match response.status() {
-            StatusCode::OK => {}
-            StatusCode::NOT_FOUND => return Ok(None),
-            StatusCode::UNAUTHORIZED => {
-                return Err(CheckInError::PushKey(key.short_fingerprints()));
-            }
-            status => return Err(CheckInError::Status(status)),
-        }
-        let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
-        let mut body = Vec::new();
-        while let Some(chunk) = response.chunk().await? {
-            body.extend_from_slice(&chunk);
-            if body.len() > CheckIn::BYTES_MAX {
-                return Err(CheckInError::NotOurs);
-            }
-        }
-        let signature = signature.as_ref().and_then(|text| text.to_str().ok());
-        if !signature.is_some_and(|text| key.verifies(&body, text)) {
-            return Err(CheckInError::PushKey(key.short_fingerprints()));
-        }
+        let Some(body) = signed_body(sent.await?, key).await? else {
+            return Ok(None);
+        };
         let response: CheckInResponse = serde_json::from_slice(&body)?;
         if response.nonce != request.nonce {
             return Err(CheckInError::NotOurs);

@@ -8,8 +8,8 @@ use tessera_listeners::{Listener, ListenerOptions, OpenError};
 use tessera_shard::Role;
 use tokio::net::TcpSocket;
 
-use super::control_plane;
 use crate::error::NodeError;
+use crate::identity::control_plane;
 use crate::options::NodeOptions;
 
 /// Does nothing for a node that is a member already, or is alone.
