@@ -4,6 +4,13 @@ imagePullSecrets: []
 # Empty: the default class.
 storageClassName: ""
 
+# Keeps devices away during a recovery: their Services keep their addresses, and lead nowhere. Ephemeral nodes and backups stop,
+# and a pod for restoring runs. No node restarts, and no data changes.
+maintenance: false
+# Whether nodes reach the control planes over TLS, with the certificate in integrate.tlsSecret. null: if Helm finds that Secret.
+# Tools that use `helm template` cannot look for it, so set true there. With integrate.enabled, null means true.
+internalTls: null
+
 # The names of Secrets that you create.
 secrets:
   # Has push.key and server.key.
@@ -17,7 +24,7 @@ secrets:
   smtp: ""
   # Has tls.crt and tls.key for devices. Leave it empty if no listener uses TLS.
   tls: tessera-tls
-  # Has token. Needed only while nodes join.
+  # Has secret, with which nodes join. In its place it may have token, from `tessera cluster token`.
   join: tessera-join
 
 control:
@@ -36,8 +43,9 @@ control:
   tolerations: []
 
 node:
+  # Three or more begin their cluster by themselves, if the Secret for joining has secret.
   replicas: 3
-  # Begins a new cluster. Set it for the first installation only, with replicas: 1.
+  # Lets an empty volume begin a new cluster without any check. Set it for one installation only, with replicas: 1.
   initCluster: false
   storage: 20Gi
   # No two nodes run where this label has the same value.
@@ -105,7 +113,7 @@ integrate:
   nodeSelector: {}
   tolerations: []
 
-# A CronJob that backs up the tenants and then PostgreSQL. It has the further volumes of the control plane.
+# A CronJob that backs up the tenants and then PostgreSQL. It has the further volumes of the control plane, as has the pod for restoring.
 backup:
   enabled: false
   schedule: 30 2 * * *

@@ -73,7 +73,7 @@ volumeMounts:
   - { name: config, mountPath: /etc/tessera/config }
   - { name: keys, mountPath: /etc/tessera/keys }
   - { name: join, mountPath: /etc/tessera/join }
-  {{- if $integrate.enabled }}
+  {{- if or $integrate.enabled (include "tessera.nodesUseTls" .) }}
   - { name: internal-tls, mountPath: /etc/tessera/internal-tls }
   {{- end }}
   {{- if .Values.secrets.tls }}
@@ -91,6 +91,8 @@ volumeMounts:
 - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
 {{- if $integrate.enabled }}
 - { name: internal-tls, secret: { secretName: {{ quote $integrate.tlsSecret }} } }
+{{- else if include "tessera.nodesUseTls" . }}
+- { name: internal-tls, secret: { secretName: {{ quote $integrate.tlsSecret }}, items: [{ key: ca.crt, path: ca.crt }] } }
 {{- end }}
 {{- with .Values.secrets.tls }}
 - { name: tls, secret: { secretName: {{ quote . }} } }
@@ -121,7 +123,10 @@ volumeMounts:
 {{- define "tessera.devicesComponent" -}}
 {{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
 {{- $component := "node" }}
-{{- if and $ephemeral.enabled $ephemeral.serveDevices }}
+{{- if .Values.maintenance }}
+  {{- /* No pod has it. */}}
+  {{- $component = "none" }}
+{{- else if and $ephemeral.enabled $ephemeral.serveDevices }}
   {{- $component = "ephemeral" }}
   {{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace (print .Release.Name "-ephemeral") }}
   {{- range keys (.Values.listeners | default dict) }}
@@ -133,6 +138,54 @@ volumeMounts:
   {{- end }}
 {{- end }}
 {{- $component }}
+{{- end }}
+
+{{/* Not empty if nodes reach the control planes at the chart's own port with TLS. */}}
+{{- define "tessera.nodesUseTls" -}}
+{{- $integrate := include "tessera.integrateValues" . | fromYaml }}
+{{- $hasOwnPort := or $integrate.controlUrl (contains "--tls-listen" (join " " .Values.control.options)) }}
+{{- if kindIs "bool" .Values.internalTls }}
+  {{- if and .Values.internalTls $hasOwnPort }}
+    {{- fail "internalTls cannot be true beside integrate.controlUrl, or --tls-listen in control.options" }}
+  {{- end }}
+  {{- ternary "yes" "" .Values.internalTls }}
+{{- else if not $hasOwnPort }}
+  {{- $secret := lookup "v1" "Secret" .Release.Namespace $integrate.tlsSecret }}
+  {{- if or $integrate.enabled (dig "data" "ca.crt" "" $secret) }}yes{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The arguments that permanent and ephemeral nodes share. In the ConfigMap, they would also reach pods that lack the files. */}}
+{{- define "tessera.nodeArguments" -}}
+- node
+- --config=/etc/tessera/config/node.toml
+{{- if include "tessera.nodesUseTls" . }}
+- --control-url=https://{{ .Release.Name }}-control.{{ .Release.Namespace }}.svc:7443
+- --control-ca-file=/etc/tessera/internal-tls/ca.crt
+{{- end }}
+{{- end }}
+
+{{/* replicas and initCluster, as YAML. An installation with initCluster over the volumes of a former release starts all of its nodes instead. */}}
+{{- define "tessera.nodeSet" -}}
+{{- if and .Values.node.initCluster (ne (int .Values.node.replicas) 1) }}
+  {{- fail "node.initCluster needs node.replicas=1: each pod would begin a cluster of its own" }}
+{{- end }}
+{{- $set := dict "replicas" .Values.node.replicas "initCluster" .Values.node.initCluster }}
+{{- if and .Values.node.initCluster .Release.IsInstall }}
+  {{- $claims := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
+  {{- $prefix := print "data-" .Release.Name "-node-" }}
+  {{- range $claims.items }}
+    {{- if regexMatch (print "^" (regexQuoteMeta $prefix) "[1-9][0-9]*$") .metadata.name }}
+      {{- $set = dict "replicas" (trimPrefix $prefix .metadata.name | add1 | max $set.replicas) "initCluster" false }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- toYaml $set }}
+{{- end }}
+
+{{/* The command of a container that only waits, while this condition of the shell holds. */}}
+{{- define "tessera.waitWhile" -}}
+command: [sh, -c, {{ print "trap 'exit 1' TERM; while " . "; do sleep 1; done" | quote }}]
 {{- end }}
 
 {{- define "tessera.nodeDomain" -}}

@@ -5,6 +5,7 @@
 {{- if and $hasWorkersPort (contains "--tls-listen" (join " " .Values.control.options)) }}
   {{- fail "control.options has --tls-listen: set integrate.controlUrl to its address" }}
 {{- end -}}
+{{- $hasTlsPort := or $hasWorkersPort (include "tessera.nodesUseTls" .) -}}
 apiVersion: apps/v1
 # Without the Secret, a volume must keep the first platform key. Otherwise each start would create another one.
 kind: {{ if $platformKey }}Deployment{{ else }}StatefulSet{{ end }}
@@ -55,7 +56,7 @@ spec:
             - {{ print "--egress-allow=" . | quote }}
             {{- end }}
             {{- end }}
-            {{- if $hasWorkersPort }}
+            {{- if $hasTlsPort }}
             - --tls-listen=0.0.0.0:7443
             - --tls-certificate-file=/etc/tessera/internal-tls/tls.crt
             - --tls-key-file=/etc/tessera/internal-tls/tls.key
@@ -74,7 +75,7 @@ spec:
             {{- end }}
           ports:
             - { name: http, containerPort: 7880 }
-            {{- if $hasWorkersPort }}
+            {{- if $hasTlsPort }}
             - { name: https, containerPort: 7443 }
             {{- end }}
           volumeMounts:
@@ -82,6 +83,8 @@ spec:
             - { name: keys, mountPath: /etc/tessera/keys }
             {{- if $integrate.enabled }}
             - { name: integration, mountPath: /etc/tessera/integration }
+            {{- end }}
+            {{- if or $integrate.enabled $hasTlsPort }}
             - { name: internal-tls, mountPath: /etc/tessera/internal-tls }
             {{- end }}
             {{- with .Values.control.extraVolumeMounts }}
@@ -94,6 +97,8 @@ spec:
         - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
         {{- if $integrate.enabled }}
         - { name: integration, secret: { secretName: {{ quote $integrate.keySecret }} } }
+        {{- end }}
+        {{- if or $integrate.enabled $hasTlsPort }}
         - { name: internal-tls, secret: { secretName: {{ quote $integrate.tlsSecret }} } }
         {{- end }}
         {{- with .Values.control.extraVolumes }}
@@ -122,6 +127,6 @@ spec:
   selector: {{- $labels | nindent 4 }}
   ports:
     - { name: http, port: 7880, targetPort: http }
-    {{- if $hasWorkersPort }}
+    {{- if $hasTlsPort }}
     - { name: https, port: 7443, targetPort: https }
     {{- end }}

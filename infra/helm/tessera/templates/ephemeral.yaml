@@ -1,5 +1,6 @@
 {{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
-{{- if $ephemeral.enabled }}
+{{- /* They would keep their devices, and the control plane would take a lost cluster for live. */}}
+{{- if and $ephemeral.enabled (not .Values.maintenance) }}
 {{- if .Values.node.initCluster }}
   {{- fail "ephemeral.enabled needs a cluster to join: set it after node.initCluster is false" }}
 {{- end }}
@@ -49,14 +50,14 @@ spec:
         - name: node
           {{- include "tessera.server" (list . $ephemeral) | nindent 10 }}
           args:
-            - node
-            - --config=/etc/tessera/config/node.toml
+            {{- include "tessera.nodeArguments" . | nindent 12 }}
             - --ephemeral
             - --cluster-advertise=$(POD_IP):7882
           env:
             - name: POD_IP
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }
+            - { name: TESSERA_JOIN_SECRET_FILE, value: /etc/tessera/join/secret }
           {{- include "tessera.nodePortsAndMounts" . | nindent 10 }}
       volumes:
         - { name: data, emptyDir: {} }

@@ -1,6 +1,3 @@
-{{- if and .Values.node.initCluster (ne (int .Values.node.replicas) 1) }}
-  {{- fail "node.initCluster needs node.replicas=1: each pod would begin a cluster of its own" }}
-{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -18,7 +15,7 @@ data:
     tls-certificate-file = "/etc/tessera/tls/tls.crt"
     tls-key-file = "/etc/tessera/tls/tls.key"
     {{- end }}
-    {{- if .Values.node.initCluster }}
+    {{- if (include "tessera.nodeSet" . | fromYaml).initCluster }}
     init-cluster = true
     {{- else }}
     {{- /* Always the first three, so that another number of replicas restarts no pod. */}}

@@ -1,4 +1,18 @@
 {{- $labels := include "tessera.labels" (list . "node") -}}
+{{- $set := include "tessera.nodeSet" . | fromYaml -}}
+# It is apart from node.toml, so that another number of replicas restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-founders
+  labels: {{- $labels | nindent 4 }}
+data:
+  {{- $founders := list }}
+  {{- range until (max $set.replicas 1 | int) }}
+    {{- $founders = append $founders (printf "%s-node-%d.%s:7882" $.Release.Name . (include "tessera.nodeDomain" $)) }}
+  {{- end }}
+  addresses: {{ join "," $founders | quote }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,7 +20,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   serviceName: {{ .Release.Name }}-node
-  replicas: {{ .Values.node.replicas }}
+  replicas: {{ $set.replicas }}
   # After all pods were down, the first one cannot become ready alone. Updates still take one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 10
@@ -16,6 +30,7 @@ spec:
     metadata:
       labels: {{- $labels | nindent 8 }}
       annotations:
+        kubectl.kubernetes.io/default-container: node
         checksum/config: {{ include (print .Template.BasePath "/node-config.yaml") . | sha256sum | quote }}
         {{- with .Values.node.podAnnotations }}
         {{- toYaml . | nindent 8 }}
@@ -37,12 +52,23 @@ spec:
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
       {{- end }}
+      initContainers:
+        # Keeps the server from starting while an operator's ConfigMap names this pod. It runs no command on the data by itself.
+        - name: hold
+          {{- include "tessera.container" (list . .Values.node) | nindent 10 }}
+          {{- include "tessera.waitWhile" "[ -e /etc/tessera/hold/$POD_NAME ]" | nindent 10 }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/tessera }
+            - { name: hold, mountPath: /etc/tessera/hold }
       containers:
         - name: node
           {{- include "tessera.server" (list . .Values.node) | nindent 10 }}
           args:
-            - node
-            - --config=/etc/tessera/config/node.toml
+            {{- include "tessera.nodeArguments" . | nindent 12 }}
             - --cluster-advertise=$(POD_NAME).{{ include "tessera.nodeDomain" . }}:7882
             {{- if .Values.node.zones }}
             - --zone=$(POD_ZONE)
@@ -51,6 +77,13 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- /* As variables, because the image of an earlier release would refuse such options. */}}
+            - { name: TESSERA_JOIN_SECRET_FILE, value: /etc/tessera/join/secret }
+            {{- if not $set.initCluster }}
+            - name: TESSERA_FOUNDERS
+              valueFrom:
+                configMapKeyRef: { name: {{ .Release.Name }}-founders, key: addresses }
+            {{- end }}
             {{- if .Values.node.zones }}
             - name: POD_ZONE
               valueFrom:
@@ -64,6 +97,7 @@ spec:
           {{- end }}
       volumes:
         - { name: join, secret: { secretName: {{ quote .Values.secrets.join }}, optional: true } }
+        - { name: hold, configMap: { name: {{ .Release.Name }}-hold, optional: true } }
         {{- include "tessera.nodeVolumes" . | nindent 8 }}
   {{- include "tessera.dataVolume" (list . .Values.node.storage) | nindent 2 }}
 ---

@@ -21,7 +21,7 @@ variable "nodes" {
 }
 
 variable "init_cluster" {
-  description = "Begins a new cluster. Set it for the first apply only, with nodes = 1."
+  description = "Lets an empty volume begin a new cluster without any check. Set it for one apply only, with nodes = 1. Three nodes need only the join secret."
   type        = bool
   default     = false
 }
