@@ -34,7 +34,7 @@ use crate::failure::Failure;
 use crate::metrics::{Metrics, Outcome};
 use crate::pool::Pool;
 use crate::status::{End, Status};
-use crate::target::Targets;
+use crate::targets::Targets;
 
 /// How long a consumer that must stop may take to finish its messages. After that, the broker sends them again.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);

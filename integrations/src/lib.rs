@@ -38,7 +38,7 @@ mod quote;
 mod record;
 mod status;
 mod system;
-mod target;
+mod targets;
 mod via;
 mod worker;
 

@@ -25,7 +25,7 @@ use self::standing::Standing;
 use self::writer::Writer;
 use crate::failure::Failure;
 use crate::record::Record;
-use crate::target::{Sent, Target, Targets};
+use crate::targets::{Sent, Target, Targets};
 
 /// Parts on their way to a pool's writer. Each consumer has at most one.
 const CHANNEL_PARTS: usize = 256;
@@ -203,7 +203,7 @@ mod tests {
     use tessera_tenancy::{OrganizationId, TenantId};
 
     use super::*;
-    use crate::target::fixtures::assignment;
+    use crate::targets::fixtures::assignment;
 
     fn key(target: &Value, change: impl FnOnce(&mut Assignment)) -> Option<[u8; 32]> {
         let mut assignment = assignment(target);

@@ -27,7 +27,7 @@ use crate::consumer::Shared;
 use crate::metrics::Metrics;
 use crate::options::WorkerOptions;
 use crate::system::random;
-use crate::target::Targets;
+use crate::targets::Targets;
 
 const POLL_EVERY: Duration = Duration::from_secs(1);
 /// The shortest pause between polls, however much there is to report.

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from .model import ROOT, Api, Operation, Parameter, Unsupported, explanation
 
-API_TYPES = ROOT / "controlplane/api-types/src"
+API_TYPES = ROOT / "libs/api-types/src"
 MODULE = Path("tenant-sdk/rust/src/rest/generated")
 FOLDERS = [MODULE]
 MARK = "// Written by tenant-sdk/generate. Do not edit.\n"

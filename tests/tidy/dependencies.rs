@@ -9,7 +9,14 @@ use crate::repository::{assert_none, files, folder_of, packages, read};
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 10] = [
     &["tenancy", "pem", "ports", "outage", "no-schema", "console"],
-    &["egress", "http-server", "login-methods", "mqtt", "shard"],
+    &[
+        "api-types",
+        "egress",
+        "http-server",
+        "login-methods",
+        "mqtt",
+        "shard",
+    ],
     &[
         "session",
         "cluster",
@@ -17,7 +24,6 @@ const ROWS: [&[&str]; 10] = [
         "store-base",
         "config",
         "domain",
-        "api-types",
     ],
     &[
         "events", "login", "settings", "dist", "inbox", "retain", "push", "store",
@@ -36,16 +42,12 @@ const FOLDERS: [(&str, &[&str]); 12] = [
     ("libs", &[]),
     ("dataplane", &[]),
     ("controlplane", &[]),
-    ("tenant-sdk/rust", &["controlplane/api-types"]),
-    (
-        "integrations",
-        &["controlplane/api-types", "tenant-sdk/rust"],
-    ),
+    ("tenant-sdk/rust", &[]),
+    ("integrations", &["tenant-sdk/rust"]),
     (
         "server",
         &[
             "controlplane/api",
-            "controlplane/api-types",
             "controlplane/console",
             "dataplane/node",
             "integrations",
@@ -55,7 +57,6 @@ const FOLDERS: [(&str, &[&str]); 12] = [
     (
         "tenant-sdk/cli",
         &[
-            "controlplane/api-types",
             "controlplane/domain",
             "dataplane/node",
             "server",

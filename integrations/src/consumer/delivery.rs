@@ -20,7 +20,7 @@ use crate::failure::Failure;
 use crate::metrics::Outcome;
 use crate::record::Record;
 use crate::status::End;
-use crate::target::{IDLE_AFTER, Sent};
+use crate::targets::{IDLE_AFTER, Sent};
 
 /// MQTT does not say that a queue is empty. One that is silent for so long counts as empty. A mistake loses nothing.
 const EMPTY_AFTER: Duration = Duration::from_secs(5);

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::pool::Member;
 use crate::record::Record;
 use crate::status::{End, Status};
-use crate::target::{Sent, Target, Targets};
+use crate::targets::{Sent, Target, Targets};
 
 /// A larger message is not kept for probes.
 const KEPT_BYTES_MAX: usize = 4 << 10;

@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 use crate::failure::Failure;
 use crate::record::Record;
-use crate::target::Sent;
+use crate::targets::Sent;
 
 /// A target's rate limit hits any write by chance. So many in a row may be aimed at a tenant in them.
 pub(super) const THROTTLED_WRITES_MAX: u32 = 3;

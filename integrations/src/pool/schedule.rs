@@ -25,7 +25,7 @@ use self::speed::Speed;
 use super::part::{Blame, Kind, Part, Reply};
 use crate::batch_size::BatchSize;
 use crate::failure::Failure;
-use crate::target::{Bounds, Sent};
+use crate::targets::{Bounds, Sent};
 
 /// Parts gather while a write runs. They get a further connection only after so long, or if they fill a write.
 const GATHER_MAX: Duration = Duration::from_millis(20);

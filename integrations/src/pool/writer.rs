@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep_until};
 use super::part::{Kind, Part};
 use super::schedule::{Next, Outcome, Schedule, Write};
 use crate::failure::Failure;
-use crate::target::{Bounds, IDLE_AFTER, Sent, Target, Targets};
+use crate::targets::{Bounds, IDLE_AFTER, Sent, Target, Targets};
 
 /// A connection beyond the first is closed sooner, because another worker may need it.
 const SPARE_IDLE_AFTER: Duration = Duration::from_secs(10);

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::consumer::Shared;
 use crate::status::for_tenant;
-use crate::target::Target;
+use crate::targets::Target;
 
 #[derive(Default)]
 pub(super) struct TargetTests {

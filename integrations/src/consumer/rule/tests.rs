@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 
 use super::*;
-use crate::target::fixtures::record;
+use crate::targets::fixtures::record;
 
 const WINDOW: usize = 512;
 const ROUND_TRIP: Duration = Duration::from_millis(20);

@@ -2,7 +2,7 @@
 
 use super::SPLIT_INTO;
 use crate::pool::part::{Blame, Cohort, Part, Reply};
-use crate::target::Sent;
+use crate::targets::Sent;
 
 /// What is known of a write that has reached the target.
 pub(super) struct Written {

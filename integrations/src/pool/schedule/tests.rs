@@ -10,7 +10,7 @@ use super::*;
 use crate::failure::Cause;
 use crate::pool::part::Pending;
 use crate::pool::standing::Standing;
-use crate::target::fixtures::{assignment, record};
+use crate::targets::fixtures::{assignment, record};
 
 const BOUNDS: Bounds = Bounds {
     messages: 100,

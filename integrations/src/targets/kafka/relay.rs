@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use super::quota::Quota;
 use crate::egress::tls;
 use crate::quote::quote;
-use crate::target::scram::ScramLimit;
+use crate::targets::scram::ScramLimit;
 
 pub(super) const PRODUCE: u16 = 0;
 pub(super) const METADATA: u16 = 3;

@@ -16,7 +16,7 @@ use super::records::partition_of;
 use super::relay::{API_VERSIONS, METADATA, PRODUCE, SASL_AUTHENTICATE, frame, put_string};
 use super::*;
 use crate::record::Record;
-use crate::target::fixtures::{
+use crate::targets::fixtures::{
     MockServer, PASSWORD, Tripwire, assert_unavailable, assignment, egress, record,
 };
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tessera_egress::testing::{TestReaction, TestServer};
 
 use super::*;
-use crate::target::fixtures::{
+use crate::targets::fixtures::{
     PASSWORD, SIGNING_SECRET, Tripwire, assert_unavailable, assignment, egress, record,
 };
 

@@ -49,7 +49,7 @@ impl<'a> Batch<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::target::fixtures::record;
+    use crate::targets::fixtures::record;
 
     #[test]
     fn a_large_message_has_a_batch_of_its_own() {

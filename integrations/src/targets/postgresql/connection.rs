@@ -22,7 +22,7 @@ use super::errors;
 use super::jsonb::Storable;
 use crate::egress::tls;
 use crate::failure::{Cause, Failure};
-use crate::target::scram::ScramLimit;
+use crate::targets::scram::ScramLimit;
 
 /// What a server may send on one connection. It is replaced after half of this, which is thousands of batches.
 const RECEIVED_BYTES_MAX: u32 = 1 << 20;

@@ -6,7 +6,7 @@ use rskafka::chrono::DateTime;
 use rskafka::record::Record as KafkaRecord;
 
 use crate::record::Record;
-use crate::target::properties::Properties;
+use crate::targets::properties::Properties;
 
 /// All user properties share one header. So a device cannot set another header, and repeated names are kept.
 pub(super) fn kafka_record(record: &Record) -> KafkaRecord {
@@ -80,7 +80,7 @@ fn murmur2(key: &[u8]) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::target::fixtures::record;
+    use crate::targets::fixtures::record;
 
     /// The numbers were computed with the Java client of Kafka.
     #[test]

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::*;
-use crate::target::fixtures::{MockServer, assignment, egress, record};
+use crate::targets::fixtures::{MockServer, assignment, egress, record};
 
 #[derive(Default)]
 struct Remote {

@@ -20,7 +20,7 @@ use super::guard::Guard;
 use super::records::{kafka_record, key_of, partition_of};
 use super::relay::Relay;
 use crate::failure::Failure;
-use crate::target::batch::Batch;
+use crate::targets::batch::Batch;
 
 pub(super) const PARTITIONS_MAX: usize = 1_024;
 

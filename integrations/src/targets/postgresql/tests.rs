@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::*;
-use crate::target::fixtures::{
+use crate::targets::fixtures::{
     MockServer, PASSWORD, Tripwire, assert_unavailable, assignment, egress, record,
 };
 

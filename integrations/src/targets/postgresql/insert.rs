@@ -11,7 +11,7 @@ use tokio_postgres::{Client, Error};
 use super::jsonb::{Storable, is_storable};
 use super::tenant_columns::TenantColumns;
 use crate::record::Record;
-use crate::target::properties::Properties;
+use crate::targets::properties::Properties;
 
 /// The timeouts end what a worker has given up or left behind, which would hold its locks and a connection. A commit
 /// must reach the disk, because the broker then deletes the messages; a stricter setting of the customer stays.
