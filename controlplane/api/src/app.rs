@@ -1,4 +1,13 @@
-//! What all requests share.
+//! What all requests share. The modules below it are the parts of that state which have no other home.
+
+pub(crate) mod audit_sampling;
+pub(crate) mod device_secret_key;
+pub(crate) mod event_feeds;
+pub(crate) mod long_requests;
+pub(crate) mod password_hashing;
+pub(crate) mod push_source;
+pub(crate) mod raised_level;
+pub(crate) mod read_events;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -17,22 +26,22 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::audit_sampling::AuditSampling;
+use self::audit_sampling::AuditSampling;
+use self::device_secret_key::DeviceSecretKey;
+use self::event_feeds::EventFeeds;
+use self::long_requests::LongRequests;
+use self::password_hashing::PasswordHashing;
+use self::push_source::StoreSource;
+use self::raised_level::RaisedLevel;
+use crate::admission::fair_permits::{FairPermits, Sharing};
+use crate::admission::permits::REQUESTS_MAX;
+use crate::admission::request_rates::RequestRates;
 use crate::contract::Contract;
-use crate::device_secret_key::DeviceSecretKey;
-use crate::event_feeds::EventFeeds;
-use crate::fair_permits::{FairPermits, Sharing};
-use crate::long_requests::LongRequests;
 use crate::mail::Mailer;
-use crate::metrics::{MailAttempts, PropagationTimes};
 use crate::oidc::OidcClient;
 use crate::options::ControlOptions;
-use crate::password_hashing::PasswordHashing;
-use crate::permits::REQUESTS_MAX;
 use crate::public_url::PublicUrl;
-use crate::push_source::StoreSource;
-use crate::raised_level::RaisedLevel;
-use crate::request_rates::RequestRates;
+use crate::telemetry::metrics::{MailAttempts, PropagationTimes};
 
 /// Passwords of devices that are hashed at once. Each takes 19 MiB, and a core for some 30 ms.
 const HASHING_MAX: usize = 4;

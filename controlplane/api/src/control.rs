@@ -1,5 +1,9 @@
 //! From options to a serving process.
 
+mod database_watch;
+mod ports;
+mod sharing;
+
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -18,19 +22,20 @@ use tessera_tenancy::{ApiKeyId, ServerKey};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
+use self::ports::Ports;
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
+use crate::app::push_source::head_of;
 use crate::contract::Contract;
 use crate::document;
-use crate::edge::{edge, no_method, no_route};
 use crate::mail::smtp::SmtpServer;
-use crate::metrics::RequestTimes;
 use crate::options::{ControlOptions, read_or_create_platform_key, read_push_key, read_server_key};
-use crate::ports::Ports;
-use crate::push_source::head_of;
 use crate::random::random_bytes;
+use crate::request::audit::{Audit, Auditor};
+use crate::routing::edge::{edge, no_method, no_route};
+use crate::routing::query_routes;
+use crate::telemetry::metrics::RequestTimes;
 use crate::time_limits::statement_limit;
-use crate::{jobs, query_routes, routes, shape, sharing};
+use crate::{jobs, routes, shape};
 
 /// Connections to the database at most.
 const CONNECTIONS_MAX: u32 = 16;

@@ -6,10 +6,10 @@ use tessera_store::{ConversionRow, IntegrationRow, StoreError, TenantRef, Tenant
 use tessera_tenancy::{BackupId, OperationId, TenantId, TenantStatus};
 
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::integrations::secrets::Secrets;
 use crate::random::random_bytes;
+use crate::request::audit::{Audit, Auditor};
 use crate::restoring::set_status;
 
 /// Stands for the export of a repeated conversion, which copies nothing. A job finishes it, because no command does.

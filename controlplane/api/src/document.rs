@@ -15,7 +15,8 @@ use utoipa::OpenApi as _;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::{query_routes, routes};
+use crate::routes;
+use crate::routing::query_routes;
 
 #[derive(utoipa::OpenApi)]
 #[openapi(

@@ -3,6 +3,8 @@
 //! Every control plane offers to do every job, without a leader. The database lets one of them do each step
 //! ([`tessera_store::jobs`]). A new job is a variant of [`Job`]; it needs no migration.
 
+mod mail_delivery;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -11,14 +13,16 @@ use tessera_store::{Store, StoreError, Tx};
 use tokio::time::sleep;
 
 use crate::app::{App, FAILURES_TOLERATED};
-use crate::audit::{Audit, Auditor};
+use crate::billing::invoice_job::close_invoices;
+use crate::billing::spend_events;
+use crate::billing::spend_job::enforce_spend_limits;
+use crate::converting;
+use crate::input::list::unix_now;
 use crate::integrations::{alert_events, alerts, recovery};
-use crate::invoice_job::close_invoices;
-use crate::list::unix_now;
 use crate::mail::smtp::SmtpServer;
-use crate::spend_job::enforce_spend_limits;
+use crate::people::second_factor;
+use crate::request::audit::{Audit, Auditor};
 use crate::templates::{self, rollout};
-use crate::{converting, mail_delivery, second_factor, spend_events};
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);

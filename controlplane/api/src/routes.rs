@@ -77,7 +77,7 @@ pub(crate) mod users;
 
 use tessera_domain::Violation;
 
-use crate::resource::Resource;
+use crate::routing::resource::Resource;
 
 /// The resources of the API, in the order of its document.
 pub(crate) fn resources() -> Vec<Resource> {

@@ -22,8 +22,8 @@ use tessera_tenancy::object::LOG_EVENT_TYPES;
 use tessera_tenancy::{ApiKeyId, CLIENT_ID_LEN_MAX, UserId};
 
 use super::schemas::event_cursor_schema;
-use crate::organization_cursor;
-use crate::resource::{named_schema, text_schema};
+use crate::events::organization_cursor;
+use crate::routing::resource::{named_schema, text_schema};
 
 /// The tags of operations that nodes do.
 const DONE_BY_NODES: [&str; 6] = [

@@ -25,8 +25,8 @@ use tessera_tenancy::{
 };
 
 use crate::integrations::target::MQTT_VERSIONS;
-use crate::resource::named_schema;
 use crate::routes::objects::name_schema;
+use crate::routing::resource::named_schema;
 
 /// The name of a page's schema begins with this; the name of its items follows.
 const PAGE_OF: &str = "Page_";

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::backlogs::count_drops;
 use crate::app::{App, FAILURES_TOLERATED};
-use crate::node_requests::ONE_NODE_LIMIT;
+use crate::nodes::node_requests::ONE_NODE_LIMIT;
 
 /// How often a control plane asks whether something is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);

@@ -15,7 +15,7 @@ use super::alert_mail;
 use super::opened::Opened;
 use super::quotes::WITHHELD_DETAILS;
 use crate::app::App;
-use crate::tenant_health::state_name;
+use crate::tenants::tenant_health::state_name;
 
 /// Integrations that one step checks for each reason. The reports of their workers wait meanwhile.
 const CHECKS_MAX: u32 = 50;

@@ -10,8 +10,8 @@ use tokio::time::timeout;
 
 use super::progress::Progress;
 use crate::app::App;
-use crate::event_requests::time_of;
-use crate::node_requests::ONE_NODE_LIMIT;
+use crate::events::event_requests::time_of;
+use crate::nodes::node_requests::ONE_NODE_LIMIT;
 
 /// How often a tenant is asked while its nodes drop messages.
 const COUNT_EVERY: Duration = Duration::from_secs(60);

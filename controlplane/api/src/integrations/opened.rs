@@ -18,13 +18,13 @@ use super::progress::Progress;
 use super::quotes::Quotes;
 use super::secrets::Secrets;
 use super::target::abridge_for_audit;
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::audit::Audit;
-use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
-use crate::list::unix_now;
-use crate::logins::rotated_secret;
+use crate::events::event_requests::time_of;
+use crate::input::list::unix_now;
+use crate::request::audit::Audit;
+use crate::tenants::logins::rotated_secret;
 
 /// A shorter secret may be an ordinary word, which a gap in an ordinary sentence would give away.
 const REDACTED_BYTES_MIN: usize = 9;

@@ -7,8 +7,8 @@ use tessera_domain::Scope;
 use tessera_store::{IntegrationRow, TenantRow};
 use tessera_tenancy::OrganizationId;
 
-use crate::caller::Caller;
-use crate::event_requests::time_of;
+use crate::access::caller::Caller;
+use crate::events::event_requests::time_of;
 
 /// Stands for a text of which no summary is known.
 const HIDDEN: &str =

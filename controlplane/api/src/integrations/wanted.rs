@@ -19,8 +19,8 @@ use super::secrets::{Secrets, TargetSecrets};
 use super::target;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::logins::webhook_secret;
 use crate::random::random_bytes;
+use crate::tenants::logins::webhook_secret;
 
 /// A checked integration.
 pub(crate) struct Wanted {

@@ -13,20 +13,20 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::audit::Audit;
-use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::{Audited, Outcome};
-use crate::precondition::Precondition;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::input::precondition::Precondition;
 use crate::random::{random_bytes, random_secret};
-use crate::read::{Read, with_etag};
-use crate::resource::{Resource, id_schema};
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, id_schema};
 use crate::shape;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

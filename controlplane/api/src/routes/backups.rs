@@ -23,12 +23,12 @@ use tessera_tenancy::backup::{BackupRequest, CHUNK_BYTES_MAX};
 use tessera_tenancy::{NodeId, TenantId};
 
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
-use crate::edge::BACKUPS_PATH;
 use crate::error::ApiError;
-use crate::extract::read_body;
-use crate::read::Read;
+use crate::input::extract::read_body;
+use crate::request::audit::{Audit, Auditor};
+use crate::request::read::Read;
 use crate::restoring::refuse_while_restoring;
+use crate::routing::edge::BACKUPS_PATH;
 
 use forwarding::{forward, nodes};
 

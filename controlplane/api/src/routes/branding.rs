@@ -11,17 +11,17 @@ use tessera_domain::branding::Branding as StoredBranding;
 use tessera_store::BrandingRow;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::admission::permits::RequestPermits;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::permits::RequestPermits;
-use crate::read::with_etag;
-use crate::resource::Resource;
-use crate::visitor;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::Body;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::with_etag;
+use crate::request::visitor;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

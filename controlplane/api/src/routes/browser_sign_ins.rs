@@ -7,16 +7,16 @@ use tessera_store::{BrowserSignInRow, Tx, View};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::user_session::SignedIn;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
-use crate::user_session::SignedIn;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, NoBody};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 
 const EXAMPLE: &str = "BCDF-GHJK";
 

@@ -16,8 +16,8 @@ use tessera_tenancy::{CheckIn, CheckInResponse};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::read_body;
-use crate::json::read_json;
+use crate::input::extract::read_body;
+use crate::input::json::read_json;
 use crate::routes::push::check_signature;
 
 pub(crate) fn router() -> Router<Arc<App>> {

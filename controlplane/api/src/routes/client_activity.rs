@@ -17,13 +17,13 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::clients::{check_client_id, find_tenant};
 use crate::error::ApiError;
-use crate::event_requests::time_of;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::node_requests::ALL_NODES_LIMIT;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::stored::text_or_base64;
+use crate::events::event_requests::time_of;
+use crate::input::extract::{At, Params};
+use crate::nodes::node_requests::ALL_NODES_LIMIT;
+use crate::nodes::stored::text_or_base64;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -12,16 +12,16 @@ use tessera_tenancy::{
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit_sampling::Activity;
+use crate::app::audit_sampling::Activity;
 use crate::error::ApiError;
-use crate::extract::{At, Body, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
+use crate::input::extract::{At, Body, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
 use crate::routes::clients::{
     begin_order, check_client_id, find_client, find_tenant, unknown_client,
 };
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

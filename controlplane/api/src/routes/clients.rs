@@ -17,15 +17,15 @@ use utoipa_axum::router::OpenApiRouter;
 
 use self::sorted::ClientSort;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::filters;
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::node_requests::CollectedResponses;
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
+use crate::input::extract::{At, Params};
+use crate::input::filters;
+use crate::input::list::{ListParams, Paging};
+use crate::nodes::node_requests::CollectedResponses;
+use crate::request::audit::Audit;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -12,12 +12,12 @@ use tessera_tenancy::{ClusterLevel, ClusterRequest, NodeId, NodeRequestKind, Nod
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
+use crate::input::extract::{At, Body};
+use crate::request::audit::Audit;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 use crate::time_limits::WAIT_LIMIT;
 
 pub(crate) fn resource() -> Resource {

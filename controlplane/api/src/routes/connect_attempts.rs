@@ -12,11 +12,11 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(list_connect_attempts)))

@@ -14,17 +14,17 @@ use tessera_store::CredentialToImport;
 use tessera_tenancy::{CredentialId, Policy};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::{ApiError, field_error};
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::logins::{PolicyChoice, SharedPolicies};
-use crate::outcome::Outcome;
+use crate::input::extract::{At, Body};
 use crate::random::random_bytes;
-use crate::resource::Resource;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
 use crate::routes::credentials::{check_nodes_read, check_nodes_verify};
-use crate::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::logins::{PolicyChoice, SharedPolicies};
 
 /// Longest body, in bytes: the longest user name, hash, policy and labels for each credential.
 const BODY_LEN_MAX: usize = IMPORT_MAX * 5_632;

@@ -12,12 +12,13 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::{filters, shape};
+use crate::input::extract::{At, Params};
+use crate::input::filters;
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::shape;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(list_credentials)))

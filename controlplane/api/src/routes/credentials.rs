@@ -27,20 +27,20 @@ use tessera_tenancy::{
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody};
-use crate::handler::routes;
-use crate::logins::{
+use crate::input::extract::{At, Body, NoBody};
+use crate::random::random_bytes;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Wait, Write, WriteParams};
+use crate::routes::collect;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
+use crate::shape;
+use crate::tenants::logins::{
     PolicyChoice, at_rest, certificates_of, device_secret, is_password, password_of,
 };
-use crate::outcome::Outcome;
-use crate::random::random_bytes;
-use crate::read::{Read, with_etag};
-use crate::resource::{Resource, text_schema};
-use crate::routes::collect;
-use crate::shape;
-use crate::write::{Wait, Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

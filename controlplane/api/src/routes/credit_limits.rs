@@ -9,14 +9,14 @@ use tessera_store::{OrganizationRow, Tx};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
-use crate::write::Write;
+use crate::input::extract::{At, Body, NoBody};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// Its name in the audit log.
 const RESOURCE: &str = "credit-limit";

@@ -9,16 +9,16 @@ use tessera_store::billing::CreditRow;
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::{Audited, Outcome};
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::quote::shortened;
-use crate::read::Read;
-use crate::resource::{Resource, serial_schema};
-use crate::write::Write;
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::Read;
+use crate::request::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, serial_schema};
 
 /// Their name in the audit log.
 const COLLECTION: &str = "credits";

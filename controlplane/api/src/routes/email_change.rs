@@ -11,23 +11,23 @@ use tessera_domain::{EmailAddress, Violation};
 use tessera_store::{LinkPurpose, LinkRequest, Tx, UserRow};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::account_notices::{self, Notice};
+use crate::access::client_address::ClientAddress;
+use crate::access::user_session::SignedIn;
 use crate::app::App;
-use crate::audit::Audit;
-use crate::client_address::ClientAddress;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::links;
+use crate::input::extract::Body;
 use crate::mail::Mail;
-use crate::outcome::Outcome;
-use crate::reauthentication::{lock_account, require_password};
-use crate::resource::Resource;
-use crate::second_factor::Guess;
+use crate::people::account_notices::{self, Notice};
+use crate::people::links;
+use crate::people::reauthentication::{lock_account, require_password};
+use crate::people::second_factor::Guess;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::visitor::Visitor;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape::people as shape;
-use crate::user_session::SignedIn;
-use crate::visitor::Visitor;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(request_email_change)))

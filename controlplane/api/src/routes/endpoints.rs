@@ -6,11 +6,11 @@ use tessera_domain::Scope;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
+use crate::input::extract::At;
 use crate::options::TENANT_IN_HOST;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(get_endpoints)))

@@ -18,17 +18,17 @@ use tessera_tenancy::{EventLog, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::{self, ObjectResource as _};
-use crate::audit::Audit;
+use crate::admission::fair_permits::Holder;
 use crate::error::ApiError;
-use crate::event_requests::{parse_cursor, time_of, unexpected_response};
-use crate::extract::{At, Body, NoBody};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
+use crate::events::event_requests::{parse_cursor, time_of, unexpected_response};
+use crate::input::extract::{At, Body, NoBody};
 use crate::integrations::quotes::WITHHELD_DETAILS;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::request::audit::Audit;
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::managed::refuse_copied_object;
-use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

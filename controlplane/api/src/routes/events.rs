@@ -12,18 +12,18 @@ use tessera_tenancy::{CLIENT_ID_LEN_MAX, EventCursor};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::clients::find_tenant;
+use crate::admission::fair_permits::Holder;
 use crate::error::ApiError;
-use crate::event_requests::{foreign_cursor, parse_cursor};
-use crate::event_streams::follow;
-use crate::extract::{At, Params};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::organization_cursor::OrganizationCursor;
-use crate::organization_streams::{OrganizationFollower, followed_tenants};
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::sse::Sse;
+use crate::events::event_requests::{foreign_cursor, parse_cursor};
+use crate::events::event_streams::follow;
+use crate::events::organization_cursor::OrganizationCursor;
+use crate::events::organization_streams::{OrganizationFollower, followed_tenants};
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::request::sse::Sse;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 

@@ -23,13 +23,13 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::credentials::found;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::events::event_requests::time_of;
+use crate::input::extract::{At, Body};
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::time_limits::database_deadline;
-use crate::write::idempotency_key;
 
 /// How long nodes have to respond. A node itself waits up to two seconds for a connection that is busy.
 const NODES_LIMIT: Duration = Duration::from_secs(5);

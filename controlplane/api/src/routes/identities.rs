@@ -5,16 +5,16 @@ use tessera_api_types::{Identity, Page};
 use tessera_store::{IdentityRow, View};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
+use crate::access::user_session::SignedIn;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::user_session::SignedIn;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(

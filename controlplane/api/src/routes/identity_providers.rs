@@ -10,21 +10,21 @@ use tessera_tenancy::ObjectName;
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::references::known_organization;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::logins::check_url;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::oidc::person::GOOGLE_ISSUER;
 use crate::oidc::{no_such_provider, redirect_uri};
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::references::known_organization;
-use crate::resource::{Resource, text_schema};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
 use crate::routes::users::require_authority_over;
-use crate::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
+use crate::tenants::logins::check_url;
 
 /// The longest issuer, in bytes. With the longest subject, it fits into an entry of an index.
 const ISSUER_LEN_MAX: usize = 512;

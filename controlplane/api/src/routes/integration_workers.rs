@@ -17,16 +17,16 @@ use tessera_store::{ActiveTenant, StoreError, Tx, View, WorkerRow};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::edge::is_from_worker;
 use crate::error::ApiError;
-use crate::extract::{Params, read_body};
-use crate::handler::routes;
+use crate::input::extract::{Params, read_body};
+use crate::input::json::read_json;
+use crate::input::list::{ListParams, Paging};
 use crate::integrations::opened::Opened;
 use crate::integrations::reports;
-use crate::json::read_json;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::request::read::Read;
+use crate::routing::edge::is_from_worker;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// Integrations that are examined for one page of assignments.
 const PAGE_INTEGRATIONS_MAX: u32 = 200;

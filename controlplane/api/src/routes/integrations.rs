@@ -18,17 +18,17 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::{checked_name, name_schema};
 use crate::error::ApiError;
-use crate::extract::{At, BODY_LEN_MAX, Body, NoBody, Params};
-use crate::handler::routes;
+use crate::input::extract::{At, BODY_LEN_MAX, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::integrations::opened::Opened;
 use crate::integrations::target::CA_BYTES_MAX;
 use crate::integrations::waiting::{self, Subscription};
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::managed::refuse_copied_integration;
-use crate::write::{Write, WriteParams};
 
 /// Bytes of the body of a PUT: an ordinary body, the CA certificates, and a quarter of these for the escapes of JSON.
 pub(super) const PUT_LEN_MAX: usize = BODY_LEN_MAX + CA_BYTES_MAX + CA_BYTES_MAX / 4;

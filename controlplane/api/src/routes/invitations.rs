@@ -10,23 +10,23 @@ use tessera_store::{InvitedRole, LinkPurpose, LinkRequest, LinkRow, Organization
 use tessera_tenancy::{LinkId, OrganizationId};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::audit::Audit;
-use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::links::{self, IssuedLink};
-use crate::list::{ListParams, Paging};
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::input::precondition::Precondition;
 use crate::mail::Mail;
-use crate::members::{self, Bound};
-use crate::outcome::{Audited, Outcome};
-use crate::precondition::Precondition;
-use crate::read::{Read, with_etag};
-use crate::resource::{Resource, id_schema};
+use crate::people::links::{self, IssuedLink};
+use crate::people::members::{self, Bound};
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
 use crate::routes::users;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, id_schema};
 use crate::shape::people::{self as shape, member_role_of, platform_role_of};
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

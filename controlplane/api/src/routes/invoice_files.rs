@@ -9,13 +9,13 @@ use tessera_store::billing::{BillingSubject, InvoiceRange, InvoiceRow, Pricing};
 use tessera_store::{Store, View};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::csv::{Cell, CsvExport, Row};
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::request::csv::{Cell, CsvExport, Row};
+use crate::request::read::Read;
 use crate::routes::invoices::{CURRENT, Invoices, MonthParams, lines};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// Tenants or payers that one transaction reads.
 const PAGE_LEN: u32 = 100;

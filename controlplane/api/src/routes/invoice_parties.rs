@@ -10,15 +10,15 @@ use tessera_store::OrganizationRow;
 use tessera_store::billing::SellerRow;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
+use crate::input::extract::{At, Body};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
-use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

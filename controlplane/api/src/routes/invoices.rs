@@ -16,13 +16,13 @@ use tessera_store::billing::{
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::quote::shortened;
-use crate::read::Read;
-use crate::resource::{Resource, serial_schema, text_schema};
+use crate::request::read::Read;
 use crate::routes::prices::offered_plan;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, serial_schema, text_schema};
 
 /// Stands for the running month.
 pub(super) const CURRENT: &str = "current";

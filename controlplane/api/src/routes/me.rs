@@ -8,21 +8,21 @@ use tessera_store::{Tx, UserRow, UserSessionRow, View};
 use tessera_tenancy::{PasswordHash, UserSessionId};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::client_address::ClientAddress;
+use crate::access::user_session::{SignedIn, session_ended};
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
-use crate::client_address::ClientAddress;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::members::check_not_last_owner;
-use crate::outcome::Outcome;
-use crate::passwords;
-use crate::read::{Read, with_etag};
-use crate::resource::{Resource, id_schema};
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::people::members::check_not_last_owner;
+use crate::people::passwords;
+use crate::request::audit::{Audit, Auditor};
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, id_schema};
 use crate::shape::people as shape;
-use crate::user_session::{SignedIn, session_ended};
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -7,19 +7,19 @@ use tessera_store::{MemberRow, Tx};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
-use crate::caller::Caller;
+use crate::access::caller::Caller;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::links;
-use crate::list::{ListParams, Paging};
-use crate::members::{check_not_last_owner, require_authority_over};
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::people::links;
+use crate::people::members::{check_not_last_owner, require_authority_over};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape::people::{self as shape, member_role_of};
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -11,16 +11,16 @@ use tessera_tenancy::message::BATCH_MESSAGES_MAX;
 use tessera_tenancy::{PublishOutcome, PublishRequest, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
-use crate::audit_sampling::Activity;
+use crate::app::audit_sampling::Activity;
 use crate::error::ApiError;
-use crate::extract::{At, Body, single};
-use crate::handler::routes;
-use crate::publish::{code_of, to_node};
+use crate::input::extract::{At, Body, single};
+use crate::nodes::publish::{code_of, to_node};
 use crate::quote::shortened;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::write::idempotency_key;
+use crate::request::audit::Audit;
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// Bytes of a body with messages.
 const MESSAGES_LEN_MAX: usize = 256 * 1024;

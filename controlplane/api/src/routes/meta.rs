@@ -16,10 +16,10 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::At;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
 
 pub(crate) fn resource() -> Resource {

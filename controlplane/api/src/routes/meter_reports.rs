@@ -12,8 +12,8 @@ use time::OffsetDateTime;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::read_body;
-use crate::json::read_json;
+use crate::input::extract::read_body;
+use crate::input::json::read_json;
 use crate::routes::push::check_signature;
 
 pub(crate) fn router() -> Router<Arc<App>> {

@@ -13,16 +13,16 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
+use crate::input::extract::At;
 use crate::integrations::backlogs::{add_backlog, backlogs};
 use crate::integrations::opened::Opened;
 use crate::integrations::quotes::Quotes;
-use crate::metrics::{PlatformFigures, RequestTimes, tenant_page};
-use crate::node_requests::ALL_NODES_LIMIT;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::nodes::node_requests::ALL_NODES_LIMIT;
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
+use crate::telemetry::metrics::{PlatformFigures, RequestTimes, tenant_page};
 
 const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 /// No tenant may have more integrations.

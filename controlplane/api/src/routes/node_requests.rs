@@ -12,12 +12,12 @@ use axum::{Extension, Router};
 use tessera_api_types::headers::SIGNATURE;
 use tessera_tenancy::{RequestBatch, RequestPoll, ResponseEnvelope};
 
+use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::read_body;
-use crate::forwarding::forward_response;
-use crate::json::read_json;
-use crate::permits::RequestPermits;
+use crate::input::extract::read_body;
+use crate::input::json::read_json;
+use crate::nodes::forwarding::forward_response;
 use crate::routes::push::check_signature;
 
 /// Longest poll, in bytes.

@@ -14,11 +14,11 @@ use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::Params;
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::Params;
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// The problem of a node that is gone, and goes on serving because its version does not check in.
 const UNCHECKED: &str = "this node is no member of the accepted cluster, and its version does not stop serving \

@@ -24,21 +24,21 @@ use tessera_tenancy::{
     EventLog, ObjectId, ObjectName, ObjectType, Policy, SettingValues, TenantId, TenantObject,
 };
 
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
-use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::extract::{Body, NoBody};
-use crate::list::{ListParams, Paging, unix_now};
-use crate::logins::{SharedPolicies, check_url};
-use crate::object_limits::{check_counts, refuse_if_used};
-use crate::outcome::{Audited, Outcome};
+use crate::input::extract::{Body, NoBody};
+use crate::input::list::{ListParams, Paging, unix_now};
 use crate::random::random_bytes;
-use crate::read::{Read, with_etag};
-use crate::resource::text_schema;
+use crate::request::audit::{Audit, Auditor};
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::{Read, with_etag};
+use crate::request::write::Write;
+use crate::routing::resource::text_schema;
 use crate::shape;
 use crate::templates::managed::refuse_copied_object;
-use crate::write::Write;
+use crate::tenants::logins::{SharedPolicies, check_url};
+use crate::tenants::object_limits::{check_counts, refuse_if_used};
 
 /// A type of object, as REST has it.
 pub(crate) trait ObjectResource: Sized + Serialize + Send + 'static {
@@ -455,12 +455,12 @@ macro_rules! object_operations {
         $get:ident, $replace:ident, $delete:ident at $one:tt, $part:tt
     ) => {
         #[utoipa::path(get, path = $all, tag = $tag, summary = concat!("Lists the ", $words, " of a tenant, by name."),
-            params(("tenant" = String, Path, description = "Its id or slug"), $crate::list::ListParams),
+            params(("tenant" = String, Path, description = "Its id or slug"), $crate::input::list::ListParams),
             responses((status = 200, body = tessera_api_types::Page<$type>, description = "A page")))]
         async fn $list(
-            read: $crate::read::Read,
-            $crate::extract::At(tenant): $crate::extract::At<String>,
-            $crate::extract::Params(params): $crate::extract::Params<$crate::list::ListParams>,
+            read: $crate::request::read::Read,
+            $crate::input::extract::At(tenant): $crate::input::extract::At<String>,
+            $crate::input::extract::Params(params): $crate::input::extract::Params<$crate::input::list::ListParams>,
         ) -> Result<axum::response::Response, $crate::error::ApiError> {
             $crate::routes::objects::list::<$type>(read, &tenant, params).await
         }
@@ -470,8 +470,8 @@ macro_rules! object_operations {
                 ($part = String, Path, description = "Its name")),
             responses((status = 200, body = $type, description = "What it is")))]
         async fn $get(
-            read: $crate::read::Read,
-            $crate::extract::At((tenant, name)): $crate::extract::At<(String, String)>,
+            read: $crate::request::read::Read,
+            $crate::input::extract::At((tenant, name)): $crate::input::extract::At<(String, String)>,
         ) -> Result<axum::response::Response, $crate::error::ApiError> {
             $crate::routes::objects::get::<$type>(read, &tenant, &name).await
         }
@@ -479,7 +479,7 @@ macro_rules! object_operations {
         #[utoipa::path(put, path = $one, tag = $tag,
             summary = concat!("Creates one of the ", $words, ", or replaces it whole."),
             params(("tenant" = String, Path, description = "Its id or slug"),
-                ($part = String, Path, description = "Its name"), $crate::write::WriteParams,
+                ($part = String, Path, description = "Its name"), $crate::request::write::WriteParams,
                 ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
                 ("If-None-Match" = Option<String>, Header, description = "With `*`, it is only created: 412 if it exists")),
             request_body = $put,
@@ -487,24 +487,24 @@ macro_rules! object_operations {
                 (status = 201, body = $type, description = "Created"),
                 (status = 202, body = $type, description = "Written; some node has not applied it yet")))]
         async fn $replace(
-            write: $crate::write::Write,
-            $crate::extract::At((tenant, name)): $crate::extract::At<(String, String)>,
-            body: $crate::extract::Body<$put>,
+            write: $crate::request::write::Write,
+            $crate::input::extract::At((tenant, name)): $crate::input::extract::At<(String, String)>,
+            body: $crate::input::extract::Body<$put>,
         ) -> Result<axum::response::Response, $crate::error::ApiError> {
             $crate::routes::objects::put::<$type>(write, &tenant, name, body).await
         }
 
         #[utoipa::path(delete, path = $one, tag = $tag, summary = concat!("Deletes one of the ", $words, "."),
             params(("tenant" = String, Path, description = "Its id or slug"),
-                ($part = String, Path, description = "Its name"), $crate::write::WriteParams,
+                ($part = String, Path, description = "Its name"), $crate::request::write::WriteParams,
                 ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
             responses((status = 204, description = "Gone"),
                 (status = 202, body = tessera_api_types::WriteAccepted,
                     description = "Gone; some node has not applied it yet")))]
         async fn $delete(
-            write: $crate::write::Write,
-            $crate::extract::At((tenant, name)): $crate::extract::At<(String, String)>,
-            body: $crate::extract::NoBody,
+            write: $crate::request::write::Write,
+            $crate::input::extract::At((tenant, name)): $crate::input::extract::At<(String, String)>,
+            body: $crate::input::extract::NoBody,
         ) -> Result<axum::response::Response, $crate::error::ApiError> {
             $crate::routes::objects::delete::<$type>(write, &tenant, name, body).await
         }

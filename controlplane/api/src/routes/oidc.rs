@@ -19,18 +19,18 @@ use tessera_store::ProviderRow;
 use tessera_tenancy::ObjectName;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::user_session::SignedIn;
+use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::list::unix_now;
+use crate::input::extract::Body;
+use crate::input::list::unix_now;
 use crate::oidc::pending::{COOKIE, LIFETIME, PendingSignIn};
 use crate::oidc::{no_such_provider, redirect_uri};
-use crate::passwords::address_subject;
-use crate::permits::RequestPermits;
-use crate::resource::Resource;
-use crate::user_session::SignedIn;
-use crate::visitor::{self, Visitor};
+use crate::people::passwords::address_subject;
+use crate::request::visitor::{self, Visitor};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use account::Vouched;
 use challenge::Challenge;
 

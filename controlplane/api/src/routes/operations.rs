@@ -8,11 +8,11 @@ use tessera_tenancy::OperationId;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
+use crate::input::extract::At;
 use crate::random::{NoRandomness, random_bytes};
-use crate::read::Read;
-use crate::resource::{Resource, id_schema};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, id_schema};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new().routes(routes!(get_operation));

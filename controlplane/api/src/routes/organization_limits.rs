@@ -7,16 +7,16 @@ use tessera_domain::{self as domain, Scope};
 use tessera_store::{OrganizationRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
+use crate::access::references::known_plans;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::references::known_plans;
-use crate::resource::Resource;
+use crate::input::extract::{At, Body};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

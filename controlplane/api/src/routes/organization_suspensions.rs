@@ -8,15 +8,15 @@ use tessera_store::{OrganizationRow, Tx, View};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody};
-use crate::handler::routes;
+use crate::input::extract::{At, Body, NoBody};
 use crate::mail::Mail;
-use crate::outcome::Outcome;
-use crate::resource::Resource;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -10,20 +10,20 @@ use tessera_store::{CreateOrganizationError, OrganizationNew, OrganizationRow};
 use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::SearchParams;
-use crate::outcome::Outcome;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::SearchParams;
 use crate::random::random_bytes;
-use crate::read::{Read, with_etag};
-use crate::resource::{Resource, named_schema};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
 use crate::routes::credit_limits::refuse_under_credit_limit;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, named_schema};
 use crate::shape;
-use crate::suspension::refuse_suspended_organization;
-use crate::write::{Write, WriteParams};
+use crate::tenants::suspension::refuse_suspended_organization;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

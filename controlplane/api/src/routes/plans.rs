@@ -12,17 +12,17 @@ use tessera_store::{PlanRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::{Resource, named_schema};
+use crate::input::extract::{At, Body, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::Write;
 use crate::routes::prices;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, named_schema};
 use crate::shape;
-use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -9,14 +9,14 @@ use tessera_store::ConfigHeadRow;
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{NoBody, Params};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::write::Write;
+use crate::input::extract::{NoBody, Params};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

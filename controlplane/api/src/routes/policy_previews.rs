@@ -11,15 +11,15 @@ use tokio::time::timeout_at;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::found;
+use crate::admission::fair_permits::Holder;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
-use crate::node_requests::{CollectedResponses, ONE_NODE_LIMIT};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Body};
+use crate::nodes::node_requests::{CollectedResponses, ONE_NODE_LIMIT};
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::time_limits::database_deadline;
-use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(preview_policy)))

@@ -10,13 +10,13 @@ use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId, VariableValues};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::logins::{PolicyChoice, SharedPolicies};
-use crate::outcome::Outcome;
-use crate::resource::Resource;
+use crate::input::extract::{At, Body};
+use crate::request::outcome::Outcome;
+use crate::request::write::{Write, WriteParams};
 use crate::routes::credentials::found;
-use crate::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::logins::{PolicyChoice, SharedPolicies};
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(test_policy)))

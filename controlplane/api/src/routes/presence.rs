@@ -11,12 +11,12 @@ use utoipa_axum::router::OpenApiRouter;
 use super::clients::{check_client_id, find_tenant, is_of_integration};
 use crate::app::App;
 use crate::error::ApiError;
-use crate::event_requests::{time_of, unexpected_response};
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::events::event_requests::{time_of, unexpected_response};
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

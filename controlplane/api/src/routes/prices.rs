@@ -9,11 +9,11 @@ use tessera_store::{PlanRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::request::read::Read;
 use crate::routes::collect;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(get_plan_prices)))

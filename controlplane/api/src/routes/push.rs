@@ -21,10 +21,10 @@ use tessera_tenancy::{
 use tokio::sync::mpsc;
 
 use crate::app::App;
+use crate::app::push_source::head_of;
 use crate::error::ApiError;
-use crate::extract::{Params, read_body};
-use crate::json::read_json;
-use crate::push_source::head_of;
+use crate::input::extract::{Params, read_body};
+use crate::input::json::read_json;
 
 /// Longest report of a node, in bytes.
 const REPORT_LEN_MAX: usize = 4 * 1024;

@@ -14,15 +14,15 @@ use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 use utoipa_axum::router::OpenApiRouter;
 
 use self::reader::{QueueReader, QueuedPartParams};
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::nodes::stored::{no_response, shape, stored_response};
+use crate::request::audit::Audit;
+use crate::request::read::Read;
 use crate::routes::clients::{check_client_id, find_client};
-use crate::stored::{no_response, shape, stored_response};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -13,17 +13,17 @@ use tessera_store::{QuotaRows, Tx};
 use tessera_tenancy::{LimitCode, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging, unix_now};
-use crate::outcome::{Audited, Outcome};
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
+use crate::input::extract::{At, Body, Params};
+use crate::input::list::{ListParams, Paging, unix_now};
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

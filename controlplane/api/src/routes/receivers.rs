@@ -9,13 +9,13 @@ use tessera_tenancy::{NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::nodes::stored::{check_parameter, no_response};
+use crate::request::read::Read;
 use crate::routes::clients::find_tenant;
 use crate::routes::retained::TopicParams;
-use crate::stored::{check_parameter, no_response};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(get_receivers)))

@@ -13,8 +13,8 @@ use tessera_tenancy::{Report, ReportBatch};
 use crate::app::App;
 use crate::converting;
 use crate::error::ApiError;
-use crate::extract::read_body;
-use crate::json::read_json;
+use crate::input::extract::read_body;
+use crate::input::json::read_json;
 use crate::routes::push::check_signature;
 
 pub(crate) fn router() -> Router<Arc<App>> {

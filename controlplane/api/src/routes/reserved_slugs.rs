@@ -8,15 +8,15 @@ use tessera_store::{AuditLogs, ReservedSlugRow};
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
-use crate::write::Write;
+use crate::input::extract::{At, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

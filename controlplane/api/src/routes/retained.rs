@@ -14,18 +14,18 @@ use tessera_tenancy::{TenantId, encode_hex};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::audit::Audit;
-use crate::audit_sampling::Activity;
+use crate::app::audit_sampling::Activity;
 use crate::error::ApiError;
-use crate::extract::{At, Body, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::publish::to_node;
+use crate::input::extract::{At, Body, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::nodes::publish::to_node;
+use crate::nodes::stored::{check_parameter, no_response, shape};
 use crate::random::random_bytes;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::stored::{check_parameter, no_response, shape};
-use crate::write::idempotency_key;
+use crate::request::audit::Audit;
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// The longest body that sets a message, as for publishing.
 const MESSAGE_BODY_LEN_MAX: usize = 256 * 1024;

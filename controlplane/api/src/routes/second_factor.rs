@@ -11,20 +11,20 @@ use tessera_store::{Tx, UserRow, View};
 use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::account_notices::{self, Notice};
-use crate::audit::Audit;
-use crate::client_address::ClientAddress;
+use crate::access::client_address::ClientAddress;
+use crate::access::user_session::SignedIn;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::outcome::Outcome;
+use crate::input::extract::Body;
+use crate::people::account_notices::{self, Notice};
+use crate::people::reauthentication::{lock_account, require_password_or_recent_sign_in};
+use crate::people::second_factor::{self, Guess, no_factor};
 use crate::random::random_bytes;
-use crate::read::Read;
-use crate::reauthentication::{lock_account, require_password_or_recent_sign_in};
-use crate::resource::Resource;
-use crate::second_factor::{self, Guess, no_factor};
-use crate::user_session::SignedIn;
-use crate::write::{Write, WriteParams};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

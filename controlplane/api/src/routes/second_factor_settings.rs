@@ -11,14 +11,14 @@ use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::users::{lock_and_check_caller, require_authority_over};
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, Body};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -13,17 +13,17 @@ use tessera_domain::user::{FAILURES_PER_ADDRESS, RESET_MAILS, check_email};
 use tessera_store::{LinkPurpose, LinkRequest, SessionFacts, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
+use crate::access::user_session::COOKIE;
 use crate::error::ApiError;
-use crate::extract::{Body, NoBody};
-use crate::handler::routes;
+use crate::input::extract::{Body, NoBody};
 use crate::mail::Mail;
-use crate::passwords::wrong_password;
-use crate::resource::Resource;
-use crate::second_factor::{self, Guess};
-use crate::user_session::COOKIE;
-use crate::visitor::{OpenedSession, Visitor};
-use crate::{links, passwords};
+use crate::people::passwords::wrong_password;
+use crate::people::second_factor::{self, Guess};
+use crate::people::{links, passwords};
+use crate::request::audit::Audit;
+use crate::request::visitor::{OpenedSession, Visitor};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -13,20 +13,20 @@ use tessera_domain::{EmailAddress, Scope};
 use tessera_store::{LinkPurpose, LinkRequest, SignUpRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::references::{known_plan, known_plans};
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::links;
+use crate::input::extract::Body;
 use crate::mail::Mail;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::references::{known_plan, known_plans};
-use crate::resource::Resource;
-use crate::sign_up::{admit, count_for_address, count_for_installation, is_former_member};
-use crate::visitor::Visitor;
-use crate::write::{Write, WriteParams};
+use crate::people::links;
+use crate::people::sign_up::{admit, count_for_address, count_for_installation, is_former_member};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::visitor::Visitor;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

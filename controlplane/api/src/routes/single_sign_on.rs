@@ -7,15 +7,15 @@ use tessera_domain::Scope;
 use tessera_store::{OrganizationRow, Tx, View};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
+use crate::access::user_session::SignedIn;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
-use crate::user_session::SignedIn;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, Body};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(get_single_sign_on, put_single_sign_on)))

@@ -8,15 +8,15 @@ use tessera_store::billing::{BillingSubject, SpendLimitRow};
 use tessera_store::{TenantRow, Tx};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody};
-use crate::handler::routes;
-use crate::outcome::{Audited, Outcome};
-use crate::precondition::Precondition;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, Body, NoBody};
+use crate::input::precondition::Precondition;
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// Its name in the audit log.
 const RESOURCE: &str = "spend-limit";

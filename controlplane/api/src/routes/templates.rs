@@ -20,15 +20,15 @@ use self::shown::{Showing, audit_of};
 use super::integrations::PUT_LEN_MAX;
 use super::objects::{checked_name, name_schema};
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::random::random_bytes;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::forced::{ForceParams, ForcedWrite};
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -11,12 +11,12 @@ use tessera_tenancy::OrganizationId;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::tenant_health::{health_of, reporters};
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::tenant_health::{health_of, reporters};
 
 /// Statements that one page takes at most. Each examines 1,000 tenants.
 const STEPS_MAX: usize = 32;

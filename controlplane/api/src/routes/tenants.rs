@@ -27,23 +27,23 @@ use utoipa_axum::router::OpenApiRouter;
 use self::outcomes::{audit_of, changed, moved};
 use self::settings::with_settings;
 use self::undelivered::{Deletion, DeletionParams};
+use crate::access::references::{known_organization, known_plan};
+use crate::access::visible::organization_of;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody};
-use crate::handler::routes;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::references::{known_organization, known_plan};
-use crate::resource::{Resource, text_schema};
+use crate::input::extract::{At, Body, NoBody};
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
 use crate::restoring::{cancel_conversion, refuse_while_restoring};
 use crate::routes::operations;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 use crate::shape;
-use crate::suspension::refuse_suspended_tenant;
 use crate::templates::attaching::{self, AwaitedCopies};
 use crate::templates::forced::{ForceParams, ForcedWrite};
 use crate::templates::managed::refuse_managed_settings;
-use crate::visible::organization_of;
-use crate::write::{Write, WriteParams};
+use crate::tenants::suspension::refuse_suspended_tenant;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -15,15 +15,15 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::list::unix_now;
-use crate::outcome::{Audited, Outcome};
+use crate::input::extract::{At, Body};
+use crate::input::list::unix_now;
 use crate::random::random_bytes;
-use crate::resource::Resource;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::write::Write;
 use crate::routes::credentials::check_nodes_read;
 use crate::routes::{collect, objects};
-use crate::write::Write;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(create_token)))

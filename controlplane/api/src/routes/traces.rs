@@ -19,17 +19,17 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::admission::fair_permits::Holder;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
-use crate::extract::{At, Params};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
-use crate::node_requests::{ALL_NODES_LIMIT, CollectedResponses};
+use crate::events::event_requests::time_of;
+use crate::input::extract::{At, Params};
+use crate::nodes::node_requests::{ALL_NODES_LIMIT, CollectedResponses};
 use crate::random::random_bytes;
-use crate::read::Read;
-use crate::resource::Resource;
-use crate::sse::{Frame, Sse};
+use crate::request::read::Read;
+use crate::request::sse::{Frame, Sse};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// How often the nodes are asked. A node forgets a trace after five seconds without a request.
 const ASK_EVERY: Duration = Duration::from_secs(1);

@@ -12,13 +12,13 @@ use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
-use crate::csv::{Cell, CsvExport, ROWS_MAX, Row, check_row_count};
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::csv::{Cell, CsvExport, ROWS_MAX, Row, check_row_count};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 /// The columns of the CSV with `by=tenant`. A time series lacks the first two.
 static COLUMNS: [&str; 12] = [

@@ -10,20 +10,20 @@ use tessera_tenancy::UserId;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::me::delete_account;
-use crate::account_notices::{self, Notice};
-use crate::audit::{Audit, Auditor};
-use crate::caller::Caller;
+use crate::access::caller::Caller;
 use crate::error::ApiError;
-use crate::extract::{At, Body, NoBody, Params};
-use crate::handler::routes;
-use crate::links;
-use crate::list::SearchParams;
-use crate::outcome::Outcome;
-use crate::read::{Read, with_etag};
-use crate::resource::Resource;
-use crate::second_factor;
+use crate::input::extract::{At, Body, NoBody, Params};
+use crate::input::list::SearchParams;
+use crate::people::account_notices::{self, Notice};
+use crate::people::links;
+use crate::people::second_factor;
+use crate::request::audit::{Audit, Auditor};
+use crate::request::outcome::Outcome;
+use crate::request::read::{Read, with_etag};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape::people::{self as shape, platform_role_of};
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -5,7 +5,7 @@ use tessera_domain::{MemberRole, Role};
 use tessera_store::{InvitedRole, LinkRow, MemberRow, MembershipRow, UserRow, UserSessionRow};
 use tessera_tenancy::UserSessionId;
 
-use crate::user_session::SignedIn;
+use crate::access::user_session::SignedIn;
 
 pub(crate) fn user(row: &UserRow) -> shape::User {
     let mut user = shape::User::new(

@@ -13,12 +13,12 @@ use tokio::time::timeout;
 
 use super::copying;
 use super::forced::Backlogs;
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::caller::Caller;
 use crate::error::ApiError;
 use crate::integrations::waiting::{self, Subscription};
+use crate::request::write::Write;
 use crate::restoring::refuse_while_restoring_logins;
-use crate::write::Write;
 
 /// Finds and holds the template that a body names. The transaction sees the organization.
 pub(crate) async fn find(

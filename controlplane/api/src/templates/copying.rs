@@ -15,8 +15,8 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::opened::Opened;
 use crate::integrations::wanted::{Wanted, check_total_size, check_unchangeable};
-use crate::object_limits::{check_counts, refuse_if_used};
 use crate::random::random_bytes;
+use crate::tenants::object_limits::{check_counts, refuse_if_used};
 
 /// How a tenant gets the integrations of a template.
 #[derive(Default)]

@@ -10,7 +10,7 @@ use tessera_tenancy::ObjectName;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::write::{Wait, Write};
+use crate::request::write::{Wait, Write};
 
 /// The parameters of such a write.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

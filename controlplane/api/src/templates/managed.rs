@@ -7,7 +7,7 @@ use tessera_domain::setting;
 use tessera_store::{IntegrationRow, ObjectRow, TenantRow};
 use tessera_tenancy::ObjectName;
 
-use crate::caller::Caller;
+use crate::access::caller::Caller;
 use crate::error::ApiError;
 
 /// Refuses to change or delete the copy of an object.

@@ -10,8 +10,8 @@ use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
 use super::copying;
 use super::forced::Backlogs;
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
+use crate::request::audit::{Audit, Auditor};
 use crate::restoring::refuse_while_restoring_logins;
 
 /// About what the entry of one tenant in the audit log costs.

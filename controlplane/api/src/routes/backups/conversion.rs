@@ -7,10 +7,10 @@ use tessera_tenancy::{BackupId, ClusterLevel, OperationId, TenantId};
 
 use super::restore::commit;
 use crate::app::App;
-use crate::audit::Auditor;
 use crate::converting;
 use crate::error::ApiError;
 use crate::random::random_bytes;
+use crate::request::audit::Auditor;
 use crate::restoring::refuse_while_restoring;
 use crate::time_limits::WAIT_LIMIT;
 

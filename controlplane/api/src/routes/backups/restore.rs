@@ -14,10 +14,10 @@ use tessera_tenancy::{
 };
 
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
 use crate::integrations::recovery;
 use crate::random::random_bytes;
+use crate::request::audit::{Audit, Auditor};
 use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
 use crate::routes::credentials::check_nodes_read;
 use crate::templates::recovery::{finish_restore, set_saved_tenant};

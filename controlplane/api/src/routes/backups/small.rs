@@ -18,8 +18,8 @@ use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 use super::forwarding::forward;
 use super::restore::{self, Command};
 use crate::app::App;
-use crate::audit::{Audit, Auditor};
 use crate::error::ApiError;
+use crate::request::audit::{Audit, Auditor};
 
 /// How long to wait until the nodes know that the tenants are suspended. A node that is later leaves them to the single steps.
 const SUSPENSION_WAIT: Duration = Duration::from_secs(1);

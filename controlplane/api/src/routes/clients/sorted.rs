@@ -16,9 +16,9 @@ use time::OffsetDateTime;
 use super::shape;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::filters::check_search_text;
-use crate::list::{ListParams, Paging};
-use crate::node_requests::ALL_NODES_LIMIT;
+use crate::input::filters::check_search_text;
+use crate::input::list::{ListParams, Paging};
+use crate::nodes::node_requests::ALL_NODES_LIMIT;
 
 /// An order of clients.
 #[derive(Debug, Clone, Copy, Deserialize, utoipa::ToSchema)]

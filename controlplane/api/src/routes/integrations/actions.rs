@@ -10,14 +10,14 @@ use utoipa_axum::router::OpenApiRouter;
 use super::lookup::change;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
+use crate::input::extract::{At, NoBody};
 use crate::integrations::opened::Opened;
-use crate::outcome::{Audited, Outcome};
-use crate::resource::Resource;
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::write::{Write, WriteParams};
 use crate::routes::objects::webhook_secret::{RotateParams, Rotation};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::managed::refuse_copied_integration;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -16,22 +16,22 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::lookup::{Found, change, find};
 use super::status::backlog;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
-use crate::extract::{At, NoBody, Params};
-use crate::handler::routes;
+use crate::events::event_requests::time_of;
+use crate::input::extract::{At, NoBody, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::integrations::opened::Opened;
 use crate::integrations::quotes::WITHHELD_DETAILS;
-use crate::list::{ListParams, Paging};
-use crate::outcome::Outcome;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::nodes::stored::{no_response, shape};
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::Write;
 use crate::routes::queues::DropParams;
 use crate::routes::queues::reader::{QueueReader, QueuedPartParams};
-use crate::stored::{no_response, shape};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::managed::refuse_order_of_tenant;
-use crate::write::Write;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -10,13 +10,13 @@ use tessera_tenancy::ObjectName;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::NoBody;
+use crate::input::extract::NoBody;
 use crate::integrations::opened::Opened;
-use crate::outcome::Audited;
-use crate::read::Read;
+use crate::request::outcome::Audited;
+use crate::request::read::Read;
+use crate::request::write::Write;
 use crate::restoring::refuse_while_restoring_logins;
 use crate::templates::managed::refuse_order_of_tenant;
-use crate::write::Write;
 
 pub(super) struct Found {
     pub(super) tenant: TenantRow,

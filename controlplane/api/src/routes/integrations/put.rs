@@ -7,10 +7,10 @@ use tessera_tenancy::{ObjectId, ObjectName};
 use super::lookup::no_such;
 use crate::app::App;
 use crate::error::ApiError;
+use crate::input::precondition::Precondition;
 use crate::integrations::opened::Opened;
 use crate::integrations::wanted::{Wanted, check_total_size};
-use crate::outcome::{Audited, Outcome};
-use crate::precondition::Precondition;
+use crate::request::outcome::{Audited, Outcome};
 use crate::restoring::refuse_while_restoring_logins;
 use crate::templates::managed::refuse_copied_integration;
 

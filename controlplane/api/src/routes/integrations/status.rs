@@ -15,22 +15,22 @@ use tokio::time::timeout;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::lookup::{Found, find};
+use crate::admission::fair_permits::Holder;
+use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
+use crate::input::extract::{At, NoBody};
 use crate::integrations::backlogs::add_backlog;
 use crate::integrations::opened::Opened;
 use crate::integrations::quotes::{Quotes, TestOutcome};
 use crate::integrations::waiting::{self, Subscription, require_workers, test_target};
-use crate::node_requests::ALL_NODES_LIMIT;
-use crate::outcome::Outcome;
-use crate::permits::RequestPermits;
-use crate::read::Read;
-use crate::resource::Resource;
+use crate::nodes::node_requests::ALL_NODES_LIMIT;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::templates::managed::refuse_order_of_tenant;
-use crate::write::idempotency_key;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(

@@ -15,13 +15,13 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
-use crate::list::unix_now;
-use crate::logins::PolicyChoice;
-use crate::outcome::Outcome;
-use crate::resource::Resource;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, NoBody};
+use crate::input::list::unix_now;
+use crate::request::outcome::Outcome;
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::logins::PolicyChoice;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -8,9 +8,9 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::error::ApiError;
-use crate::handler::routes;
 use crate::options::TENANT_IN_HOST;
-use crate::resource::Resource;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

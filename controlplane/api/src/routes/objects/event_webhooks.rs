@@ -12,9 +12,9 @@ use super::{
     ObjectResource, ShowContext, WriteContext, name_schema, object_operations, webhook_secret,
 };
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
-use crate::resource::Resource;
+use crate::input::extract::{At, NoBody};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

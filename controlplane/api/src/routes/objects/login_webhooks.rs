@@ -11,10 +11,10 @@ use super::{
     ObjectResource, ShowContext, WriteContext, name_schema, object_operations, webhook_secret,
 };
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
-use crate::logins::PolicyChoice;
-use crate::resource::Resource;
+use crate::input::extract::{At, NoBody};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::logins::PolicyChoice;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -10,12 +10,12 @@ use super::{
     ObjectResource, ShowContext, WriteContext, found, name_schema, object_operations, store,
 };
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::resource::Resource;
+use crate::input::extract::{At, Body};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
 use crate::shape;
 use crate::templates::managed::refuse_copied_object;
-use crate::write::{Write, WriteParams};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

@@ -14,9 +14,9 @@ use utoipa_axum::router::OpenApiRouter;
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
 use crate::app::App;
 use crate::error::ApiError;
-use crate::handler::routes;
-use crate::logins::{PolicyChoice, check_url};
-use crate::resource::Resource;
+use crate::routing::handler::routes;
+use crate::routing::resource::Resource;
+use crate::tenants::logins::{PolicyChoice, check_url};
 
 const LACKS_AUDIENCE: &str = "Tokens that this issuer makes for other applications can log in. Set `audience`, or \
     `any_audience` if that is intended.";

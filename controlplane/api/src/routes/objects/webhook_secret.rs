@@ -15,10 +15,10 @@ use time::OffsetDateTime;
 use super::{ObjectResource, change};
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::NoBody;
-use crate::list::unix_now;
-use crate::logins::{rotated_secret, webhook_secret};
-use crate::write::{Wait, Write};
+use crate::input::extract::NoBody;
+use crate::input::list::unix_now;
+use crate::request::write::{Wait, Write};
+use crate::tenants::logins::{rotated_secret, webhook_secret};
 
 /// How the secret of a webhook is rotated.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

@@ -11,16 +11,16 @@ use tessera_store::{
 use tessera_tenancy::{OrganizationId, UserId};
 
 use super::newcomer;
-use crate::audit::Audit;
+use crate::access::user_session::{SignedIn, session_ended};
 use crate::error::ApiError;
 use crate::oidc::person::{EmailTrust, Person};
+use crate::people::reauthentication::lock_account;
+use crate::people::second_factor;
+use crate::people::sign_up;
 use crate::random::random_bytes;
-use crate::reauthentication::lock_account;
-use crate::second_factor;
+use crate::request::audit::Audit;
+use crate::request::visitor::{OpenedSession, Visitor};
 use crate::shape::people as shape;
-use crate::sign_up;
-use crate::user_session::{SignedIn, session_ended};
-use crate::visitor::{OpenedSession, Visitor};
 
 /// A visitor whose ID token was verified.
 pub(super) struct Vouched {

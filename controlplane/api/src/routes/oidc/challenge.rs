@@ -19,14 +19,14 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::list::unix_now;
+use crate::input::extract::Body;
+use crate::input::list::unix_now;
 use crate::oidc::pending::{COOKIE, LIFETIME, PendingSignIn};
 use crate::oidc::person::Person;
-use crate::second_factor::{self, Guess};
-use crate::sign_up;
-use crate::visitor::{OpenedSession, Visitor};
+use crate::people::second_factor::{self, Guess};
+use crate::people::sign_up;
+use crate::request::visitor::{OpenedSession, Visitor};
+use crate::routing::handler::routes;
 
 /// A sign-in that lacks only the second factor. Its cookie takes the place of that of the [`PendingSignIn`].
 #[derive(Clone, Serialize, Deserialize)]

@@ -4,13 +4,13 @@ use tessera_api_types::ErrorCode;
 use tessera_domain::sign_up::SignUpRules;
 use tessera_store::{InvitedRole, LinkRow, Tx, UserRow};
 
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::members::{self, Bound};
 use crate::oidc::person::{EmailTrust, Person};
+use crate::people::members::{self, Bound};
+use crate::people::sign_up;
+use crate::request::audit::Audit;
+use crate::request::visitor::Visitor;
 use crate::shape::people as shape;
-use crate::sign_up;
-use crate::visitor::Visitor;
 
 /// Gives a user who was just created an organization, or refuses the user.
 pub(super) async fn admit(

@@ -14,14 +14,14 @@ use utoipa_axum::router::OpenApiRouter;
 use super::name::{ID_LEN_MAX, id_of, name_in};
 use super::reader::{QueueReader, QueuedPartParams, read_queues};
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
 use crate::integrations::opened::Opened;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
-use crate::resource::{Resource, text_schema};
+use crate::nodes::stored::no_response;
+use crate::request::read::Read;
 use crate::routes::clients::find_tenant;
-use crate::stored::no_response;
+use crate::routing::handler::routes;
+use crate::routing::resource::{Resource, text_schema};
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()

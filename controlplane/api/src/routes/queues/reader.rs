@@ -9,9 +9,9 @@ use tessera_tenancy::{ClusterLevel, TenantId};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::event_requests::time_of;
+use crate::events::event_requests::time_of;
 use crate::integrations::opened::Opened;
-use crate::stored::{no_response, shape};
+use crate::nodes::stored::{no_response, shape};
 
 /// What refusals call these requests.
 const WHAT: &str = "reading queues with whole payloads";

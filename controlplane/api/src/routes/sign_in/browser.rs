@@ -21,11 +21,11 @@ use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{Body, NoBody};
-use crate::handler::routes;
-use crate::passwords::address_subject;
+use crate::input::extract::{Body, NoBody};
+use crate::people::passwords::address_subject;
 use crate::random::random_bytes;
-use crate::visitor::{OpenedSession, Visitor};
+use crate::request::visitor::{OpenedSession, Visitor};
+use crate::routing::handler::routes;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()

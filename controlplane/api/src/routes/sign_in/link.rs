@@ -17,21 +17,21 @@ use tessera_store::{
 use tessera_tenancy::{GeneratedSecret, PasswordHash, SecretKind, UserId};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::user_session::SignedIn;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::Body;
-use crate::handler::routes;
-use crate::members::{self, Bound};
-use crate::passwords;
+use crate::input::extract::Body;
+use crate::people::members::{self, Bound};
+use crate::people::passwords;
+use crate::people::reauthentication;
+use crate::people::second_factor::{self, Guess};
+use crate::people::sign_up;
 use crate::random::random_bytes;
-use crate::reauthentication;
+use crate::request::audit::Audit;
+use crate::request::visitor::{OpenedSession, Visitor};
 use crate::routes::email_change;
-use crate::second_factor::{self, Guess};
+use crate::routing::handler::routes;
 use crate::shape::people as shape;
-use crate::sign_up;
-use crate::user_session::SignedIn;
-use crate::visitor::{OpenedSession, Visitor};
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()

@@ -12,22 +12,22 @@ use tessera_tenancy::{ObjectType, encode_hex};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::lookup;
+use crate::admission::fair_permits::Holder;
+use crate::admission::permits::RequestPermits;
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::fair_permits::Holder;
-use crate::handler::routes;
+use crate::input::extract::{At, NoBody};
 use crate::integrations::opened::Opened;
 use crate::integrations::quotes::Quotes;
 use crate::integrations::waiting::{require_workers, test_target};
-use crate::logins::rotated_secret;
-use crate::outcome::Outcome;
-use crate::permits::RequestPermits;
-use crate::read::Read;
+use crate::request::audit::Audit;
+use crate::request::outcome::Outcome;
+use crate::request::read::Read;
+use crate::request::write::idempotency_key;
 use crate::routes::objects::webhook_secret::{RotateParams, Rotation};
+use crate::routing::handler::routes;
 use crate::templates::forced::Backlogs;
-use crate::write::idempotency_key;
+use crate::tenants::logins::rotated_secret;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()

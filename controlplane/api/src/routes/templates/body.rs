@@ -18,10 +18,10 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::opened::Opened;
 use crate::integrations::wanted::Wanted;
-use crate::logins::SharedPolicies;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::routes::objects::{ObjectResource, WriteContext, check_size};
+use crate::tenants::logins::SharedPolicies;
 
 /// Contents while their entries are added.
 struct Reader<'a> {

@@ -8,10 +8,10 @@ use tessera_tenancy::ObjectName;
 
 use super::saving::Saving;
 use crate::error::ApiError;
-use crate::extract::NoBody;
-use crate::outcome::Audited;
-use crate::read::Read;
-use crate::write::Write;
+use crate::input::extract::NoBody;
+use crate::request::outcome::Audited;
+use crate::request::read::Read;
+use crate::request::write::Write;
 
 /// Begins a transaction that sees the organization of the template.
 pub(super) async fn begin(

@@ -8,14 +8,14 @@ use tessera_store::{TemplateRow, Tx, View};
 use tessera_tenancy::{ObjectId, ObjectName, OrganizationId};
 
 use super::shown::{Showing, audit_of};
+use crate::access::caller::Caller;
 use crate::app::App;
-use crate::caller::Caller;
 use crate::error::ApiError;
-use crate::outcome::{Audited, Outcome};
+use crate::request::outcome::{Audited, Outcome};
+use crate::request::write::Write;
+use crate::request::write_budget::Charge;
 use crate::templates::forced::Backlogs;
 use crate::templates::rollout::ENTRY_BYTES;
-use crate::write::Write;
-use crate::write_budget::Charge;
 
 /// A request that writes a template.
 pub(super) struct Saving {

@@ -9,13 +9,13 @@ use tessera_tenancy::object::WebhookSecret;
 use tessera_tenancy::{ObjectId, ObjectName, OrganizationId, SettingValues, TenantObject};
 
 use crate::app::App;
-use crate::audit::Audit;
 use crate::error::ApiError;
 use crate::integrations::opened::Opened;
 use crate::integrations::target::abridge_for_audit;
-use crate::logins::SharedPolicies;
-use crate::read::Read;
+use crate::request::audit::Audit;
+use crate::request::read::Read;
 use crate::routes::objects::{ObjectResource, ShowContext};
+use crate::tenants::logins::SharedPolicies;
 
 /// How a template is shown.
 pub(super) struct Showing<'a> {

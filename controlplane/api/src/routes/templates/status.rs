@@ -11,10 +11,10 @@ use utoipa_axum::router::OpenApiRouter;
 use super::lookup;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Params};
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
+use crate::input::extract::{At, Params};
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
 
 /// Failed tenants that a status names.
 const FAILURES_MAX: u32 = 20;

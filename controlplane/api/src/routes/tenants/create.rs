@@ -16,20 +16,20 @@ use utoipa_axum::router::OpenApiRouter;
 
 use super::outcomes::{created, unchanged};
 use super::settings::with_settings;
+use crate::access::references::{known_organization, known_plan, unknown_organization};
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, Body};
-use crate::handler::routes;
-use crate::outcome::Audited;
-use crate::precondition::Precondition;
+use crate::input::extract::{At, Body};
+use crate::input::precondition::Precondition;
 use crate::random::random_bytes;
-use crate::references::{known_organization, known_plan, unknown_organization};
+use crate::request::outcome::Audited;
+use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
-use crate::suspension::refuse_suspended_organization;
+use crate::routing::handler::routes;
 use crate::templates::attaching::{self, AwaitedCopies};
 use crate::templates::forced::Backlogs;
 use crate::templates::managed::refuse_managed_settings;
-use crate::write::{Write, WriteParams};
+use crate::tenants::suspension::refuse_suspended_organization;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()

@@ -2,8 +2,8 @@
 
 use tessera_store::TenantRow;
 
-use crate::audit::Audit;
-use crate::outcome::{Audited, Outcome};
+use crate::request::audit::Audit;
+use crate::request::outcome::{Audited, Outcome};
 use crate::shape;
 
 pub(super) fn created(row: TenantRow) -> Audited {

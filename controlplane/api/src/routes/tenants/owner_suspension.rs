@@ -10,9 +10,9 @@ use utoipa_axum::router::OpenApiRouter;
 use super::outcomes::changed;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::{At, NoBody};
-use crate::handler::routes;
-use crate::write::{Write, WriteParams};
+use crate::input::extract::{At, NoBody};
+use crate::request::write::{Write, WriteParams};
+use crate::routing::handler::routes;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(put_owner_suspension, delete_owner_suspension))

@@ -11,15 +11,15 @@ use tessera_store::{PlanRow, QuotaRows, TenantRow, Tx, View};
 use tessera_tenancy::PlanSlug;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::visible::organization_of;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
-use crate::read::Read;
+use crate::input::extract::At;
+use crate::request::read::Read;
 use crate::routes::prices;
+use crate::routing::handler::routes;
 use crate::shape;
-use crate::suspension::refuse_suspended_tenant;
-use crate::visible::organization_of;
+use crate::tenants::suspension::refuse_suspended_tenant;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(preview_plan_change))

@@ -12,16 +12,16 @@ use tessera_tenancy::TenantStatus;
 use tessera_tenancy::names::LABEL_LEN_MAX;
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::visible::find_organization;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::Params;
-use crate::filters::check_search_text;
-use crate::handler::routes;
-use crate::list::{ListParams, Paging};
-use crate::read::Read;
+use crate::input::extract::Params;
+use crate::input::filters::check_search_text;
+use crate::input::list::{ListParams, Paging};
+use crate::request::read::Read;
+use crate::routing::handler::routes;
 use crate::shape;
-use crate::tenant_health::{health_of, reporters};
-use crate::visible::find_organization;
+use crate::tenants::tenant_health::{health_of, reporters};
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(list_tenants))

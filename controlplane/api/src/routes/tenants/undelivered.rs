@@ -11,13 +11,13 @@ use tessera_domain::Scope;
 use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 
+use crate::access::visible::open_tenant_uncounted;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::extract::At;
-use crate::handler::routes;
-use crate::read::Read;
-use crate::visible::open_tenant_uncounted;
-use crate::write::{Wait, Write};
+use crate::input::extract::At;
+use crate::request::read::Read;
+use crate::request::write::{Wait, Write};
+use crate::routing::handler::routes;
 
 pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(count_undelivered_messages))
