@@ -67,7 +67,7 @@ fn violation(pointer: &str, error: &PolicyError) -> Violation {
 
 const fn code_of(fault: TopicFault) -> &'static str {
     match fault {
-        TopicFault::Variable => "unknown_variable",
+        TopicFault::Variable | TopicFault::LabelName | TopicFault::ClaimName => "unknown_variable",
         TopicFault::Empty | TopicFault::Nul | TopicFault::Wildcard | TopicFault::Shared => {
             "invalid_topic_filter"
         }

@@ -26,6 +26,18 @@ pub enum TopicFault {
         "the only variables are `{{username}}`, `{{client_id}}`, `{{label.NAME}}` and `{{claim.NAME}}`, and each must be a whole level"
     )]
     Variable,
+    /// `{label.NAME}` with a name that no label can have.
+    #[error(
+        "the name of a label begins with a lowercase letter, and has up to {} lowercase letters, digits, `.`, `_` and `-`",
+        Variable::NAME_LEN_MAX
+    )]
+    LabelName,
+    /// `{claim.NAME}` with a name that policies cannot use.
+    #[error(
+        "the name of a claim has 1 to {} letters, digits, `.`, `_`, `:` and `-`",
+        Variable::NAME_LEN_MAX
+    )]
+    ClaimName,
     /// `$share/` or `$oshare/`: shared subscriptions are judged by the filter behind the group.
     #[error("a shared subscription is authorized by its filter: leave out `$share` and the group")]
     Shared,
@@ -69,11 +81,24 @@ pub(super) fn check(text: &str) -> Result<(), TopicFault> {
             b"#" if is_last => {}
             _ if Variable::parse(level).is_some() => {}
             _ if level.contains(['+', '#']) => return Err(TopicFault::Wildcard),
-            _ if level.contains(['{', '}']) => return Err(TopicFault::Variable),
+            _ if level.contains(['{', '}']) => return Err(brace_fault(level)),
             _ => {}
         }
     }
     Ok(())
+}
+
+/// Why a level with a brace is no variable.
+fn brace_fault(level: &str) -> TopicFault {
+    let inside = level
+        .strip_prefix('{')
+        .and_then(|rest| rest.strip_suffix('}'));
+    let inside = inside.filter(|inside| !inside.contains(['{', '}']));
+    match inside.and_then(|inside| inside.split_once('.')) {
+        Some(("label", _)) => TopicFault::LabelName,
+        Some(("claim", _)) => TopicFault::ClaimName,
+        Some(_) | None => TopicFault::Variable,
+    }
 }
 
 /// Whether an allowed filter takes in every topic of `topics`.

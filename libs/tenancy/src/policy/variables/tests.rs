@@ -161,17 +161,17 @@ fn a_variable_is_a_whole_level_with_a_possible_name() {
     }
     let too_long = longest.replace('}', "a}");
     let wrong = [
-        "{label.}",
-        "{label}",
-        "{label.Site}",
-        "{claim.a b}",
-        "{tag.a}",
-        "a{label.a}",
-        "{claim.a/b}",
-        "{label.a}{label.b}",
+        ("{label.}", TopicFault::LabelName),
+        ("{label.Site}", TopicFault::LabelName),
+        (too_long.as_str(), TopicFault::LabelName),
+        ("{claim.a b}", TopicFault::ClaimName),
+        ("{label}", TopicFault::Variable),
+        ("{tag.a}", TopicFault::Variable),
+        ("a{label.a}", TopicFault::Variable),
+        ("{claim.a/b}", TopicFault::Variable),
+        ("{label.a}{label.b}", TopicFault::Variable),
     ];
-    for filter in wrong.into_iter().chain([too_long.as_str()]) {
-        let fault = TopicFault::Variable;
+    for (filter, fault) in wrong {
         assert_eq!(
             check(filter),
             Err(PolicyError::Topic {
