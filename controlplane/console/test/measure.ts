@@ -1,4 +1,4 @@
-// Measures the figures of the console in docs/benchmarks-tenants.md: npm run measure
+// Measures the console with long lists and floods of messages: npm run measure
 import { once } from "node:events";
 import { connect as connectTcp, type Socket } from "node:net";
 import type { Locator, Page } from "@playwright/test";
