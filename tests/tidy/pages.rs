@@ -24,8 +24,8 @@ fn a_link_to_a_missing_file_or_heading_does_not_resolve() {
     let page = "dataplane/PROMISES.md";
     assert!(resolves(page, "protocols/messages.md#wills"));
     assert!(resolves(page, "#messages"));
-    assert!(!resolves(page, "PROTOCOLS.md#no-such-heading"));
-    assert!(!resolves(page, "../PROTOCOLS.md"));
+    assert!(!resolves(page, "CONTRACT.md#no-such-heading"));
+    assert!(!resolves(page, "../CONTRACT.md"));
 }
 
 /// That script takes an hour, so it runs too seldom to notice a renamed heading.

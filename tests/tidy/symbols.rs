@@ -17,7 +17,7 @@ const PAGES: [&str; 10] = [
     "dataplane/protocols/load.md",
     "dataplane/protocols/messages.md",
     "dataplane/protocols/replication.md",
-    "dataplane/RELAYED_CALLS.md",
+    "dataplane/protocols/scale-out.md",
 ];
 
 const ITEM_KEYWORDS: [&str; 7] = ["struct", "enum", "trait", "type", "fn", "const", "static"];
