@@ -5,5 +5,5 @@
 commands_of_guides() {
     # shellcheck disable=SC2016  # the backticks are Markdown
     sed -n '/^```sh$/,/^```$/{/^```/!p}' \
-        docs/{install,integration-workers,configuration,tls,logins,moving,mqtt,rest-api,security,sizing,monitoring,troubleshooting,backup,upgrade}.md
+        docs/{install,integration-workers,configuration,tls,logins,moving,mqtt,rest-api,security,scale-out,monitoring,troubleshooting,backup,upgrade}.md
 }

@@ -28,6 +28,7 @@ use crate::dev::{SHORT_DELAYS, TESSERA, TIMEOUT, free_port, kill, migrated_datab
 use crate::installation::Installation;
 
 const PAGE: &str = include_str!("../../docs/cluster.md");
+const SCALE_OUT: &str = include_str!("../../docs/scale-out.md");
 
 /// Somebody who follows the page.
 struct Operator {
@@ -49,6 +50,12 @@ fn commands(page: &'static str) -> impl Iterator<Item = &'static str> {
     page.lines().filter(|line| line.starts_with("tessera "))
 }
 
+/// The section of `docs/scale-out.md` with this heading.
+fn scale_out(heading: &str) -> &'static str {
+    let (_, rest) = SCALE_OUT.split_once(&format!("\n## {heading}\n")).unwrap();
+    rest.split("\n## ").next().unwrap()
+}
+
 impl Operator {
     async fn new(database: &Database) -> Self {
         let (installation, device) = Installation::start_without_node(database).await;
@@ -68,8 +75,7 @@ impl Operator {
     /// The first command of the page that has `part` in it, for a machine. `values` replace its words in capitals.
     fn command(&mut self, machine: u8, part: &str, values: &[&str]) -> Command {
         let line = commands(PAGE)
-            .chain(commands(ephemeral::PAGE))
-            .chain(commands(dedicated::PAGE))
+            .chain(commands(SCALE_OUT))
             .find(|line| line.contains(part))
             .unwrap_or_else(|| panic!("the page has no {part}"));
         self.not_run.remove(line);
@@ -401,4 +407,20 @@ async fn every_command_of_the_page_works_and_no_message_is_lost() {
         operator.published.retain(|topic| *topic != arrived);
     }
     assert_eq!(operator.not_run, BTreeSet::new());
+}
+
+/// With the package, the operator writes into `node.toml` what the test above gives as options.
+#[tokio::test]
+async fn a_node_accepts_the_keys_that_the_pages_put_into_its_file() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("node.toml");
+    let blocks = [PAGE, SCALE_OUT].map(|page| page.split("```toml\n").skip(1));
+    for block in blocks.into_iter().flatten() {
+        let (keys, _) = block.split_once("```").unwrap();
+        fs::write(&file, format!("data-dir = 'data'\n{keys}")).unwrap();
+        let mut node = Command::new(TESSERA);
+        node.args(["node", "--print-config", "--config"]).arg(&file);
+        let output = node.output().await.unwrap();
+        assert!(output.status.success(), "{keys}{}", text(&output.stderr));
+    }
 }

@@ -20,7 +20,7 @@ const QOS: QoS = QoS::AtLeastOnce;
 
 #[tokio::test]
 async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
-    assert!(include_str!("../../../docs/spread-tenants.md").contains(SPREAD));
+    assert!(include_str!("../../../docs/scale-out.md").contains(SPREAD));
     let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
     let mut dev = match std::env::var_os(SESSIONS_VARIABLE) {
         Some(_) => cluster::start(&sandbox).await,

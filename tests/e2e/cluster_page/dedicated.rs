@@ -1,16 +1,14 @@
-//! A tenant moves to nodes of its own, with every command of `docs/dedicated-nodes.md`.
+//! A tenant moves to nodes of its own, with every command that `docs/scale-out.md` has for that.
 
 use std::collections::BTreeSet;
 
 use rumqttc::QoS;
 use rustix::process::Signal;
 
-use super::{Operator, commands};
+use super::{Operator, commands, scale_out};
 use crate::clients::v311;
 use crate::cluster::publish;
 use crate::dev::{TESSERA, migrated_database, text, until};
-
-pub(super) const PAGE: &str = include_str!("../../../docs/dedicated-nodes.md");
 
 impl Operator {
     async fn addresses_with(&self, tenant: &str) -> BTreeSet<String> {
@@ -54,7 +52,7 @@ impl Operator {
 async fn a_tenant_moves_to_its_dedicated_nodes_and_its_neighbour_stays_connected() {
     let database = migrated_database();
     let mut operator = Operator::new(&database).await;
-    operator.not_run = commands(PAGE).collect();
+    operator.not_run = commands(scale_out("Dedicated nodes")).collect();
     operator.start(1, "--init-cluster").await;
     operator.json("tenant create neighbour --plan free").await;
     let login = operator.logins("neighbour").await.remove(0);

@@ -1,4 +1,4 @@
-//! Ephemeral nodes come and go, with every command of `docs/autoscaling.md`.
+//! Ephemeral nodes come and go, with every command that `docs/scale-out.md` has for that.
 
 use rumqttc::QoS;
 use rustix::process::Signal;
@@ -6,18 +6,16 @@ use tessera_api_types::MemberState;
 use tessera_sdk::rest::Wait;
 use tokio::net::TcpStream;
 
-use super::{Operator, commands};
+use super::{Operator, commands, scale_out};
 use crate::clients::v311;
 use crate::cluster::publish;
 use crate::dev::{migrated_database, text, until};
-
-pub(super) const PAGE: &str = include_str!("../../../docs/autoscaling.md");
 
 #[tokio::test]
 async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     let database = migrated_database();
     let mut operator = Operator::new(&database).await;
-    operator.not_run = commands(PAGE).collect();
+    operator.not_run = commands(scale_out("Ephemeral nodes")).collect();
     operator.settings = "cluster-level-max = 3";
     operator.start(1, "--init-cluster").await;
     operator.run(1, "--minutes", &[]).await.unwrap();

@@ -10,7 +10,7 @@ use crate::clients::{Login, v311};
 use crate::cluster::publish;
 use crate::dev::{migrated_database, text, until};
 
-const PAGE: &str = include_str!("../../../docs/spread-tenants.md");
+const PAGE: &str = include_str!("../../../docs/scale-out.md");
 const CREATE: &str = "tenant create fleet --plan free --spread";
 const DEVICES: usize = 24;
 

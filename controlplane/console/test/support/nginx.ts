@@ -13,7 +13,7 @@ const [PROXY, CONTROL, NODE, NODE_ADMIN, NODE_CLUSTER] = [17441, 17442, 17443, 1
 
 export const PROXY_URL = `https://${PROXY}`;
 
-/** Adds a node, a control plane and nginx to a cluster, set up by the blocks of `docs/nginx.md`. */
+/** Adds a node, a control plane and nginx to a cluster, set up by the blocks of "Behind nginx" in `docs/install.md`. */
 export class NginxSetup {
   readonly #folder = mkdtempSync(join(tmpdir(), "tessera-nginx-"));
   readonly #children: ChildProcess[] = [];
@@ -73,7 +73,7 @@ export class NginxSetup {
   }
 
   #block(language: string): string {
-    const page = readFileSync("../../docs/nginx.md", "utf8");
+    const page = readFileSync("../../docs/install.md", "utf8").split("## Behind nginx")[1] ?? "";
     return (page.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? "")
       .replace(/\/\/cloud\.example\.com(:443)?/g, `//${PROXY}`)
       .replace(/listen \S+/g, `listen ${PROXY}`)
