@@ -68,7 +68,7 @@ const RULES: Rules = Rules {
 /// For a cluster, in which wills wait for elections, and a node without its lease writes nothing.
 const CLUSTER_RULES: Rules = Rules {
     will_late: Micros::from_seconds(30),
-    held_back: Micros::from_seconds(3),
+    held_back: Micros::from_seconds(5),
     ..RULES
 };
 

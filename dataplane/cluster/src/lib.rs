@@ -83,6 +83,6 @@ pub use operate::{OperateError, operate};
 pub use pump::FrameCounter;
 pub use redundancy::{Obstacle, Redundancy};
 pub use relay::{Caller, Network, Relay};
-pub use services::Handler;
+pub use services::{Handler, Runtimes};
 pub use tls::TlsError;
 pub use wire::Service;

@@ -45,7 +45,7 @@ use crate::outgoing::{Begun, OutgoingLane};
 use crate::pump::FrameCounter;
 use crate::relay::{Caller, Relay};
 use crate::served::CutOff;
-use crate::services::{Handler, Services};
+use crate::services::{Handler, Runtimes, Services};
 use crate::tls::{TlsConfigs, TlsError};
 use crate::wire::{Hello, HelloError, PROTOCOLS, Service};
 
@@ -158,7 +158,7 @@ impl Link {
         let handler = Arc::new(move |from, request| relay.handle(from, request));
         shared
             .services
-            .start(Service::Relay, Handle::current(), handler);
+            .start(Service::Relay, Handle::current().into(), handler);
         Ok(Self(shared))
     }
 
@@ -203,10 +203,10 @@ impl Link {
         }
     }
 
-    /// Gives all calls for a service to `handler`, which runs on `runtime`. Until then they are
+    /// Gives all calls for a service to `handler`, which runs on one of `runtimes`. Until then they are
     /// refused.
-    pub fn serve(&self, service: Service, runtime: Handle, handler: Handler) {
-        self.0.services.start(service, runtime, handler);
+    pub fn serve(&self, service: Service, runtimes: impl Into<Runtimes>, handler: Handler) {
+        self.0.services.start(service, runtimes.into(), handler);
     }
 
     /// Says where a node is reached: `HOST:PORT`. Connections that exist stay.

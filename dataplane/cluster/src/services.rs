@@ -26,8 +26,38 @@ pub(crate) struct Services {
     config: ArcSwapOption<Started>,
 }
 
+/// Chooses the runtime on which a request is answered.
+#[derive(Debug, Clone)]
+pub struct Runtimes {
+    /// For most requests.
+    pub usual: Handle,
+    /// For the requests that must not wait behind the work there.
+    pub urgent: Handle,
+    /// Tells them apart.
+    pub is_urgent: fn(&[u8]) -> bool,
+}
+
+impl From<Handle> for Runtimes {
+    fn from(runtime: Handle) -> Self {
+        Self {
+            usual: runtime.clone(),
+            urgent: runtime,
+            is_urgent: |_request| false,
+        }
+    }
+}
+
+impl Runtimes {
+    fn of(&self, request: &[u8]) -> &Handle {
+        match (self.is_urgent)(request) {
+            true => &self.urgent,
+            false => &self.usual,
+        }
+    }
+}
+
 struct Started {
-    runtime: Handle,
+    runtimes: Runtimes,
     handler: Handler,
 }
 
@@ -49,8 +79,8 @@ impl Services {
         }
     }
 
-    pub(crate) fn start(&self, service: Service, runtime: Handle, handler: Handler) {
-        let started = Started { runtime, handler };
+    pub(crate) fn start(&self, service: Service, runtimes: Runtimes, handler: Handler) {
+        let started = Started { runtimes, handler };
         self.slot(service).store(Some(Arc::new(started)));
     }
 
@@ -69,7 +99,7 @@ impl Services {
             return done(None);
         };
         let handler = Arc::clone(&started.handler);
-        started.runtime.spawn(async move {
+        started.runtimes.of(&request).spawn(async move {
             let answer = handler(from, request);
             let answer = match service {
                 // The engine allows it, and would otherwise wait without end for a lost quorum.

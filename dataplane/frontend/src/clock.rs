@@ -17,6 +17,8 @@ pub struct Environment {
     pub date_ms: Option<tessera_shard::Clock>,
     /// For client identifiers that the server assigns. Default: the system's random numbers.
     pub random: Option<tessera_shard::Random>,
+    /// Threads that serve no devices, for the renewal of leases. Default: those of the devices.
+    pub cluster_threads: Option<tokio::runtime::Handle>,
 }
 
 impl fmt::Debug for Environment {
@@ -25,6 +27,7 @@ impl fmt::Debug for Environment {
             .field("unix_ms", &self.unix_ms.is_some())
             .field("date_ms", &self.date_ms.is_some())
             .field("random", &self.random.is_some())
+            .field("cluster_threads", &self.cluster_threads.is_some())
             .finish()
     }
 }
@@ -35,7 +38,7 @@ impl Environment {
         Self {
             unix_ms: Some(clock.time()),
             date_ms: Some(clock.date()),
-            random: None,
+            ..Self::default()
         }
     }
 

@@ -29,7 +29,7 @@ use crate::state::FrontendState;
 
 pub(crate) use catch_up::CatchUpError;
 pub(crate) use flush::FlushOutcome;
-pub(crate) use lease::{end_overdue, end_own_sessions, enter_shards, keep_routes_current, renew};
+pub(crate) use lease::{end_own_sessions, keep_sessions};
 pub(crate) use rates::share_rates;
 
 /// Handles an encoded request of another front end, and returns the encoded response.

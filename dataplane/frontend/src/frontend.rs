@@ -37,6 +37,7 @@ use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
 use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX};
 use crate::outbox::keep_alive::{TICK, Wheel};
+use crate::peers::Request;
 use crate::peers::forward::Forwarder;
 use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
@@ -123,15 +124,10 @@ impl Frontend {
             state.tasks.spawn(event_counts::report(Arc::clone(&state)));
         }
         if let Some(peers) = state.peers.clone() {
-            state.tasks.spawn(cluster::enter_shards(Arc::clone(&state)));
+            cluster::keep_sessions(&state, &peers);
             state
                 .tasks
-                .spawn(cluster::keep_routes_current(Arc::clone(&state)));
-            state
-                .tasks
-                .spawn(cluster::share_rates(Arc::clone(&state), peers.clone()));
-            state.tasks.spawn(cluster::renew(Arc::clone(&state), peers));
-            state.tasks.spawn(cluster::end_overdue(Arc::clone(&state)));
+                .spawn(cluster::share_rates(Arc::clone(&state), peers));
         }
         Self { state }
     }
@@ -152,6 +148,11 @@ impl Frontend {
     /// [`Transport::call_frontend`](tessera_shard::Transport::call_frontend).
     pub async fn handle_peer(&self, request: Bytes) -> Bytes {
         cluster::handle(&self.state, &request).await
+    }
+
+    /// Whether a request of another front end must not wait behind devices. Its answer takes little work.
+    pub fn is_urgent(request: &[u8]) -> bool {
+        Request::is_renewal(request)
     }
 
     /// From now on, connections of tenants that this node does not serve are forwarded. Only the first call counts.

@@ -31,7 +31,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tessera_config::LastChange;
 use tessera_dist::{Dist, NodeSession};
-use tessera_shard::{ReadError, Transport};
+use tessera_shard::{GoneReports, ReadError, Transport};
 use tessera_tenancy::{NodeId, TenantId};
 
 pub(crate) use backlog::Publisher;
@@ -73,6 +73,11 @@ pub(crate) struct Peers {
 impl Peers {
     pub(crate) fn new(transport: Arc<dyn Transport>) -> Self {
         Self { transport }
+    }
+
+    /// The nodes whose process seems to end from now on. `None`: the transport cannot tell.
+    pub(crate) fn gone_reports(&self) -> Option<GoneReports> {
+        Some(self.transport.gone_nodes()?.reports())
     }
 
     /// Sends a request to another front end. Returns `None` if no response came in time, or it could not be decoded.

@@ -382,8 +382,12 @@ impl ClusterMember {
             let frontend = frontend.clone();
             async move { frontend.handle_peer(request).await }.boxed()
         });
-        self.link
-            .serve(Service::Frontend, Handle::current(), handler);
+        let runtimes = tessera_cluster::Runtimes {
+            usual: Handle::current(),
+            urgent: self.threads.handle(),
+            is_urgent: Frontend::is_urgent,
+        };
+        self.link.serve(Service::Frontend, runtimes, handler);
         let shedding = shedding::shed_connections(Arc::clone(&requests));
         let member = ServingMember {
             requests: Arc::clone(&requests),

@@ -123,6 +123,8 @@ impl ClusterLevel {
     pub const POLICY_VARIABLES: Self = Self(6);
     /// Organizations can have templates. An older control plane would let a tenant read and change their copies.
     pub const TEMPLATES: Self = Self(6);
+    /// All nodes have short leases, so a leader need not wait long for one whose process is gone.
+    pub const SHORT_LEASES: Self = Self(6);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(6);
 }

@@ -7,19 +7,21 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use tessera_dist::{Renewal, RenewalOutcome};
-use tessera_shard::{RangeStatus, ShardId};
+use tessera_shard::{GoneReports, RangeStatus, ShardId};
 use tessera_tenancy::NodeId;
+use tokio::runtime::Handle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::outbox::EndReason;
 use crate::peers::{Peers, Request, Response};
 use crate::state::FrontendState;
 
-/// How long one round of renewals may take: a leader that does not answer must not delay the others.
-const ROUND_MAX: Duration = Duration::from_millis(700);
+/// How long a request for renewals may take. A later grant would leave nothing of the lease.
+const RENEWAL_MAX: Duration = Duration::from_millis(700);
+/// How often the front end looks for sessions that it or another node has lost.
+const LOSS_CHECK_EVERY: Duration = Duration::from_millis(500);
 /// How long a front end that stops tries to end its sessions. Enough for a change of leader on a busy machine.
 const END_MAX: Duration = Duration::from_secs(2);
 /// Pause between two checks whether all connections of an ended session are closed.
@@ -27,21 +29,45 @@ const CLOSE_PAUSE: Duration = Duration::from_millis(20);
 /// Pause before the front end looks again for shards in which it has no session.
 const ENTER_PAUSE: Duration = Duration::from_millis(100);
 
-/// Renews this front end's sessions until shutdown.
-pub(crate) async fn renew(state: Arc<FrontendState>, peers: Peers) {
-    let mut generation = 0;
+/// Starts the tasks that keep this front end's sessions, and end those of other nodes.
+pub(crate) fn keep_sessions(state: &Arc<FrontendState>, peers: &Peers) {
+    let (tasks, own) = (&state.tasks, || Arc::clone(state));
+    tasks.spawn(enter_shards(own()));
+    tasks.spawn(keep_routes_current(own()));
+    tasks.spawn(follow_losses(own()));
+    // A lease is short, so nothing that it depends on may wait behind devices.
+    let urgent = state.environment.cluster_threads.clone();
+    let urgent = urgent.unwrap_or_else(Handle::current);
+    tasks.spawn_on(renew(own(), peers.clone()), &urgent);
+    tasks.spawn_on(end_overdue(own()), &urgent);
+    if let Some(reports) = peers.gone_reports() {
+        tasks.spawn_on(note_gone_nodes(own(), reports), &urgent);
+    }
+}
+
+/// Renews this front end's sessions until shutdown. No request waits for another one, because a leader may have died.
+async fn renew(state: Arc<FrontendState>, peers: Peers) {
+    let mut asking = FuturesUnordered::new();
     loop {
         tokio::select! {
             biased;
             () = state.shutdown.cancelled() => return,
+            Some(()) = asking.next() => continue,
             () = state.dist.renewal_due() => {}
         }
-        tokio::select! {
-                    biased;
-                    () = renew_once(&state, &peers) => {}
-                    // The leader before may have died, and answers nothing.
-                    () = state.dist.has_new_leader() => continue,
+        let (sent, requests) = (Instant::now(), state.dist.begin_renewals());
+        if !state.is_quarantined.load(Ordering::Relaxed) {
+            let ask = |(leader, renewals)| renew_with(&state, &peers, leader, renewals, sent);
+            asking.extend(requests.into_iter().map(ask));
         }
+    }
+}
+
+/// Acts on node sessions that have ended, here or elsewhere, until shutdown.
+async fn follow_losses(state: Arc<FrontendState>) {
+    let mut generation = 0;
+    let pause = || state.shutdown.run_until_cancelled(sleep(LOSS_CHECK_EVERY));
+    while pause().await.is_some() {
         end_cut_off(&state);
         let present = state.dist.sessions_generation();
         if std::mem::replace(&mut generation, present) != present {
@@ -61,13 +87,20 @@ fn end_cut_off(state: &FrontendState) {
 }
 
 /// Keeps the routes of a node without a replica current, until shutdown.
-pub(crate) async fn keep_routes_current(state: Arc<FrontendState>) {
+async fn keep_routes_current(state: Arc<FrontendState>) {
     let keeping = state.dist.keep_routes_current();
     state.shutdown.run_until_cancelled(keeping).await;
 }
 
+/// Tells dist of the nodes whose process seems to have ended, until shutdown.
+async fn note_gone_nodes(state: Arc<FrontendState>, mut reports: GoneReports) {
+    while let Some(Some(gone)) = state.shutdown.run_until_cancelled(reports.next()).await {
+        gone.into_iter().for_each(|node| state.dist.note_gone(node));
+    }
+}
+
 /// Ends the sessions of crashed nodes in the shards that this node leads, until shutdown.
-pub(crate) async fn end_overdue(state: Arc<FrontendState>) {
+async fn end_overdue(state: Arc<FrontendState>) {
     loop {
         tokio::select! {
             biased;
@@ -92,21 +125,22 @@ pub(crate) async fn end_own_sessions(state: &FrontendState) {
     }
 }
 
-/// Asks every leader once.
-async fn renew_once(state: &FrontendState, peers: &Peers) {
-    let sent = Instant::now();
-    let due = state.dist.begin_renewals();
-    if state.is_quarantined.load(Ordering::Relaxed) {
-        return;
+async fn renew_with(
+    state: &FrontendState,
+    peers: &Peers,
+    leader: NodeId,
+    renewals: Vec<Renewal>,
+    sent: Instant,
+) {
+    let outcomes = timeout(
+        RENEWAL_MAX,
+        request_renewals(state, peers, leader, &renewals),
+    )
+    .await;
+    let outcomes = outcomes.ok().flatten().unwrap_or_default();
+    for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
+        state.dist.note_renewal(renewal, outcome, sent);
     }
-    let asked = due.into_iter().map(async |(leader, renewals)| {
-        let outcomes = timeout(ROUND_MAX, request_renewals(state, peers, leader, &renewals)).await;
-        let outcomes = outcomes.ok().flatten().unwrap_or_default();
-        for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
-            state.dist.note_renewal(renewal, outcome, sent);
-        }
-    });
-    join_all(asked).await;
 }
 
 async fn request_renewals(
@@ -140,7 +174,7 @@ async fn request_renewals(
 }
 
 /// Opens a session in each shard that has none of this node, until shutdown. No shard waits for another one.
-pub(crate) async fn enter_shards(state: Arc<FrontendState>) {
+async fn enter_shards(state: Arc<FrontendState>) {
     let (mut begun, mut entering) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         for shard in state.dist.shards_to_enter() {

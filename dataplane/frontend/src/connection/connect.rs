@@ -261,7 +261,7 @@ impl Connection {
             .limits
             .tenant(identity.tenant)
             .ok_or_else(without_limits)?;
-        if !self.state.dist.holds_lease(identity.tenant)
+        if !self.state.dist.is_in_contact(identity.tenant)
             || !self.state.can_use_stores(identity.tenant)
         {
             return Err(unavailable(&Transient::NoLease));

@@ -32,7 +32,7 @@ impl Connection {
 
     pub(super) fn is_served_elsewhere(&self, tenant: TenantId) -> bool {
         // Any node may serve a spread tenant, but a new node gets its routes a moment later.
-        let lacks_routes = || tenant.is_spread() && !self.state.dist.holds_lease(tenant);
+        let lacks_routes = || tenant.is_spread() && !self.state.dist.is_in_contact(tenant);
         self.forwarder()
             .is_some_and(|forwarder| !forwarder.is_served_here(tenant) || lacks_routes())
     }

@@ -143,9 +143,9 @@ impl Stores {
         }
     }
 
-    /// The groups whose tenants this node can serve now: it can use all stores for them, and has its lease.
+    /// The groups whose tenants this node can serve now: it can use all stores for them, and is in contact with their leaders.
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
-        layout.groups_ready_in(&self.dist.leased_shards())
+        layout.groups_ready_in(&self.dist.shards_in_contact())
             & self.inbox.ready_groups(layout)
             & self.retain.ready_groups(layout)
     }

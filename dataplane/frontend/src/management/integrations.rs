@@ -22,7 +22,7 @@ impl Frontend {
         tenant: TenantId,
         wanted: &ConsumerFilters,
     ) -> Result<NodeResponse, RequestError> {
-        if !self.state.dist.holds_lease(tenant) {
+        if !self.state.dist.is_in_contact(tenant) {
             return Err(RequestError::NoLease);
         }
         let subscriptions = subscriptions_of(wanted)?;

@@ -100,14 +100,14 @@ impl Frontend {
     fn serves(&self, tenant: TenantId) -> bool {
         let forwarder = self.state.forwarder.get();
         forwarder.is_none_or(|forwarder| forwarder.is_served_here(tenant))
-            && self.state.dist.holds_lease(tenant)
+            && self.state.dist.is_in_contact(tenant)
     }
 
     /// Whether this node has a complete replica of the tenant's sessions, and reaches the others.
     fn keeps_sessions(&self, tenant: TenantId) -> bool {
         let mut shards = self.state.inbox.shards().into_iter();
         shards.any(|shard| shard.has(tenant) && shard.is_ready())
-            && self.state.dist.holds_lease(tenant)
+            && self.state.dist.is_in_contact(tenant)
     }
 
     async fn handle_client_request(

@@ -64,7 +64,7 @@ impl Frontend {
 
     /// Does what a device does that connects with Clean Start and leaves at once.
     async fn end_stored(&self, tenant: TenantId, stored: StoredClient) -> Result<(), RequestError> {
-        if !self.state.dist.holds_lease(tenant) {
+        if !self.state.dist.is_in_contact(tenant) {
             return Err(RequestError::NoLease);
         }
         let limits = self.state.limits.peek(tenant);

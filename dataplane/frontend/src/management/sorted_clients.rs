@@ -103,7 +103,7 @@ impl Frontend {
         let (mut parts, mut examined) = (Vec::new(), 0);
         let parts = loop {
             // Without its lease, a node may lack the latest sessions.
-            has_offline &= state.dist.holds_lease(tenant);
+            has_offline &= state.dist.is_in_contact(tenant);
             let Some(mut window) = reader.next_window().await? else {
                 break Some(parts);
             };

@@ -40,6 +40,7 @@ fn requests_about_leases_and_clients_have_the_released_bytes() {
         &["00 ac02 01 0203"],
     );
     assert_bytes(&Request::CatchUp { tenant }, &["01", TENANT_BYTES]);
+    assert!(Request::is_renewal(&[0x00, 0xac]) && !Request::is_renewal(&[0x01, 0xee]));
     let fence = Request::Fence {
         tenant,
         client: b"c".to_vec(),

@@ -44,6 +44,10 @@ impl Nodes for ClusterNodes {
         self.dist.is_live(tenant, owner)
     }
 
+    fn until_ended(&self, tenant: TenantId, owner: NodeSession) -> BoxFuture<'_, ()> {
+        Box::pin(self.dist.until_ended(tenant, owner))
+    }
+
     fn close_connection(
         &self,
         owner: NodeSession,

@@ -67,6 +67,11 @@ pub(crate) enum Request {
 }
 
 impl Request {
+    /// Whether these bytes are a [`Renew`](Self::Renew). They begin with the number of their variant.
+    pub(crate) fn is_renewal(encoded: &[u8]) -> bool {
+        encoded.first() == Some(&0)
+    }
+
     pub(crate) fn lane(&self) -> Lane {
         match self {
             Self::Renew { .. }

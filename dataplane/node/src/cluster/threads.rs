@@ -34,6 +34,10 @@ impl ClusterThreads {
         })
     }
 
+    pub(crate) fn handle(&self) -> Handle {
+        self.handle.clone()
+    }
+
     /// While the guard exists, what this thread spawns runs on these threads.
     pub(super) fn enter(&self) -> EnterGuard<'_> {
         self.handle.enter()

@@ -11,7 +11,8 @@ const SEEDS: std::ops::Range<u64> = 1..4;
 const AWAY: Duration = Duration::from_secs(6);
 const PUBACK_MAX: Duration = Duration::from_millis(300);
 /// The dead node's lease and its margin, which count from the election if it led dist.
-const TAKEOVER: std::ops::Range<Duration> = Duration::from_secs(3)..Duration::from_millis(3_900);
+const TAKEOVER: std::ops::Range<Duration> =
+    Duration::from_millis(750)..Duration::from_millis(1_300);
 
 #[test]
 fn after_a_kill_the_others_go_on_at_once_and_its_devices_when_its_lease_is_over() {
@@ -68,6 +69,55 @@ fn a_node_that_is_reported_but_lives_keeps_its_devices() {
             .publish(message("a", "alive", Qos::AtLeastOnce))
             .await?;
         assert_eq!(payloads(&mut device, MOMENT).await?, ["alive"]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_node_that_is_reported_and_cut_off_has_stopped_writing_before_its_device_is_let_in_elsewhere() {
+    for reported in 0..3 {
+        on_nodes(3, async |nodes| {
+            let (tenant, world) = (nodes.new_tenant(ProtocolVersion::V5)?, nodes.world);
+            let mut former = tenant.subscriber(reported, "moving", "a").await?;
+            let mut beside = tenant.device(reported, "publisher").await?;
+            let id = world.nodes[reported].id;
+            for other in world.members().into_iter().filter(|other| other.id != id) {
+                world.env.cut(id, other.id);
+                world.env.cut(other.id, id);
+            }
+            world.env.shards.report_gone(id, |_| true);
+            let cut = Instant::now();
+            let _present = tenant.device(reported + 1, "moving").await?;
+            let waited = cut.elapsed();
+            let late = message("a", "late", Qos::AtMostOnce);
+            beside
+                .send([Packet::Publish(Publish::new(late, None))])
+                .await?;
+            assert_eq!(payloads(&mut former, MOMENT).await?, [""; 0]);
+            assert!(TAKEOVER.contains(&waited), "node {reported}: {waited:?}");
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn a_power_failure_pauses_the_other_nodes_but_ends_none_of_their_connections() {
+    on_nodes(3, async |nodes| {
+        for failed in 0..3 {
+            let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
+            let mut device = tenant.subscriber(failed + 1, "device", "a").await?;
+            let mut publisher = tenant.device(failed + 1, "publisher").await?;
+            nodes.world.nodes[failed].request_stop(Stop::CutPower, AWAY);
+            for _ in 0..20 {
+                let message = message("a", "on", Qos::AtMostOnce);
+                publisher
+                    .send([Packet::Publish(Publish::new(message, None))])
+                    .await?;
+                sleep(MOMENT).await;
+            }
+            assert_eq!(payloads(&mut device, MOMENT).await?, ["on"; 20]);
+            nodes.until_recovered().await?;
+        }
         Ok(())
     });
 }

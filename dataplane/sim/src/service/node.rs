@@ -128,7 +128,7 @@ impl Process {
 
     /// Whether it takes new connections of a tenant itself.
     pub(crate) fn serves(&self, tenant: TenantId) -> bool {
-        let has_routes = !tenant.is_spread() || self.stores.dist.holds_lease(tenant);
+        let has_routes = !tenant.is_spread() || self.stores.dist.is_in_contact(tenant);
         self.view
             .as_ref()
             .is_none_or(|view| view.serves(tenant) && has_routes)

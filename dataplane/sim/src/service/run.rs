@@ -48,7 +48,7 @@ const RULES: Rules = Rules {
     will_grace: Micros::from_seconds(6),
     will_late: WILL_LATE,
     takeover_flush: Micros(0),
-    held_back: Micros::from_seconds(3),
+    held_back: Micros::from_seconds(5),
 };
 const WILL_LATE: Micros = Micros::from_seconds(10);
 

@@ -6,7 +6,6 @@ mod watchers;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 use tessera_shard::{
@@ -21,7 +20,7 @@ use crate::keys::{
     node_session_value, parse_node_session_value, parse_route_value, parse_session_route_key,
     route_key, route_value, session_route_key, session_routes_start, watcher_key,
 };
-use crate::nodes::{NodeSessions, Sessions, forgotten_up_to};
+use crate::nodes::{Generation, NodeSessions, Sessions, forgotten_up_to};
 use crate::notice::Notice;
 use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
@@ -44,7 +43,7 @@ pub(crate) struct Routes {
 impl Routes {
     /// `generation` counts the changes of node sessions; `memory` holds the tries.
     pub(crate) fn new(
-        generation: Arc<AtomicU64>,
+        generation: Arc<Generation>,
         memory: Arc<Memory>,
         own: Arc<OwnSessions>,
     ) -> Self {

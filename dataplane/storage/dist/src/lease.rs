@@ -1,6 +1,6 @@
-//! Leases of node sessions, without I/O. A node may act only while the shard's leader has heard
-//! from it recently. If a leader has not heard from a node for longer than a lease, it ends the
-//! node's session.
+//! Leases of node sessions, without I/O. A node may act only while the shard's leader has heard from it recently. Once its lease
+//! is over, the leader may end its session. That disconnects its devices, so the leader waits longer, unless the node is reported
+//! as gone.
 //!
 //! The node counts its lease from the moment it *sends* a renewal. The leader counts from the
 //! moment it *answers*. So however long the renewal takes, the node's lease ends first.
@@ -11,11 +11,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tessera_store_base::NodeSession;
 
-/// How long a renewal is valid. Longer than a shard needs to elect a leader, so that nodes keep their
-/// lease when a leader dies.
-pub(crate) const LEASE: Duration = Duration::from_secs(3);
-/// Extra time, because two clocks can run at different speeds.
-const DRIFT_MARGIN: Duration = Duration::from_millis(500);
+/// How long a node may route and write after it has sent a renewal that was granted.
+pub(crate) const LEASE: Duration = Duration::from_millis(800);
+/// How long it then counts as in contact with the leader: it is ready, and admits devices. Longer than an election, so that a
+/// leader's failure disconnects nobody elsewhere. Nodes below cluster level 6 also route and write for so long.
+pub(crate) const CONTACT: Duration = Duration::from_secs(3);
+
+/// When a leader ends the session of a node that is reported as gone. The margin is for clocks that run at different speeds.
+const GONE_ENDS_AFTER: Duration = LEASE.saturating_add(Duration::from_millis(200));
+/// When it ends any other session.
+const SILENT_ENDS_AFTER: Duration = CONTACT.saturating_add(Duration::from_millis(500));
 
 /// What a shard's leader knows about node sessions. Times are from one monotonic clock.
 #[derive(Debug, Default)]
@@ -26,6 +31,8 @@ pub(crate) struct Grants {
     answered: BTreeMap<NodeSession, Duration>,
     /// Sessions that are being ended. They get no renewal any more.
     ending: BTreeSet<NodeSession>,
+    /// When the node of a session was reported as gone. Every replica notes that, because it may win the election that follows.
+    reported: BTreeMap<NodeSession, Duration>,
 }
 
 impl Grants {
@@ -41,6 +48,26 @@ impl Grants {
         // Ends from another term have no effect.
         self.ending.clear();
         term.is_some()
+    }
+
+    /// The node of this session is reported as gone. The report may be wrong, so it only shortens the wait to the lease itself.
+    pub(crate) fn note_gone(&mut self, session: NodeSession, now: Duration) {
+        self.forget_old_reports(now);
+        self.reported.insert(session, now);
+    }
+
+    /// A session that has outlived a report for so long belongs to a node that runs.
+    fn forget_old_reports(&mut self, now: Duration) {
+        self.reported
+            .retain(|_, reported| now <= *reported + SILENT_ENDS_AFTER);
+    }
+
+    /// The last moment at which a session that was answered then is left alone.
+    fn kept_until(&self, session: NodeSession, answered: Duration) -> Duration {
+        match self.reported.contains_key(&session) {
+            true => answered + GONE_ENDS_AFTER,
+            false => answered + SILENT_ENDS_AFTER,
+        }
     }
 
     /// Called before a renewal is answered. `false`: the renewal is refused.
@@ -60,12 +87,12 @@ impl Grants {
         }
         self.answered.retain(|session, _| live.contains(session));
         self.ending.retain(|session| live.contains(session));
-        let mut is_overdue = |session: &NodeSession| {
-            let last = *self.answered.entry(*session).or_insert(now);
-            now.saturating_sub(last) > LEASE + DRIFT_MARGIN
-        };
-        let live = live.iter().copied();
-        let overdue: Vec<_> = live.filter(|session| is_overdue(session)).collect();
+        self.forget_old_reports(now);
+        let mut overdue = live.to_vec();
+        overdue.retain(|session| {
+            let answered = *self.answered.entry(*session).or_insert(now);
+            now > self.kept_until(*session, answered)
+        });
         self.ending.extend(&overdue);
         overdue
     }
@@ -77,8 +104,8 @@ impl Grants {
         }
         let open = self.answered.iter();
         let open = open.filter(|(session, _)| !self.ending.contains(session));
-        let oldest = open.map(|(_, answered)| *answered).min()?;
-        Some(oldest + LEASE + DRIFT_MARGIN + Duration::from_millis(1))
+        let ends = open.map(|(session, answered)| self.kept_until(*session, *answered));
+        Some(ends.min()? + Duration::from_millis(1))
     }
 }
 
@@ -154,6 +181,45 @@ mod tests {
         assert_eq!(grants.overdue(&[session(1)], at(63_501)), [session(1)]);
     }
 
+    #[test]
+    fn the_session_of_a_node_that_is_gone_ends_a_second_after_its_last_renewal() {
+        let (mut grants, live) = (Grants::default(), [session(1), session(2)]);
+        grants.note_led(Some(1));
+        grants.overdue(&live, at(0));
+        assert!(grants.grant(session(1), 1, at(200)));
+        grants.note_gone(session(1), at(300));
+        assert_eq!(grants.next_due(Some(1)), Some(at(1_201)));
+        assert_eq!(grants.overdue(&live, at(1_200)), []);
+        assert_eq!(grants.overdue(&live, at(1_201)), [session(1)]);
+    }
+
+    #[test]
+    fn a_report_from_before_the_election_counts_but_the_second_begins_with_the_term() {
+        let (mut grants, live) = (Grants::default(), [session(1)]);
+        grants.note_gone(session(1), at(0));
+        grants.note_led(Some(2));
+        assert_eq!(grants.overdue(&live, at(150)), []);
+        assert_eq!(grants.overdue(&live, at(1_150)), []);
+        assert_eq!(grants.overdue(&live, at(1_151)), live);
+    }
+
+    #[test]
+    fn a_wrong_report_is_forgotten_and_none_concerns_the_next_session_of_the_node() {
+        let next = NodeSession {
+            number: 2,
+            ..session(2)
+        };
+        let (mut grants, live) = (Grants::default(), [session(1), next]);
+        grants.note_led(Some(1));
+        grants.note_gone(session(1), at(0));
+        grants.note_gone(session(2), at(0));
+        for ms in [0, 1_000, 2_000, 3_000] {
+            assert_eq!(grants.overdue(&live, at(ms)), []);
+            assert!(grants.grant(session(1), 1, at(ms)));
+        }
+        assert_eq!(grants.overdue(&live[..1], at(6_500)), []);
+    }
+
     proptest! {
         /// Whatever the delays, and however the two clocks stand to each other: when the grantor
         /// calls a session overdue, the holder's lease is over.
@@ -161,16 +227,22 @@ mod tests {
         fn the_holder_is_past_its_lease_before_the_grantor_ends_it(
             renewals in prop::collection::vec((0..700_u64, 0..900_u64), 0..20),
             until in 0..8_000_u64,
+            is_reported: bool,
         ) {
+            // Only nodes with short leases are reported.
+            let lease = if is_reported { LEASE } else { CONTACT };
             let (mut grants, mut now, mut held_until) = (Grants::default(), 0, 0);
             grants.note_led(Some(1));
             prop_assert!(grants.overdue(&[session(1)], at(0)).is_empty());
             for (pause, way) in renewals {
                 let sent = now + pause;
                 now = sent + way;
+                if is_reported {
+                    grants.note_gone(session(1), at(now));
+                }
                 if grants.overdue(&[session(1)], at(now)).is_empty() {
                     prop_assert!(grants.grant(session(1), 1, at(now)));
-                    held_until = sent + u64::try_from(LEASE.as_millis()).unwrap();
+                    held_until = sent + u64::try_from(lease.as_millis()).unwrap();
                 } else {
                     prop_assert!(held_until < now);
                     return Ok(());

@@ -2,7 +2,6 @@
 //! tenants that it watches. Notices keep both current.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use parking_lot::RwLock;
@@ -10,7 +9,7 @@ use tessera_shard::{KeyRange, Watcher};
 use tokio::sync::Notify;
 
 use crate::key_map::KeyMap;
-use crate::nodes::Sessions;
+use crate::nodes::{Generation, Sessions};
 use crate::notice::Notice;
 use crate::tries::Memory;
 
@@ -19,14 +18,14 @@ use crate::tries::Memory;
 pub(crate) struct Mirror {
     sessions: RwLock<KeyMap<Sessions>>,
     /// Grows with each change of them.
-    generation: Arc<AtomicU64>,
+    generation: Arc<Generation>,
     memory: Arc<Memory>,
     /// Notified when tries have become outdated.
     pub(crate) outdated: Notify,
 }
 
 impl Mirror {
-    pub(crate) fn new(generation: Arc<AtomicU64>, memory: Arc<Memory>) -> Self {
+    pub(crate) fn new(generation: Arc<Generation>, memory: Arc<Memory>) -> Self {
         Self {
             sessions: RwLock::default(),
             generation,
@@ -61,7 +60,7 @@ impl Mirror {
         for known in self.sessions.write().within(keys) {
             known.merge(told);
         }
-        self.generation.fetch_add(1, Ordering::AcqRel);
+        self.generation.advance();
     }
 
     fn note_outdated(&self, keys: &KeyRange) {

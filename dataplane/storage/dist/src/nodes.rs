@@ -13,11 +13,36 @@ use tessera_shard::{RowError, Rows};
 use tessera_store_base::fences::SessionStamp;
 use tessera_store_base::{NodeSession, Reader};
 use tessera_tenancy::NodeId;
+use tokio::sync::Notify;
+use tokio::sync::futures::Notified;
 
 use crate::keys::{
     DecodeError, FORGOTTEN_KEY, NodeSessionRow, node_session_value, node_sessions,
     parse_node_session_key, parse_node_session_value,
 };
+
+/// Counts the visible changes of node sessions in all shards of a store.
+#[derive(Debug, Default)]
+pub(crate) struct Generation {
+    count: AtomicU64,
+    advanced: Notify,
+}
+
+impl Generation {
+    pub(crate) fn get(&self) -> u64 {
+        self.count.load(atomic::Ordering::Acquire)
+    }
+
+    pub(crate) fn advance(&self) {
+        self.count.fetch_add(1, atomic::Ordering::AcqRel);
+        self.advanced.notify_waiters();
+    }
+
+    /// Completes at the first change after this call.
+    pub(crate) fn next(&self) -> Notified<'_> {
+        self.advanced.notified()
+    }
+}
 
 /// The node sessions of one shard.
 #[derive(Debug, Default)]
@@ -25,8 +50,7 @@ pub(crate) struct NodeSessions {
     /// Applied, but not visible to readers yet.
     applied: Mutex<Vec<Change>>,
     rows: ArcSwap<Sessions>,
-    /// Grows with each visible change. All shards of the store share it.
-    generation: Arc<AtomicU64>,
+    generation: Arc<Generation>,
 }
 
 /// The node sessions of a shard at one moment.
@@ -181,7 +205,7 @@ impl Sessions {
 }
 
 impl NodeSessions {
-    pub(crate) fn new(generation: Arc<AtomicU64>) -> Self {
+    pub(crate) fn new(generation: Arc<Generation>) -> Self {
         Self {
             generation,
             ..Self::default()
@@ -236,7 +260,7 @@ impl NodeSessions {
 
     fn show(&self, rows: Sessions) {
         self.rows.store(Arc::new(rows));
-        self.generation.fetch_add(1, atomic::Ordering::AcqRel);
+        self.generation.advance();
     }
 }
 

@@ -14,8 +14,8 @@ use crate::key_map::KeyMap;
 pub(crate) struct OwnSession {
     /// 0: this process never had one.
     pub(crate) number: u64,
-    /// When the lease ends, or has ended. `None`: the session is lost, and no renewal brings it back.
-    pub(crate) lease_until: Option<Instant>,
+    /// When the contact with the leader ends, or has ended. The lease ends earlier. `None`: the session is lost, and no renewal brings it back.
+    pub(crate) contact_until: Option<Instant>,
 }
 
 /// This node's sessions for all keys.
@@ -35,7 +35,7 @@ impl OwnSessions {
 
     /// The sessions for these keys are lost.
     pub(crate) fn lose(&self, keys: &KeyRange) {
-        self.change(keys, |session| session.lease_until = None);
+        self.change(keys, |session| session.contact_until = None);
     }
 
     /// All sessions are lost. Returns them as they were.
@@ -43,14 +43,17 @@ impl OwnSessions {
         let mut sessions = self.0.write();
         let former = Self(RwLock::new(sessions.clone()));
         for session in sessions.within(&KeyRange::new(&[], None)) {
-            session.lease_until = None;
+            session.contact_until = None;
         }
         former
     }
 
     /// Whether no key has a session.
     pub(crate) fn are_all_lost(&self) -> bool {
-        self.0.read().values().all(|one| one.lease_until.is_none())
+        self.0
+            .read()
+            .values()
+            .all(|one| one.contact_until.is_none())
     }
 }
 

@@ -9,7 +9,6 @@ mod sessions;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{
@@ -23,6 +22,7 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 use crate::apply::Routes;
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{DecodeError, Identity, route_key};
+use crate::nodes::Generation;
 use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Memory, TenantRoutes};
@@ -44,7 +44,7 @@ pub struct Dist {
     incarnation: Incarnation,
     own: Arc<OwnSessions>,
     /// Grows with each change of node sessions in any shard.
-    generation: Arc<AtomicU64>,
+    generation: Arc<Generation>,
     /// The tries of the tenants in use.
     memory: Arc<Memory>,
     /// `None`: this node is alone, and nobody ends its session.
@@ -56,7 +56,7 @@ pub struct Dist {
 /// What the service has in common with the state machines of all shards.
 #[derive(Debug, Clone, Default)]
 struct Shared {
-    generation: Arc<AtomicU64>,
+    generation: Arc<Generation>,
     memory: Arc<Memory>,
     own: Arc<OwnSessions>,
 }

@@ -28,6 +28,9 @@ pub trait Nodes: fmt::Debug + Send + Sync {
     /// Whether a node session is still open, as far as this node knows.
     fn is_live(&self, tenant: TenantId, owner: NodeSession) -> bool;
 
+    /// Returns when a node session is [open](Self::is_live) no more.
+    fn until_ended(&self, tenant: TenantId, owner: NodeSession) -> BoxFuture<'_, ()>;
+
     /// Asks a node to close the connection of a client that has this registration: see
     /// [`Inbox::close_connection`](crate::Inbox::close_connection). `false`: the node did not
     /// answer.

@@ -189,7 +189,7 @@ pub use state::digest::StateDigest;
 pub use state::{DamagedFile, LostRoutes, LostTenants, StateSalvage};
 pub use store::handle::Shard;
 pub use store::{SteppedRead, Store};
-pub use transport::gone::GoneNodes;
+pub use transport::gone::{GoneNodes, GoneReports};
 pub use transport::{Lane, MESSAGE_BYTES_MAX, Transport, TransportError};
 
 #[cfg(test)]

@@ -126,7 +126,7 @@ impl Frontend {
         let (state, client) = (&self.state, ListedClient::from(client.clone()));
         let is_connected = state.connections.client(tenant, &client).is_some();
         (state.lists_stored_data(tenant) || (is_connected && state.can_use_stores(tenant)))
-            && state.dist.holds_lease(tenant)
+            && state.dist.is_in_contact(tenant)
             && timeout(WAIT_MAX, state.inbox.catch_up_tenant(tenant))
                 .await
                 .is_ok_and(|done| done.is_ok())

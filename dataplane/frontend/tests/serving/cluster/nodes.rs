@@ -99,7 +99,7 @@ impl Cluster {
             folder,
         };
         // A connection of `acme` shows only the lease of one shard. Another tenant may be in the other one.
-        let holds_both = |node: &Node| node.stores.dist.leased_shards().len() == 2;
+        let holds_both = |node: &Node| node.stores.dist.shards_in_contact().len() == 2;
         cluster
             .until(|| cluster.nodes.values().all(holds_both))
             .await;
@@ -139,7 +139,7 @@ impl Cluster {
         cluster.change(&credential(WIDE, "one", Policy::AllowAll));
         // Its routes get a range of their own. Until each node has its lease there, a SUBACK may take long.
         let is_ready = |node: &Node| {
-            let last = node.stores.dist.leased_shards().pop();
+            let last = node.stores.dist.shards_in_contact().pop();
             last.is_some_and(|shard| shard.keys.start() == SPREAD_IDS_START)
         };
         cluster.until(|| cluster.nodes.values().all(is_ready)).await;

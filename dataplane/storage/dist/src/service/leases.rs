@@ -9,25 +9,27 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{ProposeError, RangeStatus, Shard, ShardId};
 use tessera_store_base::NodeSession;
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::{ClusterLevel, NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Dist, RouteError};
 use crate::apply::Routes;
 use crate::command::Command;
-use crate::lease::{Grants, LEASE};
+use crate::lease::{CONTACT, Grants, LEASE};
 use crate::nodes::Sessions;
 
-/// How often a node renews its lease, and looks for sessions whose lease is over.
-pub const RENEW_EVERY: Duration = Duration::from_millis(500);
+/// How often a node renews its lease. Two renewals in a row may fail before it lapses.
+pub const RENEW_EVERY: Duration = Duration::from_millis(250);
+/// How often a leader looks for sessions that it has not seen yet.
+const OVERDUE_CHECK_EVERY: Duration = Duration::from_millis(500);
 /// How often a node looks for changes of its ranges that it is not told of.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// How long a leader waits for the majority before it answers a renewal.
 const CONFIRM_MAX: Duration = Duration::from_millis(600);
 
-/// A node without a lease for this time disconnects its devices. Longer than the leader waits after a lease, and than most
+/// A node that is out of contact for this time disconnects its devices. Longer than the leader waits then, and than most
 /// elections last.
 const CUT_OFF_AFTER: Duration = Duration::from_secs(2);
 
@@ -96,16 +98,28 @@ impl Dist {
     /// session was open then. So a node whose session began later must know all earlier routes.
     #[inline]
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
-        let shows = |session| self.read_sessions(tenant, |all| all.is_live(session)) == Some(true);
-        self.leases.is_none() || self.leased_session(tenant.as_bytes()).is_some_and(shows)
+        self.has_contact_for(tenant, CONTACT.saturating_sub(LEASE))
     }
 
-    /// The shards for whose tenants this node may act, in key order.
-    pub fn leased_shards(&self) -> Vec<RangeStatus> {
+    /// Whether this node admits devices and requests of a tenant. If its lease has lapsed, they wait for the next renewal.
+    pub fn is_in_contact(&self, tenant: TenantId) -> bool {
+        self.has_contact_for(tenant, Duration::ZERO)
+    }
+
+    #[inline]
+    fn has_contact_for(&self, tenant: TenantId, further: Duration) -> bool {
+        let shows = |session| self.read_sessions(tenant, |all| all.is_live(session)) == Some(true);
+        let session = || self.session_in_contact(tenant.as_bytes(), further);
+        self.leases.is_none() || session().is_some_and(shows)
+    }
+
+    /// The shards with whose leaders this node [is in contact](Self::is_in_contact), in key order.
+    pub fn shards_in_contact(&self) -> Vec<RangeStatus> {
         let mut ranges = self.store.ranges();
         ranges.retain(|range| {
             let shows = |session| self.is_live_in(range, session) == Some(true);
-            self.leases.is_none() || self.leased_session(range.keys.start()).is_some_and(shows)
+            let session = self.session_in_contact(range.keys.start(), Duration::ZERO);
+            self.leases.is_none() || session.is_some_and(shows)
         });
         ranges
     }
@@ -113,13 +127,13 @@ impl Dist {
     /// Whether this node has had no lease for a tenant for so long that, if the cluster has a leader, other nodes have
     /// ended its session: then a device is better served by them.
     pub fn is_cut_off(&self, tenant: TenantId) -> bool {
-        let until = self.own.get(tenant.as_bytes()).lease_until;
+        let until = self.own.get(tenant.as_bytes()).contact_until;
         self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
     }
 
     /// The same, but not while the node waits for its first lease, as when it is being given the tenant.
     pub fn has_lost_lease(&self, tenant: TenantId) -> bool {
-        self.own.get(tenant.as_bytes()).lease_until.is_some() && self.is_cut_off(tenant)
+        self.own.get(tenant.as_bytes()).contact_until.is_some() && self.is_cut_off(tenant)
     }
 
     /// Whether this node has given up its replica and its session for a tenant. Before it acts for the tenant again, it gets
@@ -130,13 +144,16 @@ impl Dist {
 
     /// Whether this node has no session for a tenant that a renewal could bring back.
     pub fn has_lost_session(&self, tenant: TenantId) -> bool {
-        self.own.get(tenant.as_bytes()).lease_until.is_none()
+        self.own.get(tenant.as_bytes()).contact_until.is_none()
     }
 
-    fn leased_session(&self, key: &[u8]) -> Option<NodeSession> {
+    /// This node's session, if its contact lasts for this further time.
+    fn session_in_contact(&self, key: &[u8], further: Duration) -> Option<NodeSession> {
         let own = self.own.get(key);
-        let is_leased = own.lease_until.is_some_and(|until| Instant::now() < until);
-        is_leased.then(|| self.session_of(own))
+        let lasts = |until| Instant::now() + further < until;
+        own.contact_until
+            .is_some_and(lasts)
+            .then(|| self.session_of(own))
     }
 
     /// The shards in which this node has no session and can open one. End the connections of their tenants, then call
@@ -144,31 +161,38 @@ impl Dist {
     pub fn shards_to_enter(&self) -> Vec<RangeStatus> {
         let mut ranges = self.store.ranges();
         ranges.retain(|range| {
-            let is_lost = self.own.get(range.keys.start()).lease_until.is_none();
+            let is_lost = self.own.get(range.keys.start()).contact_until.is_none();
             // Every SUBACK waits for the nodes that have a session, so a node that is far behind opens none.
             is_lost && range.is_ready && range.leader.is_some()
         });
         ranges
     }
 
-    /// Begins a round of renewals. Returns what to ask of each leader.
-    pub fn begin_renewals(&self) -> BTreeMap<NodeId, Vec<Renewal>> {
-        if let Some(leases) = &self.leases {
-            let (at, leaders) = (Instant::now(), self.store.leaders());
-            *leases.last_round.lock() = RenewalRound { at, leaders };
-        }
-        let mut renewals: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    /// Begins a round of renewals. Returns the requests, each with its leader.
+    ///
+    /// A leader answers a request when its slowest shard has. So a shard that was not renewed in the round before gets a request
+    /// of its own, and costs no other one its lease.
+    pub fn begin_renewals(&self) -> Vec<(NodeId, Vec<Renewal>)> {
+        let Some(leases) = &self.leases else {
+            return Vec::new();
+        };
+        let (at, leaders) = (Instant::now(), self.store.leaders());
+        let former =
+            std::mem::replace(&mut *leases.last_round.lock(), RenewalRound { at, leaders });
+        let (mut together, mut alone) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
         for status in self.store.ranges() {
             let own = self.own.get(status.keys.start());
-            if let Some(leader) = status.leader.filter(|_| own.lease_until.is_some()) {
-                let (shard, session) = (status.id, self.session_of(own));
-                renewals
-                    .entry(leader)
-                    .or_default()
-                    .push(Renewal { shard, session });
+            let Some((leader, until)) = status.leader.zip(own.contact_until) else {
+                continue;
+            };
+            let (shard, session) = (status.id, self.session_of(own));
+            let renewal = Renewal { shard, session };
+            match until + RENEW_EVERY / 2 >= former.at + CONTACT {
+                true => together.entry(leader).or_default().push(renewal),
+                false => alone.push((leader, vec![renewal])),
             }
         }
-        renewals
+        together.into_iter().chain(alone).collect()
     }
 
     /// Returns when the next round of renewals has to begin: [`RENEW_EVERY`] after the last one, or as
@@ -181,7 +205,7 @@ impl Dist {
     }
 
     /// Returns when a shard has a leader that was not asked in the last round of renewals.
-    pub async fn has_new_leader(&self) {
+    async fn has_new_leader(&self) {
         let Some(leases) = &self.leases else { return };
         loop {
             let elected = self.store.next_leader();
@@ -225,13 +249,16 @@ impl Dist {
             return;
         };
         let renewed = match outcome {
-            RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + LEASE),
+            RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + CONTACT),
             RenewalOutcome::Granted { .. } | RenewalOutcome::NotGranted => return,
             RenewalOutcome::Ended => None,
         };
         self.own.change(&status.keys, |own| {
             if own.number == renewal.session.number {
-                own.lease_until = own.lease_until.zip(renewed).map(|(old, new)| old.max(new));
+                own.contact_until = own
+                    .contact_until
+                    .zip(renewed)
+                    .map(|(old, new)| old.max(new));
             }
         });
         leases.renewed.notify_waiters();
@@ -284,11 +311,27 @@ impl Dist {
         }
     }
 
-    /// Returns when [`end_overdue`](Self::end_overdue) has to be called again: after [`RENEW_EVERY`], or as soon as a lease is
-    /// over or a shard has a new leader.
+    /// A node is [reported as gone](tessera_shard::GoneNodes). Its present sessions end as soon as their leases are over.
+    pub fn note_gone(&self, node: NodeId) {
+        let is_allowed = self.store.level().allows(ClusterLevel::SHORT_LEASES);
+        let Some(leases) = self.leases.as_ref().filter(|_| is_allowed) else {
+            return;
+        };
+        for shard in self.store.shards() {
+            let live = shard.machine().nodes().read(Sessions::live);
+            if let Some(session) = live.into_iter().find(|session| session.node == node) {
+                let mut grants = leases.grants.lock();
+                let grants = grants.entry(shard.id()).or_default();
+                grants.note_gone(session, leases.began.elapsed());
+            }
+        }
+    }
+
+    /// Returns when [`end_overdue`](Self::end_overdue) has to be called again: at the latest when a lease is over, or a shard has
+    /// a new leader.
     pub async fn overdue_check_due(&self) {
         let elected = self.store.next_leader();
-        let mut due = Instant::now() + RENEW_EVERY;
+        let mut due = Instant::now() + OVERDUE_CHECK_EVERY;
         if let Some(leases) = &self.leases {
             for shard in self.store.shards() {
                 let term = term_led(&shard);

@@ -1,7 +1,5 @@
 //! Opens this node's sessions, and says what it knows of those of other nodes.
 
-use std::sync::atomic::Ordering;
-
 use futures_util::future::try_join_all;
 use tessera_shard::{RangeStatus, ReadError, Shard, ShardId};
 use tessera_store_base::NodeSession;
@@ -44,11 +42,11 @@ impl Dist {
             self.memory.note_outdated(&keys);
             Box::pin(self.reload_in_use(&keys)).await?;
         }
-        let lease_until = Some(Instant::now());
+        let contact_until = Some(Instant::now());
         self.own.change(&keys, |own| {
             *own = OwnSession {
                 number,
-                lease_until,
+                contact_until,
             }
         });
         // The replica may have been removed just before that.
@@ -77,7 +75,18 @@ impl Dist {
 
     /// Grows with each change of node sessions that this node sees.
     pub fn sessions_generation(&self) -> u64 {
-        self.generation.load(Ordering::Acquire)
+        self.generation.get()
+    }
+
+    /// Returns when this node has seen the end of a session.
+    pub async fn until_ended(&self, tenant: TenantId, session: NodeSession) {
+        loop {
+            let changed = self.generation.next();
+            if !self.is_live(tenant, session) {
+                return;
+            }
+            changed.await;
+        }
     }
 
     /// Whether a node session has not ended, as far as this node has seen the log. A session

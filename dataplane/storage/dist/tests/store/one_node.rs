@@ -404,7 +404,7 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     enter(&dist).await;
     // It takes notice of leading, then grants.
     dist.end_overdue().await.unwrap();
-    let former = dist.begin_renewals().remove(&NODE).unwrap();
+    let former = renewals_of(&dist);
     let granted = RenewalOutcome::Granted { epoch: 1 };
     assert_eq!(dist.grant_renewals(&former).await, [granted; 2]);
     drop(dist);
@@ -424,7 +424,7 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     enter(&dist).await;
     note(&former, granted);
     assert_eq!(holds(), [false; 2], "the grant was for another session");
-    let present = dist.begin_renewals().remove(&NODE).unwrap();
+    let present = renewals_of(&dist);
     note(&present, granted);
     assert_eq!(holds(), [true; 2]);
     // The end of one session concerns the tenants of its shard only, and a late grant does not bring it back.
@@ -482,4 +482,43 @@ async fn a_deleted_tenant_is_erased_over_a_restart_and_readers_see_it() {
         ("a".to_owned(), SessionIncarnation(4))
     );
     node.stop().await;
+}
+
+fn renewals_of(dist: &Dist) -> Vec<Renewal> {
+    let requests = dist.begin_renewals().into_iter();
+    requests.flat_map(|(_, renewals)| renewals).collect()
+}
+
+#[tokio::test]
+async fn a_lease_lapses_long_before_the_contact_and_a_late_shard_is_asked_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let engine = open_member(folder.path(), 1);
+    let founded = engine.init_store(StoreKind::Dist, 2, &[NODE]).await;
+    founded.unwrap();
+    let dist = Dist::open(&engine, 2).await.unwrap();
+    enter(&dist).await;
+    tokio::time::pause();
+    let granted = RenewalOutcome::Granted { epoch: 1 };
+    let renewals = renewals_of(&dist);
+    let note = |renewal: &Renewal| dist.note_renewal(*renewal, granted, Instant::now());
+    renewals.iter().for_each(note);
+    let advance = |ms| tokio::time::advance(Duration::from_millis(ms));
+    advance(250).await;
+    assert_eq!(dist.begin_renewals(), [(NODE, renewals.clone())]);
+    note(&renewals[1]);
+    advance(250).await;
+    let apart = [(NODE, vec![renewals[1]]), (NODE, vec![renewals[0]])];
+    assert_eq!(dist.begin_renewals(), apart);
+
+    let [tenant, _] = tenants();
+    let state = || (dist.holds_lease(tenant), dist.is_in_contact(tenant));
+    advance(299).await;
+    assert_eq!(state(), (true, true));
+    advance(1).await;
+    assert_eq!(state(), (false, true));
+    advance(2_200).await;
+    assert_eq!(state(), (false, false));
+    tokio::time::resume();
+    drop(dist);
+    engine.shutdown().await;
 }

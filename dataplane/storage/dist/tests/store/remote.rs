@@ -196,7 +196,7 @@ async fn it_keeps_its_session_and_gets_all_changes_in_both_parts_of_a_split() {
     }
     sleep(Duration::from_secs(5)).await;
     cluster.renew().await;
-    assert_eq!(remote.leased_shards().len(), 2);
+    assert_eq!(remote.shards_in_contact().len(), 2);
     assert!(
         tenants
             .iter()

@@ -20,7 +20,9 @@ use crate::session::{AttachRequest, FormerOwner};
 /// than the lease of a failed node.
 pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(8);
 /// Pause before a node that did not answer is asked again.
-const CLOSE_PAUSE: Duration = Duration::from_millis(100);
+const ASK_PAUSE: Duration = Duration::from_millis(250);
+/// Pause before a fence that is not in force everywhere is tried again.
+const FENCE_PAUSE: Duration = Duration::from_millis(100);
 
 impl Inbox {
     /// Asks another node to close its connection of the client. When this returns, that connection
@@ -38,20 +40,25 @@ impl Inbox {
             return Ok(false);
         };
         let (tenant, client) = (request.tenant, &*request.client);
-        loop {
-            let is_live = nodes.is_live(tenant, former);
-            let closing = match is_live {
-                true => nodes.close_connection(former, tenant, client.clone(), registration),
-                false => nodes.fence(tenant, former, &self.inner.fences),
-            };
-            if let Ok(true) = timeout_at(deadline, closing).await {
-                return Ok(is_live);
+        let asking = async {
+            let ask = || nodes.close_connection(former, tenant, client.clone(), registration);
+            while !ask().await {
+                sleep(ASK_PAUSE).await;
             }
-            if Instant::now() + CLOSE_PAUSE >= deadline {
-                return Err(AttachError::FormerOwner { node: former.node });
+        };
+        let closing = async {
+            tokio::select! {
+                biased;
+                () = nodes.until_ended(tenant, former) => {}
+                () = asking => return true,
             }
-            sleep(CLOSE_PAUSE).await;
-        }
+            while !nodes.fence(tenant, former, &self.inner.fences).await {
+                sleep(FENCE_PAUSE).await;
+            }
+            false
+        };
+        let has_answered = timeout_at(deadline, Box::pin(closing)).await;
+        has_answered.map_err(|_elapsed| AttachError::FormerOwner { node: former.node })
     }
 
     /// Makes all stores and nodes refuse what a node session that has ended still has under way for
@@ -87,7 +94,7 @@ impl Inbox {
         };
         let fencing = Box::pin(async {
             while !self.fence_former_sessions(tenant).await {
-                sleep(CLOSE_PAUSE).await;
+                sleep(FENCE_PAUSE).await;
             }
         });
         let fenced = timeout(CLOSE_TIMEOUT, fencing).await;

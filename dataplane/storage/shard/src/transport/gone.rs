@@ -1,6 +1,7 @@
 //! Reports that the process of another node seems to have ended.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use openraft::async_runtime::watch::{Watch as _, WatchReceiver as _, WatchSender as _};
 use tessera_tenancy::NodeId;
@@ -13,7 +14,7 @@ type Runs = BTreeMap<NodeId, u64>;
 /// The nodes that a transport has found gone: their connections have ended, and their port refuses new ones. Cheap to clone.
 ///
 /// A report is no proof, because a firewall or a dead proxy looks the same. So it may start an election, which is always safe,
-/// but it must not end a lease.
+/// but a lease still ends only with time.
 #[derive(Debug, Clone)]
 pub struct GoneNodes(watched::Sender<Runs>);
 
@@ -42,22 +43,28 @@ impl GoneNodes {
     }
 
     /// The reports from now on.
-    pub(crate) fn reports(&self) -> Reports {
+    pub fn reports(&self) -> GoneReports {
         let mut runs = self.0.subscribe();
         let known = runs.borrow_and_update().clone();
-        Reports { runs, known }
+        GoneReports { runs, known }
     }
 }
 
 /// See [`GoneNodes::reports`].
-pub(crate) struct Reports {
+pub struct GoneReports {
     runs: watched::Receiver<Runs>,
     known: Runs,
 }
 
-impl Reports {
+impl fmt::Debug for GoneReports {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("GoneReports").field(&self.known).finish()
+    }
+}
+
+impl GoneReports {
     /// Waits for a change, and returns the nodes that were reported since the last call. `None`: the transport has ended.
-    pub(crate) async fn next(&mut self) -> Option<Vec<NodeId>> {
+    pub async fn next(&mut self) -> Option<Vec<NodeId>> {
         self.runs.changed().await.ok()?;
         let former = std::mem::replace(&mut self.known, self.runs.borrow_and_update().clone());
         let new = self.known.iter();

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 use crate::error::fence::Fence;
 use crate::running::open_store::OpenStore;
 use crate::running::replicas::Replicas;
-use crate::transport::gone::Reports;
+use crate::transport::gone::GoneReports;
 
 /// How often the leader looks for unfinished changes of members.
 const FINISH_INTERVAL: Duration = Duration::from_secs(1);
@@ -89,7 +89,7 @@ async fn after_checkpoints(
 }
 
 /// Starts elections in the shards whose leader is reported as gone. No shard waits for another one.
-async fn replace_gone_leaders(mut reports: Reports, replicas: Arc<Replicas>, fence: Fence) {
+async fn replace_gone_leaders(mut reports: GoneReports, replicas: Arc<Replicas>, fence: Fence) {
     // Each ends within a second, and each run of a node is reported once.
     let mut elections = FuturesUnordered::new();
     loop {
