@@ -54,10 +54,10 @@ impl Client {
     pub(crate) async fn resume_without_keep_alive(
         target: &Target,
         client_id: &str,
-    ) -> anyhow::Result<Self> {
+    ) -> anyhow::Result<(Self, bool)> {
         let silent =
             |connect: &mut Connect| (connect.clean_start, connect.keep_alive_seconds) = (false, 0);
-        Ok(Self::open(target, client_id, silent).await?.0)
+        Self::open(target, client_id, silent).await
     }
 
     async fn open(
@@ -228,10 +228,16 @@ impl Client {
     /// Waits for the next message, and acknowledges it if it has QoS 1.
     pub(crate) async fn take_publish(&mut self) -> anyhow::Result<Publish> {
         let publish = self.next_publish().await?;
-        if let Some(id) = publish.packet_id {
-            self.send(&Packet::PubAck(Ack::new(id))).await?;
-        }
+        self.acknowledge(&publish).await?;
         Ok(publish)
+    }
+
+    /// Does nothing for QoS 0.
+    pub(crate) async fn acknowledge(&mut self, publish: &Publish) -> anyhow::Result<()> {
+        match publish.packet_id {
+            Some(id) => self.send(&Packet::PubAck(Ack::new(id))).await,
+            None => Ok(()),
+        }
     }
 
     async fn send(&mut self, packet: &Packet) -> anyhow::Result<()> {

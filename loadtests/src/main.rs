@@ -59,7 +59,7 @@ use anyhow::{Context as _, ensure};
 use clap::{Parser, Subcommand};
 
 use crate::compare::pairs;
-use crate::scaling::{cluster_cost, ephemeral_share, spread_tenant};
+use crate::scaling::{cluster_cost, ephemeral_share, fleet, spread_tenant};
 use crate::target::TargetOptions;
 
 /// Measures an MQTT broker.
@@ -116,6 +116,11 @@ enum Scenario {
     EphemeralStart(ephemeral_start::EphemeralOptions),
     /// Connects one tenant's devices to 3, 6 and 9 ephemeral nodes, and measures each node's share. Needs root
     EphemeralShare(ephemeral_share::ShareOptions),
+    /// Holds 100,000 devices with persistent sessions, and kills an ephemeral and a permanent node. Measures how soon the
+    /// devices are back, and checks their messages. Needs root
+    Fleet(fleet::FleetOptions),
+    /// Runs the devices of one tenant until standard input is closed; fleet starts it
+    FleetPart,
     /// Loads two tenants that have the same nodes, and watches the cluster move them apart. Needs root
     Rebalancing(rebalancing::RebalancingOptions),
     /// Fills one spread tenant on clusters of several sizes, and compares what the fullest node stores. Needs root
@@ -180,6 +185,8 @@ async fn main() -> anyhow::Result<()> {
         Scenario::ClusterCost(options) => options.run().await,
         Scenario::EphemeralStart(options) => options.run().await,
         Scenario::EphemeralShare(options) => options.run().await,
+        Scenario::Fleet(options) => options.run().await,
+        Scenario::FleetPart => fleet::part::run().await,
         Scenario::SpreadTenant(options) => options.run().await,
         Scenario::Rebalancing(options) => options.run().await,
         Scenario::ContractRounds(options) => {

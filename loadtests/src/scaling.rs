@@ -4,11 +4,13 @@
 //! - [`cluster_cost`]: many tenants on permanent nodes.
 //! - [`spread_tenant`]: one spread tenant on permanent nodes.
 //! - [`ephemeral_share`]: the devices of one tenant on ephemeral nodes.
+//! - [`fleet`]: 100,000 devices, while nodes are killed.
 //!
 //! [`nodes`] starts a topology, and reads the figures of its processes.
 
 pub(crate) mod cluster_cost;
 pub(crate) mod ephemeral_share;
+pub(crate) mod fleet;
 mod nodes;
 pub(crate) mod spread_tenant;
 

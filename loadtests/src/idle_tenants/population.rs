@@ -105,7 +105,7 @@ impl Population {
     pub(super) async fn connect_active(self, node: usize) -> anyhow::Result<Vec<Client>> {
         for_each(0..self.active, async |number| {
             let target = target(number, node);
-            let mut device = Client::resume_without_keep_alive(&target, "device").await?;
+            let (mut device, _) = Client::resume_without_keep_alive(&target, "device").await?;
             device.publish_acknowledged("temperature", "21.5").await?;
             Ok(device)
         })

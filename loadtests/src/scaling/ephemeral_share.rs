@@ -103,7 +103,7 @@ impl ShareOptions {
     async fn connect(&self, target: Target, worker: usize) -> anyhow::Result<Vec<Device>> {
         let mut devices = Vec::new();
         for number in (worker..self.devices).step_by(self.at_once.into()) {
-            let client =
+            let (client, _) =
                 Client::resume_without_keep_alive(&target, &format!("device-{number}")).await?;
             let topic = format!("commands/{number}");
             devices.push(Device { client, topic });

@@ -20,6 +20,7 @@ use crate::{cpu, memory};
 pub(super) struct Nodes<'a> {
     machines: &'a mut Machines,
     topology: Topology,
+    killed: Vec<usize>,
 }
 
 /// The time of one phase of a load.
@@ -75,7 +76,11 @@ impl<'a> Nodes<'a> {
         topology: Topology,
     ) -> anyhow::Result<Self> {
         machines.start_all(topology).await?;
-        Ok(Self { machines, topology })
+        Ok(Self {
+            machines,
+            topology,
+            killed: Vec::new(),
+        })
     }
 
     /// The numbers of the nodes that clients use.
@@ -93,6 +98,12 @@ impl<'a> Nodes<'a> {
         tenant.at(mqtt_address(serving.start + client % serving.len()))
     }
 
+    /// The node stays away, and later phases leave it out.
+    pub(super) async fn kill(&mut self, node: usize) -> anyhow::Result<()> {
+        self.killed.push(node);
+        self.machines.kill(node).await
+    }
+
     /// Runs one phase of a load.
     pub(super) async fn time<T>(
         &self,
@@ -101,11 +112,11 @@ impl<'a> Nodes<'a> {
         let (before, begun) = (self.cpu_ms()?, Instant::now());
         let done = phase.await?;
         let (took, after) = (begun.elapsed(), self.cpu_ms()?);
-        let used = |node: usize| after[node] - before[node];
+        let used = |node: usize| Some(after[node]? - before[node]?);
         let spent = Spent {
             took,
-            cpu_ms: self.serving().map(used).collect(),
-            permanent_cpu_ms: (0..self.topology.permanent).map(used).collect(),
+            cpu_ms: self.serving().filter_map(used).collect(),
+            permanent_cpu_ms: (0..self.topology.permanent).filter_map(used).collect(),
         };
         Ok((spent, done))
     }
@@ -141,11 +152,14 @@ impl<'a> Nodes<'a> {
         self.serving().map(of).collect()
     }
 
-    /// What each node of either kind has used so far.
-    fn cpu_ms(&self) -> anyhow::Result<Vec<u64>> {
+    /// What each node of either kind has used so far. `None`: it was killed.
+    fn cpu_ms(&self) -> anyhow::Result<Vec<Option<u64>>> {
         let of = |node| {
+            if self.killed.contains(&node) {
+                return Ok(None);
+            }
             let used = cpu::used(&[self.machines.pid(node)?])?;
-            Ok(u64::try_from(used.as_millis())?)
+            Ok(Some(u64::try_from(used.as_millis())?))
         };
         (0..self.serving().end).map(of).collect()
     }
