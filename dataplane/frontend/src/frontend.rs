@@ -28,7 +28,7 @@ use crate::connected::credential_uses::CredentialUses;
 use crate::connected::expiring::Expiring;
 use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
-use crate::connection::Connection;
+use crate::connection;
 use crate::counts::{AllCounts, TenantCounts};
 use crate::event_log::readers;
 use crate::fairness::throttle::Throttle;
@@ -138,9 +138,9 @@ impl Frontend {
     }
 
     fn serve_boxed(&self, stream: Box<dyn DeviceStream>, peer: Peer) {
-        let connection = Connection::new(Arc::clone(&self.state), stream, peer);
+        let connection = connection::run(Arc::clone(&self.state), stream, peer);
         // Boxed, because a task takes memory in steps of 128 bytes.
-        let tracked = self.state.tasks.track_future(connection.run());
+        let tracked = self.state.tasks.track_future(connection);
         tokio::spawn(Box::pin(tracked));
     }
 

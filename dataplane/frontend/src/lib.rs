@@ -1,7 +1,7 @@
 //! Device connections: authentication, the connection loop, and the delivery of messages.
 //!
 //! # Contents
-//! Start reading at [`Stores::open`] and [`Frontend::start`], then at `Connection::run`.
+//! Start reading at [`Stores::open`] and [`Frontend::start`], then at `connection::run`.
 //!
 //! Setting up:
 //! - `frontend` opens the [`Stores`], and starts and stops the [`Frontend`]. It applies changes of the configuration, and gives up

@@ -1,26 +1,36 @@
 //! A PUBLISH of the client: rate, authorisation, receivers, acknowledgement.
 
+mod delivery_recorder;
+mod earlier_wills;
+mod full_queue;
+mod interleave;
+mod large_packets;
+mod look_ahead;
+pub(super) mod qos2;
+mod rate_wait;
+mod storing;
+
+use std::fmt;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use tessera_mqtt::{Message, Qos, ReasonCode};
+use tessera_inbox::PublishOrigin;
+use tessera_mqtt::{Message, PacketId, Qos, ReasonCode};
 use tessera_session::{InboundPublish, Ticket};
 use tessera_tenancy::is_http_client;
-use tokio::io::Interest;
 
-use super::completions::{PendingPublish, PublishOutcome};
-use super::rate::{Pause, RateDecision};
-use super::session::Session;
-use super::steps::{LargeFanOut, Qos2Publish, ReceivedPublish, Step};
-use super::storing::OnRefusal;
-use super::{Connection, End};
+use self::delivery_recorder::DeliveryRecorder;
+use self::storing::OnRefusal;
+use super::session::completions::{PendingPublish, PublishOutcome};
+use super::session::rate::{Pause, RateDecision};
+use super::{End, Serving, Session, Step};
 use crate::diagnostics::{Affected, Loss};
 use crate::outbox::bounds::can_ever_queue;
 use crate::publish::interleaving::can_interleave;
-use crate::publish::route::{BURST_RECEIVERS_MIN, FanOut, Publication, Routed, Transient};
-use crate::publish::targets::{Origin, TargetCache, Targets};
-use crate::tenant::Tenant;
+use crate::publish::route::{
+    BURST_RECEIVERS_MIN, ClientTerms, FanOut, Publication, Routed, Transient,
+};
+use crate::publish::targets::{Origin, Targets};
 use crate::tenant::retained_in_flight::RetainedPublish;
 use crate::tenant::store_batch::STORE_TIMEOUT;
 
@@ -28,9 +38,45 @@ use crate::tenant::store_batch::STORE_TIMEOUT;
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);
 const BLOCKED_PAUSE_MAX: Duration = Duration::from_millis(50);
 
+/// A PUBLISH of the client.
+#[derive(Debug)]
+pub(super) struct ReceivedPublish {
+    pub(super) publish: InboundPublish,
+    /// See [`Publication::expires_at`].
+    pub(super) expires_at: Option<Duration>,
+}
+
+/// A QoS 2 publish of a persistent session. Each receiver gets it once, however often the client sends it.
+#[derive(Debug, Clone)]
+struct Qos2Publish {
+    id: PacketId,
+    origin: PublishOrigin,
+    /// An earlier connection has read it, and may have handed it to some receivers.
+    is_repeated: bool,
+    recorder: DeliveryRecorder,
+}
+
+/// A publish that is being handed to many receivers.
+pub(super) struct LargeFanOut {
+    ticket: Option<Ticket>,
+    qos2: Option<Qos2Publish>,
+    publication: Publication,
+    /// `None`: the receivers are still to be found.
+    targets: Option<Arc<Targets>>,
+    fan_out: FanOut,
+    /// It has many stored receivers, and the publishes behind it may have the same ones.
+    pub(super) may_interleave: bool,
+}
+
+impl fmt::Debug for LargeFanOut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("LargeFanOut").finish_non_exhaustive()
+    }
+}
+
 /// What the tenant's rates and the client's policy say to a publish.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Admission {
+enum Admission {
     Accepted,
     /// It needs nothing more: its answer is prepared.
     Refused,
@@ -38,7 +84,7 @@ pub(super) enum Admission {
     Paused(Pause),
 }
 
-impl Connection {
+impl Serving {
     /// Hands a message of the client to its receivers. Returns a step if that has to wait for something.
     pub(super) fn handle_publish(
         &mut self,
@@ -53,14 +99,8 @@ impl Connection {
 
     /// The same for a message that is [admitted](Self::admit_publish).
     #[inline(always)]
-    pub(super) fn route_publish(
-        &mut self,
-        publish: ReceivedPublish,
-    ) -> Result<Option<Box<Step>>, End> {
-        let is_persistent = |session: &Session| session.inbox.is_persistent();
-        if publish.publish.message.qos == Qos::ExactlyOnce
-            && self.session.as_deref().is_some_and(is_persistent)
-        {
+    fn route_publish(&mut self, publish: ReceivedPublish) -> Result<Option<Box<Step>>, End> {
+        if publish.publish.message.qos == Qos::ExactlyOnce && self.session.inbox.is_persistent() {
             return Ok(Some(Box::new(Step::PublishQos2(publish))));
         }
         let large = self.fan_out(publish, None)?;
@@ -69,11 +109,9 @@ impl Connection {
 
     /// Charges a publish to the tenant's rates, and checks the client's policy.
     #[inline]
-    pub(super) fn admit_publish(&mut self, publish: &InboundPublish) -> Result<Admission, End> {
-        let can_refuse = publish.ticket.is_none() || self.is_v5();
-        let Some(session) = &mut self.session else {
-            return Ok(Admission::Refused);
-        };
+    fn admit_publish(&mut self, publish: &InboundPublish) -> Result<Admission, End> {
+        let can_refuse = publish.ticket.is_none() || self.link.is_v5();
+        let session = &mut self.session;
         if session.awaits_room
             && let Some(ticket) = publish.ticket
         {
@@ -96,9 +134,11 @@ impl Connection {
             RateDecision::Refuse(refusal) => {
                 self.turn.note_refusal();
                 self.turn.note_refused_bytes(bytes);
-                self.note_rate_limited(&refusal, &publish.message.topic);
+                self.reporter()
+                    .note_rate_limited(&refusal, &publish.message.topic);
                 if let Some(ticket) = publish.ticket {
-                    self.complete_publish(ticket, PublishOutcome::at_limit(&refusal))?;
+                    let outcome = PublishOutcome::at_limit(&refusal);
+                    self.link.complete_publish(ticket, outcome)?;
                 }
                 return Ok(Admission::Refused);
             }
@@ -121,29 +161,24 @@ impl Connection {
         publish: &InboundPublish,
         outcome: PublishOutcome,
     ) -> Result<(), End> {
-        let Some(session) = &mut self.session else {
-            return Ok(());
-        };
-        let reason = outcome.code;
-        match (
-            publish.ticket,
-            session.inbox.repeated_qos2(&self.state, publish),
-        ) {
+        let (state, session, reason) = (&self.state, &mut self.session, outcome.code);
+        match (publish.ticket, session.inbox.repeated_qos2(state, publish)) {
             (Some(ticket), Some(id)) => {
                 let repeated = (ticket, id, &publish.message);
-                session.refuse_repeated(&self.state, repeated, outcome, self.now);
+                session.refuse_repeated(state, repeated, outcome, self.now);
             }
-            (Some(ticket), None) => self.complete_publish(ticket, outcome)?,
+            (Some(ticket), None) => self.link.complete_publish(ticket, outcome)?,
             (None, _) => {}
         }
         self.turn.note_refusal();
-        self.note_refused(reason, Some(&publish.message.topic));
+        self.reporter()
+            .note_refused(reason, Some(&publish.message.topic));
         Ok(())
     }
 
     /// Hands the message to its receivers and prepares its acknowledgement. Returns what is left if that needs several turns.
     /// Receivers that already have the number of `qos2` skip the message.
-    pub(super) fn fan_out(
+    fn fan_out(
         &mut self,
         received: ReceivedPublish,
         qos2: Option<Qos2Publish>,
@@ -152,44 +187,36 @@ impl Connection {
             publish,
             expires_at,
         } = received;
-        let is_v3_repeat = publish.dup && !self.is_v5();
-        let Some(session) = &mut self.session else {
-            return Ok(None);
-        };
-        let Session {
-            target_cache,
-            tenant,
-            device,
-            outbox,
-            charges,
-            waiting_bytes,
-            ..
-        } = &mut **session;
-        let retained = RetainedPublish::begin(&tenant.retained_in_flight, &publish.message);
-        let mut fan_out = FanOut::new(retained);
-        fan_out.is_repeated = qos2.as_ref().is_some_and(|qos2| qos2.is_repeated);
-        fan_out.can_wait = true;
-        fan_out.is_room_checked = charges.has_stored();
-        fan_out.has_pending_predecessor = *waiting_bytes > 0;
-        let publisher = Origin::of(outbox.client(), &device.identity);
-        let targets = known_targets(target_cache, tenant, &publish.message, publisher);
+        let is_v3_repeat = publish.dup && !self.link.is_v5();
+        let session = &mut *self.session;
+        let retained = RetainedPublish::begin(&session.tenant.retained_in_flight, &publish.message);
+        let targets = session.known_targets(&publish.message);
+        let tenant = &session.tenant;
         // MQTT 3 would for ever repeat a message that is larger than a queue, so that one is dropped and counted.
         let refusable = !is_v3_repeat || can_ever_queue(&tenant.limits, &publish.message);
         let publication = Publication {
             message: publish.message,
             expires_at,
-            writer: device.identity.principal,
+            writer: session.device.identity.principal,
             origin: qos2.as_ref().map(|qos2| qos2.origin.clone()),
             refusable,
         };
-        let mut may_interleave = false;
         // A large payload needs a permit to be stored.
-        if let Some(targets) = targets.as_ref().filter(|_| !publication.message.is_large()) {
+        let at_once = targets.as_ref().filter(|_| !publication.message.is_large());
+        let has_more = !self.link.unread.is_empty();
+        let terms = ClientTerms {
+            is_repeated: qos2.as_ref().is_some_and(|qos2| qos2.is_repeated),
+            is_in_burst: has_more
+                && at_once.is_some_and(|all| all.local.len() >= BURST_RECEIVERS_MIN),
+            is_room_checked: session.charges.has_stored(),
+            has_pending_predecessor: session.waiting_bytes > 0,
+        };
+        let mut fan_out = FanOut::of_client(retained, terms);
+        let mut may_interleave = false;
+        if let Some(targets) = at_once {
             let receivers = targets.len();
             self.turn.note_work(receivers);
-            let has_more = !self.unread.is_empty();
-            if targets.local.len() >= BURST_RECEIVERS_MIN && has_more {
-                fan_out.is_in_burst = true;
+            if terms.is_in_burst {
                 self.turn.note_burst();
             }
             may_interleave = has_more && can_interleave(&publication.message, targets);
@@ -213,19 +240,6 @@ impl Connection {
         })))
     }
 
-    /// How many receivers a message has, if they are found without a long search.
-    pub(super) fn known_receiver_count(&mut self, message: &Message) -> Option<usize> {
-        let session = self.session.as_deref_mut()?;
-        let publisher = Origin::of(session.outbox.client(), &session.device.identity);
-        let targets = known_targets(
-            &mut session.target_cache,
-            &session.tenant,
-            message,
-            publisher,
-        );
-        Some(targets?.len())
-    }
-
     /// Hands a message to many receivers, and lets other tasks run in between. It also waits while the message is blocked.
     /// The client's next packet waits, so that its messages stay in order.
     pub(super) async fn fan_out_in_turns(&mut self, large: LargeFanOut) -> Result<(), End> {
@@ -237,21 +251,18 @@ impl Connection {
             mut fan_out,
             ..
         } = large;
-        let Some(session) = &self.session else {
-            return Ok(());
-        };
-        let tenant = Arc::clone(&session.tenant);
-        fan_out.has_pending_predecessor = session.waiting_bytes > 0;
+        let tenant = Arc::clone(&self.session.tenant);
+        fan_out.note_predecessor(self.session.waiting_bytes > 0);
         let mut targets = match targets {
             Some(targets) => targets,
-            None => self.find_targets(&publication.message).await?,
+            None => self.session.find_targets(&publication.message).await?,
         };
         let (message, mut permit) = (&publication.message, None);
         if message.is_large() && fan_out.needs_store(message, &targets) {
             permit = Some(Box::pin(self.wait_to_store(&tenant, message, &mut fan_out)).await?);
-            targets = self.find_targets(message).await?;
+            targets = self.session.find_targets(message).await?;
         }
-        fan_out.is_room_checked = false;
+        fan_out.check_room_again();
         let mut blocked: Option<(Duration, usize)> = None;
         while !fan_out.turn(&self.state, &tenant, &publication, &targets, self.now) {
             if fan_out.is_blocked() {
@@ -260,10 +271,9 @@ impl Connection {
                 let last = blocked.filter(|&(_, before)| before == copies);
                 let (since, _) = *blocked.insert(last.unwrap_or((self.now, copies)));
                 self.pause_blocked(self.now.saturating_sub(since)).await?;
-                let session = self.session.as_ref().ok_or(End::Lost)?;
-                fan_out.has_pending_predecessor = session.waiting_bytes > 0;
+                fan_out.note_predecessor(self.session.waiting_bytes > 0);
                 if !fan_out.has_begun() {
-                    targets = self.find_targets(&publication.message).await?;
+                    targets = self.session.find_targets(&publication.message).await?;
                 }
             } else {
                 self.next_turn().await;
@@ -277,18 +287,6 @@ impl Connection {
         }
         self.count_copies(&publication.message, targets.len(), &fan_out.routed);
         self.acknowledge_when_stored(ticket, qos2, &publication, fan_out.routed, targets.len())
-    }
-
-    /// The receivers of a message, also if that needs a long search.
-    async fn find_targets(&mut self, message: &Message) -> Result<Arc<Targets>, End> {
-        let session = self.session.as_deref_mut().ok_or(End::Lost)?;
-        let (cache, tenant) = (&mut session.target_cache, &session.tenant);
-        let publisher = || Origin::of(session.outbox.client(), &session.device.identity);
-        if let Some(targets) = known_targets(cache, tenant, message, publisher()) {
-            return Ok(targets);
-        }
-        let found = cache.search(tenant, &message.topic, publisher()).await;
-        found.ok_or_else(|| End::unknown_outcome(&"receivers not found"))
     }
 
     /// Does the connection's other work before a blocked publish is tried again.
@@ -308,9 +306,7 @@ impl Connection {
     /// Counts the copies of a routed message for the tenant's rates. A message without any is traced as lost.
     #[inline]
     fn count_copies(&mut self, message: &Message, receivers: usize, routed: &Routed) {
-        let Some(session) = &mut self.session else {
-            return;
-        };
+        let session = &mut self.session;
         if receivers == 0 && !message.retain {
             let affected = Affected::new(session.outbox.client(), &message.topic);
             let diagnostics = &session.tenant.counts.diagnostics;
@@ -332,11 +328,9 @@ impl Connection {
         routed: Routed,
         receivers: usize,
     ) -> Result<(), End> {
-        let is_v5 = self.is_v5();
+        let is_v5 = self.link.is_v5();
         let is_told_of_full_disk = qos2.is_some() && self.is_told_of_full_disk();
-        let Some(session) = &mut self.session else {
-            return Ok(());
-        };
+        let session = &mut self.session;
         let bytes = publication.message.body_bytes();
         let is_waiting = !routed.store_futures.is_empty() || qos2.is_some();
         let (store_futures, since) = (routed.store_futures, self.now);
@@ -370,36 +364,37 @@ impl Connection {
                     ReasonCode::NoMatchingSubscribers
                 };
                 self.turn.note_acknowledged();
-                self.complete_publish(ticket, PublishOutcome::plain(code))?;
+                self.link
+                    .complete_publish(ticket, PublishOutcome::plain(code))?;
             }
             (None, _) => {}
         }
         Ok(())
     }
-
-    /// Whether the network says, without a read, that the client has closed the connection.
-    pub(super) fn is_closed_by_client(&self) -> bool {
-        let mut cx = Context::from_waker(Waker::noop());
-        match self.stream.poll_network_ready(&mut cx, Interest::READABLE) {
-            Poll::Ready(Ok(ready)) => ready.is_read_closed(),
-            Poll::Ready(Err(_)) => true,
-            Poll::Pending => false,
-        }
-    }
 }
 
-/// The receivers of a message, if they are found without a long search.
-#[inline]
-fn known_targets(
-    cache: &mut TargetCache,
-    tenant: &Tenant,
-    message: &Message,
-    publisher: Origin<'_>,
-) -> Option<Arc<Targets>> {
-    // Such a topic is accepted only to remove a retained message of an older version: no subscriber gets it.
-    let removes = message.retain && message.payload.is_empty();
-    if removes && message.has_disallowed_characters() {
-        return Some(Arc::default());
+impl Session {
+    /// The receivers of a message, if they are found without a long search.
+    #[inline]
+    fn known_targets(&mut self, message: &Message) -> Option<Arc<Targets>> {
+        // Such a topic is accepted only to remove a retained message of an older version: no subscriber gets it.
+        let removes = message.retain && message.payload.is_empty();
+        if removes && message.has_disallowed_characters() {
+            return Some(Arc::default());
+        }
+        let publisher = Origin::of(self.outbox.client(), &self.device.identity);
+        let cache = &mut self.target_cache;
+        cache.targets(&self.tenant, &message.topic, publisher)
     }
-    cache.targets(tenant, &message.topic, publisher)
+
+    /// The receivers of a message, also if that needs a long search.
+    async fn find_targets(&mut self, message: &Message) -> Result<Arc<Targets>, End> {
+        if let Some(targets) = self.known_targets(message) {
+            return Ok(targets);
+        }
+        let publisher = Origin::of(self.outbox.client(), &self.device.identity);
+        let cache = &mut self.target_cache;
+        let found = cache.search(&self.tenant, &message.topic, publisher).await;
+        found.ok_or_else(|| End::unknown_outcome(&"receivers not found"))
+    }
 }

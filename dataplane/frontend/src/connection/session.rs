@@ -1,23 +1,33 @@
-//! What a connection holds once its CONNECT was accepted. It is boxed, so that a refused connection does not pay
-//! for it.
+//! What a connection holds once its CONNECT was accepted.
+
+pub(super) mod completions;
+pub(super) mod inbox;
+mod preview;
+pub(super) mod rate;
+pub(super) mod read_rights;
+pub(super) mod replay;
+pub(super) mod rights;
+pub(super) mod shared_memberships;
+pub(super) mod subscriptions;
+pub(super) mod waiting_packets;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::BytesMut;
+use tessera_inbox::Attached;
 use tessera_limits::ConnectionPermit;
 use tessera_login::LoggedIn;
 use tessera_tenancy::Action;
 
-use super::completions::Completions;
-use super::inbox_session::{InboxSession, Skipping};
-use super::rate::{PendingCharges, RateLimit};
-use super::replay::Replay;
+use self::completions::Completions;
+use self::inbox::{InboxSession, Skipping};
+use self::rate::{PendingCharges, RateLimit};
+use self::replay::Replay;
+use self::shared_memberships::SharedMemberships;
+use self::subscriptions::Subscriptions;
 use super::scram::Scram;
-use super::shared_memberships::SharedMemberships;
-use super::subscription_state::Subscriptions;
+use crate::outbox::Outbox;
 use crate::outbox::keep_alive::Watched as _;
-use crate::outbox::{EndReason, Outbox, Signals};
 use crate::publish::targets::TargetCache;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
@@ -28,47 +38,78 @@ const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// A connected session.
 #[derive(Debug)]
-pub(crate) struct Session {
-    pub(crate) tenant: Arc<Tenant>,
+pub(super) struct Session {
+    pub(super) tenant: Arc<Tenant>,
     /// Who the client is, and what it may do now.
-    pub(crate) device: LoggedIn,
+    pub(super) device: LoggedIn,
     /// Set if the client uses enhanced authentication: it may prove again who it is.
-    pub(super) scram: Option<Arc<Scram>>,
-    pub(crate) outbox: Arc<Outbox>,
-    pub(crate) inbox: InboxSession,
-    pub(crate) subscriptions: Subscriptions,
-    pub(crate) shared_memberships: SharedMemberships,
-    pub(crate) replay: Replay,
+    scram: Option<Arc<Scram>>,
+    pub(super) outbox: Arc<Outbox>,
+    pub(super) inbox: InboxSession,
+    pub(super) subscriptions: Subscriptions,
+    pub(super) shared_memberships: SharedMemberships,
+    pub(super) replay: Replay,
     /// Who receives the topic that the client published to last.
-    pub(crate) target_cache: TargetCache,
-    pub(crate) publish_decision: Option<Box<CachedDecision>>,
-    pub(crate) charges: PendingCharges,
-    pub(crate) rate_limit: RateLimit,
-    pub(crate) completions: Completions,
-    pub(crate) skipping: Option<Box<Skipping>>,
+    pub(super) target_cache: TargetCache,
+    publish_decision: Option<Box<CachedDecision>>,
+    pub(super) charges: PendingCharges,
+    pub(super) rate_limit: RateLimit,
+    pub(super) completions: Completions,
+    pub(super) skipping: Option<Box<Skipping>>,
     /// QoS 0 messages of the client that are not stored yet.
-    pub(crate) pending_qos0: u32,
+    pub(super) pending_qos0: u32,
     /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits
     /// for it any more.
-    pub(crate) needs_flush: bool,
-    /// No further message is acknowledged, and the connection ends when a [full queue](super::full_queue) may have room.
+    pub(super) needs_flush: bool,
+    /// No further message is acknowledged, and the connection ends when a [full queue](super::publish::full_queue) may have room.
     pub(super) awaits_room: bool,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
-    pub(crate) waiting_bytes: usize,
+    pub(super) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
     #[expect(dead_code, reason = "it is only held")]
-    pub(crate) permit: ConnectionPermit,
+    permit: ConnectionPermit,
 }
 
 /// Whether the client may publish to the topic that it published to last.
 #[derive(Debug)]
-pub(crate) struct CachedDecision {
-    pub(crate) action: Action,
-    pub(crate) topic: Box<[u8]>,
-    pub(crate) is_allowed: bool,
+struct CachedDecision {
+    action: Action,
+    topic: Box<[u8]>,
+    is_allowed: bool,
 }
 
 impl Session {
+    /// Boxed, so that a refused connection does not pay for it.
+    pub(super) fn new(
+        tenant: &Arc<Tenant>,
+        (device, scram): (LoggedIn, Option<Arc<Scram>>),
+        outbox: Arc<Outbox>,
+        permit: ConnectionPermit,
+        attached: &Attached,
+    ) -> Box<Self> {
+        Box::new(Self {
+            tenant: Arc::clone(tenant),
+            device,
+            scram,
+            inbox: InboxSession::new(attached),
+            subscriptions: Subscriptions::default(),
+            shared_memberships: SharedMemberships::default(),
+            replay: Replay::default(),
+            target_cache: TargetCache::default(),
+            publish_decision: None,
+            charges: PendingCharges::default(),
+            rate_limit: RateLimit::default(),
+            completions: Completions::default(),
+            skipping: None,
+            pending_qos0: 0,
+            needs_flush: false,
+            awaits_room: false,
+            waiting_bytes: 0,
+            permit,
+            outbox,
+        })
+    }
+
     /// Whether it belongs to an inner connection, which carries HTTP requests.
     pub(super) fn is_inner(&self) -> bool {
         tessera_tenancy::is_http_client(self.outbox.client().as_bytes())
@@ -109,7 +150,7 @@ impl Session {
     }
 
     /// Says whether the client is read from. While it is not, its keep alive time does not run.
-    pub(crate) fn run_keep_alive(&self, state: &FrontendState, runs: bool) {
+    pub(super) fn run_keep_alive(&self, state: &FrontendState, runs: bool) {
         let (keep_alive, now) = (self.outbox.keep_alive(), state.wheel.tick());
         if runs {
             keep_alive.resume(now);
@@ -121,6 +162,12 @@ impl Session {
     /// Whether so many of the client's messages wait that no more are read from it.
     pub(super) const fn has_too_much_waiting(&self) -> bool {
         self.waiting_bytes >= WAITING_BYTES_MAX
+    }
+
+    /// Whether packets of the client wait for a rate.
+    #[inline]
+    pub(super) fn is_behind(&self) -> bool {
+        self.rate_limit.behind().is_some()
     }
 
     /// Bytes were read from the client. Of an integration, only messages are metered, in [`pay`](Self::pay).
@@ -143,76 +190,5 @@ impl Session {
             self.tenant.counts.meter_bytes_received(bytes.into());
             state.note_spending(self.tenant.id);
         }
-    }
-
-    /// Moves the bytes in the outbox to the end of `into`. Returns the reason if the connection must end. After a change of
-    /// the policy, a client with many subscriptions gets nothing before [`take_in_turns`](Self::take_in_turns).
-    pub(crate) fn take(&mut self, state: &FrontendState, into: &mut BytesMut) -> Option<EndReason> {
-        let before = into.len();
-        let signals = match self.has_many_subscriptions() {
-            true => self.outbox.take_unless_changed(into),
-            false => Some(self.outbox.take(into)),
-        };
-        let Some(signals) = signals else {
-            // Publishes and stored messages are judged by the new policy meanwhile.
-            let updated = self.update_policy(&state.login);
-            let ended = self.withhold_if_denied(updated, into, before);
-            return self.outbox.end_reason().or(ended);
-        };
-        self.note_signals(&signals);
-        if !signals.credential_changed {
-            return signals.end;
-        }
-        let checked = self.update_policy(&state.login).and_then(|()| {
-            let wide = self.wide_subscriptions();
-            let denied = self.first_denied_at_once(0, wide);
-            self.finish_check(state, wide, denied.as_ref())
-        });
-        let denied = self.withhold_if_denied(checked, into, before);
-        signals.end.or(denied)
-    }
-
-    /// Whether only [`take_in_turns`](Self::take_in_turns) can go on.
-    pub(super) fn must_take_in_turns(&self) -> bool {
-        self.has_many_subscriptions() && self.outbox.has_credential_changed()
-    }
-
-    /// Like [`take`](Self::take), but other tasks run while it checks the subscriptions against the changed policy.
-    pub(super) async fn take_in_turns(
-        &mut self,
-        state: &FrontendState,
-        into: &mut BytesMut,
-    ) -> Option<EndReason> {
-        // Apart from `into`, so that nothing is written unchecked if this future is dropped.
-        let mut taken = BytesMut::new();
-        let signals = self.outbox.take(&mut taken);
-        self.note_signals(&signals);
-        let checked = match self.update_policy(&state.login) {
-            Ok(()) => self.check_subscriptions(state).await,
-            Err(reason) => Err(reason),
-        };
-        let denied = self.withhold_if_denied(checked, &mut taken, 0);
-        into.unsplit(taken);
-        signals.end.or(denied)
-    }
-
-    fn note_signals(&mut self, signals: &Signals) {
-        if signals.available {
-            self.inbox.note_available();
-        }
-        self.shared_memberships.note(signals);
-    }
-
-    /// Removes the bytes from `taken_at` on, and ends the connection, if its check has failed.
-    fn withhold_if_denied(
-        &self,
-        checked: Result<(), EndReason>,
-        bytes: &mut BytesMut,
-        taken_at: usize,
-    ) -> Option<EndReason> {
-        let reason = checked.err()?;
-        bytes.truncate(taken_at);
-        self.outbox.end(reason);
-        Some(reason)
     }
 }

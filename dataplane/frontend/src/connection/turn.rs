@@ -6,6 +6,8 @@
 
 use std::time::Duration;
 
+use tessera_session::Event;
+
 /// How long a connection is not read after [`PINGS_MAX`] or [`REFUSALS_MAX`]. No rate counts such packets, so a client could
 /// keep a core busy with them.
 const REST: Duration = Duration::from_millis(10);
@@ -145,6 +147,14 @@ impl Turn {
     /// Counts bytes of a refused message that no rate has counted.
     pub(super) fn note_refused_bytes(&mut self, bytes: usize) {
         add(&mut self.refusals, bytes / BYTES_PER_REFUSAL);
+    }
+
+    /// Counts the bytes of a message that is refused before the tenant's rates see it.
+    #[inline]
+    pub(super) fn note_bytes_if_refused(&mut self, event: &Event, bytes: usize) {
+        if matches!(event, Event::Refused(_) | Event::RefusedRepeat(_)) {
+            self.note_refused_bytes(bytes);
+        }
     }
 
     pub(super) const fn must_rest(&self) -> bool {

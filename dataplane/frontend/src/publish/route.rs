@@ -170,18 +170,10 @@ pub(crate) struct FanOut {
     /// For a shared subscription with stored and other members: the position of the stored member in `inboxes`, and
     /// the others. If that session has ended, one of them gets the message.
     fallbacks: Vec<(usize, Group)>,
-    /// A QoS 2 publish that an earlier connection has begun. Persistent sessions get no copy of QoS 0 of it.
-    pub(crate) is_repeated: bool,
-    /// More messages follow at once, so sessions of this node are woken later. The publisher must call
-    /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
-    pub(crate) is_in_burst: bool,
     /// The publisher can wait for the lease, and for room in the queue to a store or another node. Otherwise the message
     /// fails without them. It also waits until the receivers are [located](locate), which other callers see to beforehand.
-    pub(crate) can_wait: bool,
-    /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
-    pub(crate) is_room_checked: bool,
-    /// An earlier message of the publisher is not stored yet.
-    pub(crate) has_pending_predecessor: bool,
+    can_wait: bool,
+    terms: ClientTerms,
     /// The last turn has ended because the publisher has to wait. The next one tries the same receiver again.
     is_blocked: bool,
     /// The persistent sessions on other nodes whose copies of QoS 0 are not sent yet.
@@ -190,13 +182,47 @@ pub(crate) struct FanOut {
     held: Vec<HeldCopy>,
 }
 
+/// How a message of a client relates to its other ones.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct ClientTerms {
+    /// A QoS 2 publish that an earlier connection has begun. Persistent sessions get no copy of QoS 0 of it.
+    pub(crate) is_repeated: bool,
+    /// More messages follow at once, so sessions of this node are woken later. The publisher must call
+    /// [`DeferredWakeups::end_burst`](crate::outbox::DeferredWakeups::end_burst).
+    pub(crate) is_in_burst: bool,
+    /// Room in the stores' queues was checked for an earlier message that is not submitted yet.
+    pub(crate) is_room_checked: bool,
+    /// An earlier message of the publisher is not stored yet.
+    pub(crate) has_pending_predecessor: bool,
+}
+
 impl FanOut {
     /// `retained`: the message is retained too; this must have been created before the targets were searched.
-    pub(crate) fn new(retained: Option<RetainedPublish>) -> Self {
+    fn new(retained: Option<RetainedPublish>) -> Self {
         Self {
             retained,
             ..Self::default()
         }
+    }
+
+    /// The same for a message of a client, whose connection can wait.
+    pub(crate) fn of_client(retained: Option<RetainedPublish>, terms: ClientTerms) -> Self {
+        Self {
+            retained,
+            can_wait: true,
+            terms,
+            ..Self::default()
+        }
+    }
+
+    /// Other tasks may have taken the room in the stores' queues.
+    pub(crate) const fn check_room_again(&mut self) {
+        self.terms.is_room_checked = false;
+    }
+
+    /// Renews [`ClientTerms::has_pending_predecessor`] after a wait.
+    pub(crate) const fn note_predecessor(&mut self, is_pending: bool) {
+        self.terms.has_pending_predecessor = is_pending;
     }
 
     /// Whether the last turn has ended because the publisher has to wait.
@@ -310,7 +336,8 @@ impl FanOut {
         publication: &Publication,
         targets: &Targets,
     ) -> bool {
-        let (checks_room, checks_order) = (!self.is_room_checked, self.has_pending_predecessor);
+        let checks_room = !self.terms.is_room_checked;
+        let checks_order = self.terms.has_pending_predecessor;
         let waits_for_retain = self.retained.is_some()
             && ((checks_room && !state.retain.accepts_more(tenant.id))
                 || (checks_order && state.retain.is_failing(tenant.id)));
@@ -400,7 +427,7 @@ impl Walk<'_> {
         if is_over || span.is_interleaved {
             self.insert();
             self.send_to_owners();
-            if self.fan_out.is_repeated || !self.fan_out.held.is_empty() {
+            if self.fan_out.terms.is_repeated || !self.fan_out.held.is_empty() {
                 self.wait_for_held();
             }
         }

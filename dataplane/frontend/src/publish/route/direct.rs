@@ -21,7 +21,7 @@ impl Walk<'_> {
     ) -> LiveOutcome {
         // The first attempt may have reached the queue, if the subscription had a higher QoS then. QoS 0 allows to leave
         // a message out, but not to deliver it twice.
-        if self.fan_out.is_repeated {
+        if self.fan_out.terms.is_repeated {
             return LiveOutcome::Delivered;
         }
         let origin = self.origin_of_copy(share);

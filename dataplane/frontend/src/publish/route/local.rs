@@ -23,7 +23,7 @@ impl Walk<'_> {
             expires_at,
             ..
         } = self.publication;
-        let delivery = if self.fan_out.is_in_burst && target.loan.is_none() {
+        let delivery = if self.fan_out.terms.is_in_burst && target.loan.is_none() {
             target.deliver_in_burst(message, *expires_at, self.now, &mut self.deferred_wakeups)
         } else {
             target.deliver(message, *expires_at, self.now)

@@ -1,0 +1,107 @@
+//! The part of CONNECT that waits for the inbox: the connection becomes the owner of its session.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use tessera_dist::RENEW_EVERY;
+use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
+use tessera_login::Identity;
+use tessera_mqtt::{ClientId, ReasonCode};
+use tessera_session::{ConnectRequest, Refusal};
+use tessera_tenancy::{ClusterLevel, LimitCode, TenantId};
+
+use super::Connecting;
+use super::admit::at_limit;
+use crate::outbox::Outbox;
+use crate::publish::route::Transient;
+use crate::state::FrontendState;
+use crate::tenant::Tenant;
+
+/// How long a client waits until its previous connection handles no more packets. Longer than any step of that one.
+const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(60);
+
+impl Connecting {
+    pub(super) async fn attach(
+        &mut self,
+        request: &ConnectRequest,
+        (tenant, identity): (&Tenant, &Identity),
+        client: Arc<ClientId>,
+        kind: SessionKind,
+        outbox: &Arc<Outbox>,
+        arrived_ms: u64,
+    ) -> Result<Attached, Refusal> {
+        if tenant.id.is_spread() && !self.state.level.allows(ClusterLevel::SPREAD_TENANTS) {
+            let text = "a spread tenant needs level 4 of the cluster";
+            return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
+        }
+        let request = AttachRequest {
+            tenant: tenant.id,
+            log: self.attach_log(request, (tenant, identity), &client),
+            client,
+            principal: identity.principal,
+            arrived_ms,
+            clean_start: request.clean_start,
+            kind,
+            owner: Arc::<Outbox>::clone(outbox),
+            will: self.link.inbound.take_will(),
+        };
+        let state = Arc::clone(&self.state);
+        let may_take_over = |owner| state.login.may_take_over(identity, owner);
+        let attached = tokio::select! {
+            biased;
+            attached = state.inbox.attach_or_take_over(request, may_take_over) => attached,
+            () = cut_off(&state, tenant.id) => return Err(unavailable(&Transient::NoLease)),
+            () = self.closed_by_client() => {
+                let text = "the client closed the connection before its session was open";
+                // A forwarded device may still read this, if only its forwarding node seemed lost. It must try again.
+                return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
+            }
+        };
+        attached.map_err(|error| match error {
+            AttachError::OtherPrincipal => {
+                Refusal::new(ReasonCode::ClientIdentifierNotValid, error.to_string())
+            }
+            AttachError::TooManyConnections => {
+                at_limit(&tenant.limits.refuse(LimitCode::Connections))
+            }
+            AttachError::TooManySessions => at_limit(&tenant.limits.refuse(LimitCode::Sessions)),
+            AttachError::Contended { .. } => {
+                Refusal::new(ReasonCode::ServerBusy, error.to_string())
+            }
+            AttachError::FormerOwner { .. }
+            | AttachError::Propose(_)
+            | AttachError::Read(_)
+            | AttachError::UnexpectedReply => unavailable(&error),
+        })
+    }
+}
+
+/// Returns when the other nodes may have given this one up. They publish the wills of its clients then, so no connection
+/// may stay open.
+async fn cut_off(state: &FrontendState, tenant: TenantId) {
+    while !state.dist.is_cut_off(tenant) {
+        tokio::time::sleep(RENEW_EVERY).await;
+    }
+}
+
+/// Waits until the client's previous connection on this node submits nothing more, so that all of it comes before the new
+/// packets. Returns whether the new connection has to flush for it.
+pub(super) async fn finish_previous(tenant: &Tenant, attached: &Attached) -> bool {
+    let Some(previous) = &attached.former else {
+        return false;
+    };
+    let closed = tokio::time::timeout(PREVIOUS_WAIT_MAX, previous.closed());
+    if closed.await.is_err() {
+        tracing::warn!(tenant = %tenant.id, "a client's previous connection still handles packets");
+    }
+    previous.flushed().now_or_never().is_none()
+}
+
+pub(super) fn unavailable(error: &dyn std::fmt::Display) -> Refusal {
+    tracing::warn!(%error, "session not opened");
+    Refusal::new(
+        ReasonCode::ServerUnavailable,
+        "the session's shard does not answer",
+    )
+}
