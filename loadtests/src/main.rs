@@ -165,10 +165,8 @@ async fn main() -> anyhow::Result<()> {
             Ok(())
         }
         Scenario::KillRounds(options) => {
-            let ready = arguments
-                .target
-                .ready_file()
-                .context("kill-rounds needs --ready-file")?;
+            let ready = arguments.target.ready_file();
+            let ready = ready.context("kill-rounds needs --ready-file")?;
             let report = contract_rounds::run_with_bursts(&ready, &options).await?;
             report::print_json(&report);
             ensure!(
