@@ -1,4 +1,4 @@
-//! An ephemeral node copies the tenants that it needs from the permanent nodes (`EPHEMERAL_NODES.md`, Configuration).
+//! An ephemeral node copies the tenants that it needs from the permanent nodes (protocols/scale-out.md, Configuration).
 //!
 //! The crate `config` decides whether a copy may be used. This module only carries it.
 //!

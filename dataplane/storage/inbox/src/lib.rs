@@ -103,7 +103,7 @@
 //! - **Memory knows which tenants have sessions that expire.** It learns this from commits and,
 //!   after a start, from one full scan. A tenant with nothing to expire costs nothing.
 //! - All rows of a tenant are in one shard. A spread tenant has each client in the partition that its hash names, and `apply`
-//!   treats a partition like a tenant. `dataplane/SPREAD_TENANTS.md` explains what crosses partitions.
+//!   treats a partition like a tenant. `dataplane/protocols/scale-out.md, Spread tenants` explains what crosses partitions.
 
 mod apply;
 mod attached;

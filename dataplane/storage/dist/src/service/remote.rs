@@ -1,4 +1,4 @@
-//! How a node without a replica gets a tenant's routes, and gives them up (`dataplane/EPHEMERAL_NODES.md, Routes`).
+//! How a node without a replica gets a tenant's routes, and gives them up (`dataplane/protocols/scale-out.md, Routes`).
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

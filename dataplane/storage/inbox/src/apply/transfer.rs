@@ -1,7 +1,7 @@
 //! Moves messages from a shared queue to that of another partition, whose members have room.
 //!
 //! The target is stored before any message leaves. So whoever finishes a transfer gives the messages to the same partition,
-//! which takes each once. The rules are in `dataplane/SPREAD_TENANTS.md`.
+//! which takes each once. The rules are in `dataplane/protocols/scale-out.md, Shared subscriptions`.
 
 use tessera_shard::RowError;
 use tessera_tenancy::Partition;
