@@ -1,4 +1,4 @@
-"""Follows the guide "Get messages into your database" in the current folder, and fails if a message is not stored.
+"""Follows the guide to Telegraf and Node-RED in the current folder, and fails if a message is not stored.
 
 `.ci/consumers` starts Tessera and PostgreSQL for it, and puts the programs on the PATH.
 """
@@ -19,7 +19,8 @@ from typing import Any
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion, MQTTProtocolVersion
 
-GUIDE = Path(__file__).parents[2] / "docs/messages-into-a-database.md"
+GUIDE = Path(__file__).parents[2] / "docs/integrations.md"
+HEADING = "## Telegraf and Node-RED"
 MESSAGES_PER_SECOND = 50
 PAYLOAD_BYTES = 256
 # This only ends a wait that would never end.
@@ -162,8 +163,9 @@ def wait_until(what: str, holds: Callable[[], bool]) -> None:
 
 
 def code_block(language: str, position: int = 0) -> str:
-    """One of the guide's blocks in this language."""
-    return str(re.findall(rf"^```{language}\n(.*?)^```", GUIDE.read_text(), re.MULTILINE | re.DOTALL)[position])
+    """One of the section's blocks in this language."""
+    _, section = GUIDE.read_text().split(HEADING)
+    return str(re.findall(rf"^```{language}\n(.*?)^```", section, re.MULTILINE | re.DOTALL)[position])
 
 
 def ready(name: str) -> Any:

@@ -16,7 +16,6 @@ use crate::pages;
 /// Moves the usage into April 2100, so that no real month can end in the middle of the story.
 const CALENDAR: &str = include_str!("../../controlplane/api/tests/api/billing/calendar.sql");
 const PAGE: &str = include_str!("../../docs/billing.md");
-const INVOICES_PAGE: &str = include_str!("../../docs/invoices.md");
 
 const ADA: &str = "ada@orchard.example";
 const BOB: &str = "bob@orchard.example";
@@ -112,7 +111,7 @@ async fn a_company_signs_up_runs_into_its_spend_limit_and_gets_its_invoice() {
         "only owners get notices"
     );
 
-    pages::follow_in(&sandbox, &[PAGE, INVOICES_PAGE].concat()).await;
+    pages::follow_in(&sandbox, PAGE).await;
     dev.stop().await;
 }
 

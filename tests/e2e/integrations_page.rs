@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::clients::{Login, v311};
 use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
-use crate::pages::follow_in;
+use crate::pages::{between, follow_in};
 
 /// Tests run in the folder of their crate.
 const PAGE: &str = "../../docs/integrations.md";
@@ -35,7 +35,9 @@ async fn the_commands_of_the_guide_deliver_messages() {
     let old = old_broker(&sandbox).await;
     let (url, mut requests) = web_service().await;
     let page = page_on_loopback(&sandbox, port, &url);
-    let (setup, removal) = page.split_once("### Remove the bridge").unwrap();
+    let (setup, _) = page.split_once("### Remove the bridge").unwrap();
+    // `.ci/consumers` follows the rest.
+    let removal = between(&page, "### Remove the bridge", "## Telegraf and Node-RED");
     follow_in(&sandbox, setup).await;
 
     until("the dead letter is resent", || async {

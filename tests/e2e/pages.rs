@@ -20,8 +20,6 @@ use crate::every_client::installed;
 const README: &str = include_str!("../../README.md");
 const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
 const AUDIT: &str = include_str!("../../docs/audit.md");
-const USAGE: &str = include_str!("../../docs/usage.md");
-const ORGANIZATIONS: &str = include_str!("../../docs/organizations.md");
 const PLANS: &str = include_str!("../../docs/plans.md");
 const DEVICES: &str = include_str!("../../docs/devices.md");
 
@@ -68,15 +66,7 @@ async fn the_commands_of_the_pages_print_what_the_pages_show() {
     let devices = DEVICES
         .replace("=8883 ", &format!("={} ", dev.ready["mqtts_port"]))
         .replace(":8084/", &format!(":{}/", dev.ready["wss_port"]));
-    for page in [
-        README,
-        TUTORIAL,
-        ORGANIZATIONS,
-        &devices,
-        AUDIT,
-        USAGE,
-        PLANS,
-    ] {
+    for page in [README, TUTORIAL, &devices, AUDIT, PLANS] {
         follow(page, &sandbox.path("."), &clients).await;
     }
     dev.stop().await;
@@ -107,6 +97,12 @@ pub(crate) async fn follow_in(sandbox: &Sandbox, page: &str) {
 pub(crate) async fn follow_with_clients(sandbox: &Sandbox, page: &str) {
     make_clone(sandbox);
     follow(page, &sandbox.path("."), &installed().await).await;
+}
+
+/// The part of a page from one heading up to another.
+pub(crate) fn between<'a>(page: &'a str, heading: &str, end: &str) -> &'a str {
+    let (_, rest) = page.split_once(heading).unwrap();
+    rest.split_once(end).unwrap().0
 }
 
 /// Makes the folder look like a clone in which Tessera was built and `dev` runs.

@@ -1,16 +1,14 @@
-//! The commands of the pages about people and their second factors.
+//! The commands of the page about organizations and their people.
 
 use crate::dev::Sandbox;
 use crate::pages::follow_in;
 
-const PAGE: &str = include_str!("../../docs/people.md");
-const TWO_FACTOR: &str = include_str!("../../docs/two-factor.md");
+const PAGE: &str = include_str!("../../docs/organizations.md");
 
 #[tokio::test]
-async fn the_commands_of_the_page_invite_people_and_sign_them_in() {
+async fn the_commands_of_the_page_set_up_organizations_and_sign_people_in() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    let path = "```sh\nexport PATH=\"$PWD/target/release:$PATH\"\n```\n";
-    follow_in(&sandbox, &format!("{path}{PAGE}{TWO_FACTOR}")).await;
+    follow_in(&sandbox, PAGE).await;
     dev.stop().await;
 }

@@ -21,7 +21,7 @@ use crate::pages::follow_in;
 /// The page begins where the tutorial does.
 const PAGE: [&str; 2] = [
     "```sh\nexport PATH=\"$PWD/target/release:$PATH\"\n```\n",
-    include_str!("../../docs/presence.md"),
+    include_str!("../../docs/events.md"),
 ];
 const DEVICES: usize = 150;
 /// What the identifiers of these devices begin with.
@@ -42,7 +42,9 @@ pub(crate) struct Receiver {
 async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream() {
     let sandbox = Sandbox::new();
     let mut dev = start(&sandbox).await;
-    follow_in(&sandbox, &PAGE.concat()).await;
+    // The blocks after this heading are no commands, or need a web service.
+    let page = PAGE.concat();
+    follow_in(&sandbox, page.split_once("## Event types").unwrap().0).await;
     let (healthy, failing) = (
         Receiver::add(&sandbox, "healthy").await,
         Receiver::add(&sandbox, "failing").await,

@@ -1,16 +1,10 @@
-//! Stored messages and bans: the commands of their pages, and clients of another project.
+//! Stored messages and bans, as clients of another project see them.
 
 use rumqttc::QoS;
 use serde_json::{Value, json};
 
 use crate::clients::{Login, v311};
 use crate::dev::{Sandbox, text};
-use crate::pages::follow_in;
-
-const PAGES: [&str; 2] = [
-    include_str!("../../docs/stored-messages.md"),
-    include_str!("../../docs/bans.md"),
-];
 
 async fn run(sandbox: &Sandbox, line: &str) -> Vec<u8> {
     let done = sandbox.tessera(line).await;
@@ -23,10 +17,9 @@ async fn json_of(sandbox: &Sandbox, line: &str) -> Value {
 }
 
 #[tokio::test]
-async fn the_pages_work_and_real_clients_see_what_the_api_does_to_messages_and_bans() {
+async fn real_clients_see_what_the_api_does_to_messages_and_bans() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    follow_in(&sandbox, &PAGES.concat()).await;
     let login = Login::of(&dev.ready, 0);
     retained_messages(&sandbox, &login).await;
     bans(&sandbox, &login).await;

@@ -4,30 +4,33 @@ use serde_json::Value;
 
 use crate::clients::Login;
 use crate::dev::{Sandbox, text};
-use crate::pages::follow_in;
+use crate::pages::{between, follow_in};
 
-/// Both pages begin where the tutorial does.
-const PAGES: [&str; 3] = [
-    "```sh\nexport PATH=\"$PWD/target/release:$PATH\"\n```\n",
-    include_str!("../../docs/tokens.md"),
-    include_str!("../../docs/fleets.md"),
-];
+/// `.ci/machines` runs all of this page, on a server.
+const LOGINS: &str = include_str!("../../docs/logins.md");
+const FLEETS: &str = include_str!("../../docs/fleets.md");
 
 #[tokio::test]
 async fn the_pages_work_and_a_token_logs_in_to_its_own_tenant_only() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    follow_in(&sandbox, &PAGES.concat()).await;
+    let setup = format!(
+        "```sh\nexport PATH=\"$PWD/target/release:$PATH\"\n\
+         tessera tenant create acme --plan free\nurl=mqtt://127.0.0.1:{}\n```\n",
+        sandbox.mqtt_port
+    );
+    let tokens = between(LOGINS, "## Tokens for browsers", "## Login webhooks");
+    follow_in(&sandbox, &[&setup, tokens, FLEETS].concat()).await;
 
     // Both tenants get their issuers now, so each token is used right after a first call.
-    let (of_shop, of_plant) = (
-        token(&sandbox, "shop").await,
+    let (of_acme, of_plant) = (
+        token(&sandbox, "acme").await,
         token(&sandbox, "plant").await,
     );
     for (username, password, is_accepted) in [
         ("plant.app", &of_plant, true),
-        ("shop.app", &of_shop, true),
-        ("plant.app", &of_shop, false),
+        ("acme.app", &of_acme, true),
+        ("plant.app", &of_acme, false),
     ] {
         let login = Login {
             port: sandbox.mqtt_port,

@@ -1,4 +1,4 @@
-//! "Why did my device not get this message?": the commands of its page, and real causes with clients of another project.
+//! "Why did my device not get this message?": the commands of the page about clients, and real causes with clients of another project.
 
 use rumqttc::QoS;
 use serde_json::Value;
@@ -10,7 +10,7 @@ use crate::pages::follow_in;
 /// The page begins where the tutorial does. It creates the tenant `garden`, with the credentials `backend` and `valve-1`.
 const PAGE: [&str; 2] = [
     "```sh\nexport PATH=\"$PWD/target/release:$PATH\"\n```\n",
-    include_str!("../../docs/why.md"),
+    include_str!("../../docs/clients.md"),
 ];
 
 #[tokio::test]

@@ -107,7 +107,7 @@ fn the_table_of_contents_names_every_page() {
 #[test]
 fn the_readme_of_the_rust_sdk_shows_the_quickstart() {
     let block = format!(
-        "```rust\n{}```",
+        "```rust,no_run\n{}```",
         read("examples/rust/src/bin/quickstart.rs")
     );
     assert!(read("tenant-sdk/rust/README.md").contains(&block));

@@ -32,7 +32,7 @@ pub mod webhook;
 
 pub use tessera_api_types as types;
 
-/// Makes the programs of the SDK's page doc tests.
+/// Makes the programs of the README doc tests.
 #[cfg(all(doctest, feature = "tls"))]
-#[doc = include_str!("../../../docs/rust-sdk.md")]
+#[doc = include_str!("../README.md")]
 struct Page;
