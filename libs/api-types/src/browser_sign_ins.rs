@@ -48,7 +48,7 @@ pub struct BrowserSignIn {
 }
 
 impl BrowserSignIn {
-    /// A sign-in with these members.
+    /// A sign-in with these fields.
     pub const fn new(
         user_code: String,
         address: String,

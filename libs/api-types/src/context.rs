@@ -38,7 +38,7 @@ pub struct Context {
     pub tenants: Vec<TenantContext>,
 }
 
-/// The members of the ready file of `tessera dev` that a context needs.
+/// The fields of the ready file of `tessera dev` that a context needs.
 #[derive(Debug, Deserialize)]
 struct ReadyFile {
     api_url: String,

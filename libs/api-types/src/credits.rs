@@ -68,7 +68,7 @@ pub struct CreditLimitPut {
 }
 
 impl Credit {
-    /// With these members.
+    /// With these fields.
     pub const fn new(
         id: String,
         amount: u64,

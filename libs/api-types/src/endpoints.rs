@@ -36,7 +36,7 @@ impl Endpoints {
 }
 
 impl Endpoint {
-    /// With these members.
+    /// With these fields.
     pub const fn new(url: String, scheme: String, host: String, port: u16) -> Self {
         Self {
             url,

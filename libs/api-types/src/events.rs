@@ -35,7 +35,7 @@ pub struct Event {
     pub subject: Option<String>,
     /// Always `application/json`.
     pub datacontenttype: String,
-    /// The details. Which members it has depends on the type.
+    /// The details. Which fields it has depends on the type.
     pub data: EventData,
     /// In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -43,7 +43,7 @@ pub struct Event {
     pub cursor: Option<String>,
 }
 
-/// The details of an event. Which members it has depends on the event's type.
+/// The details of an event. Which fields it has depends on the event's type.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct EventData {
@@ -277,7 +277,7 @@ impl WebhookAttempt {
     }
 }
 
-/// Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest event.
+/// Where in the event log a webhook is to go on. It has one field at most; without any, that is the oldest event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]

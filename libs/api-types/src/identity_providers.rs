@@ -215,7 +215,7 @@ impl IdentityProviderPut {
 }
 
 impl Identity {
-    /// An identity with these members.
+    /// An identity with these fields.
     pub const fn new(provider: String, subject: String, created_at: OffsetDateTime) -> Self {
         Self {
             provider,

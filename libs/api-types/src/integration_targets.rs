@@ -1,7 +1,7 @@
 //! The systems with which integrations exchange messages.
 //!
 //! Requests and responses share these types. A response has no secret, and every default filled in but that of
-//! `verify_ca_only`: a control plane before 0.5.0 refuses that member, so what was read could not be written back.
+//! `verify_ca_only`: a control plane before 0.5.0 refuses that field, so what was read could not be written back.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use crate::secret::Secret;
 
-/// The system at the other end of an integration. It has exactly one member, which cannot be exchanged for another.
+/// The system at the other end of an integration. It has exactly one field, which cannot be exchanged for another.
 ///
 /// Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has changed: then it
 /// must be given again. An empty one is removed.
@@ -36,7 +36,7 @@ pub struct IntegrationTarget {
     pub mqtt: Option<MqttTarget>,
 }
 
-/// The one member of an [`IntegrationTarget`].
+/// The one field of an [`IntegrationTarget`].
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub enum TargetSettings<'a> {
@@ -47,7 +47,7 @@ pub enum TargetSettings<'a> {
 }
 
 impl IntegrationTarget {
-    /// Its member. `None` if it has none, or several.
+    /// Its field. `None` if it has none, or several.
     #[doc(hidden)]
     pub fn settings(&self) -> Option<TargetSettings<'_>> {
         match (&self.http, &self.postgresql, &self.kafka, &self.mqtt) {
@@ -59,7 +59,7 @@ impl IntegrationTarget {
         }
     }
 
-    /// The name of its member, such as `http`. `unknown` if it has none that this version knows.
+    /// The name of its field, such as `http`. `unknown` if it has none that this version knows.
     pub fn kind(&self) -> &'static str {
         match self.settings() {
             Some(TargetSettings::Http(_)) => "http",

@@ -53,10 +53,10 @@ pub struct Integration {
     pub state: Option<IntegrationState>,
     /// The system at the other end, without its secrets.
     pub target: IntegrationTarget,
-    /// The write-only members of the target that have a value, such as `password`.
+    /// The write-only fields of the target that have a value, such as `password`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stored_secrets: Vec<String>,
-    /// After a restore: the members of the target that must be given again before it can run.
+    /// After a restore: the fields of the target that must be given again before it can run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_secrets: Vec<String>,
     /// HTTP: the names of the headers that were given in `headers`.
@@ -196,7 +196,7 @@ pub struct IntegrationError {
 }
 
 impl IntegrationError {
-    /// With these members.
+    /// With these fields.
     pub const fn new(at: OffsetDateTime, message: String) -> Self {
         Self { at, message }
     }
@@ -216,7 +216,7 @@ pub struct IntegrationTest {
 }
 
 impl IntegrationTest {
-    /// With these members.
+    /// With these fields.
     pub const fn new(ok: bool, message: String, duration_ms: u64) -> Self {
         Self {
             ok,
@@ -379,7 +379,7 @@ pub struct IntegrationBatch {
 }
 
 impl IntegrationBatch {
-    /// With these members.
+    /// With these fields.
     pub const fn new(
         tenant: String,
         integration: String,

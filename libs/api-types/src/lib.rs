@@ -38,7 +38,7 @@
 //! - `context`: the file in which `tessera dev` leaves its addresses and keys for the client commands. Not part of the SDK.
 //!
 //! # Invariants
-//! - Requests refuse unknown members; answers tolerate them, so that v1 can grow.
+//! - Requests refuse unknown fields; answers tolerate them, so that v1 can grow.
 //! - A request holds plain texts; the server parses them and names each wrong one by its pointer.
 //! - A secret never shows in `Debug`.
 //!
@@ -46,7 +46,7 @@
 //! - `revision` is the number of a resource's state and stands in its `ETag` as `"r<revision>"`. It is
 //!   given once in an installation, so no other resource ever has it.
 //!   `config_revision` is the number of the pushed change, which nodes report when they applied it.
-//! - Customers' programs write these types out, with all their members. So a released type gets no new member:
+//! - Customers' programs write these types out, with all their fields. So a released type gets no new field:
 //!   a type beside it does, as [`NodeStatus`] beside [`Node`], which is `non_exhaustive` and can grow.
 //! - An answer to a write has `applied` only if the caller asked with `?wait=applied`.
 //! - Only the feature `openapi` compiles `utoipa`, and the SDK leaves it off. Then `utoipa` is the name of a stand-in, whose

@@ -73,7 +73,7 @@ pub struct UserProperty {
 }
 
 impl UserProperty {
-    /// With these members.
+    /// With these fields.
     pub fn new(name: impl Into<String>, value: impl Into<String>) -> Self {
         Self {
             name: name.into(),

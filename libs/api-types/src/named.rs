@@ -1,4 +1,4 @@
-//! Schemas that the API document has by name. `#[schema(value_type = Slug)]` makes a member refer to
+//! Schemas that the API document has by name. `#[schema(value_type = Slug)]` makes a field refer to
 //! one. What they say is added where the document is made, from the rules that the server enforces.
 
 #[cfg(feature = "openapi")]

@@ -1,7 +1,7 @@
 //! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks, bans.
 //!
 //! Each has a name, which stands in its path. `PUT` creates it or replaces it whole. What a request may say is
-//! `…Put`; the answer has the same members.
+//! `…Put`; the answer has the same fields.
 
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ impl ObjectInfo {
     }
 }
 
-/// The types of one kind of object. The answer has the members of the request, but for those marked `request`, and
+/// The types of one kind of object. The answer has the fields of the request, but for those marked `request`, and
 /// those marked `answer` besides.
 macro_rules! object {
     (
@@ -271,7 +271,8 @@ object! {
     request {
         /// Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are never
         /// shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep its
-        /// scheme, host and port.
+        /// scheme, host and port. Headers of the connection, such as `Host`, cannot be set, nor can `Content-*`, `Proxy-*`,
+        /// `Webhook-*` and `X-Forwarded-*`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         headers: Option<BTreeMap<String, Secret>>,
     }

@@ -48,7 +48,7 @@ pub struct NodeStatus {
     pub resources: Option<NodeResources>,
 }
 
-/// What a node uses of its machine. A member is missing if the node cannot measure it.
+/// What a node uses of its machine. A field is missing if the node cannot measure it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct NodeResources {

@@ -104,7 +104,7 @@ impl Default for Price {
 }
 
 impl PlanPrices {
-    /// With these members.
+    /// With these fields.
     pub const fn new(plan: PlanSlug, version: u64, prices: Option<Prices>) -> Self {
         Self {
             plan,

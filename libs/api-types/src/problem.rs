@@ -29,7 +29,7 @@ pub struct Problem {
     pub code: ErrorCode,
     /// The id of the request. Name it when you ask for help.
     pub request_id: String,
-    /// Each wrong member of the body; empty for other refusals.
+    /// Each wrong field of the body; empty for other refusals.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<FieldError>,
     /// With `stale_revision` and `already_exists`: the `ETag` that is current.
@@ -40,7 +40,7 @@ pub struct Problem {
     pub missing_scope: Option<String>,
 }
 
-/// One wrong member of a body.
+/// One wrong field of a body.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FieldError {
     /// Where it stands (RFC 6901). The empty text is the whole body.

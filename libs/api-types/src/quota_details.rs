@@ -226,7 +226,7 @@ impl NewOverride {
 }
 
 impl NearLimit {
-    /// With these members.
+    /// With these fields.
     pub const fn new(tenant: TenantSlug, name: String, usage: u64, percent: u64) -> Self {
         Self {
             tenant,

@@ -23,7 +23,7 @@ pub struct ReservedSlug {
 }
 
 impl ReservedSlug {
-    /// A reservation with all its members.
+    /// A reservation with all its fields.
     pub const fn new(
         slug: String,
         tenant: TenantId,

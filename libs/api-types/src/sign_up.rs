@@ -42,7 +42,7 @@ pub struct SignUpSettings {
     pub config_revision: Option<u64>,
 }
 
-/// `PUT /v1/platform/sign-up`. A member that is left out gets its default.
+/// `PUT /v1/platform/sign-up`. A field that is left out gets its default.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({"enabled": false, "plan": "free", "mail_domains": ["example.com"], "sign_ups_per_day": 100})))]

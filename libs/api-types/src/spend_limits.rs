@@ -59,7 +59,7 @@ pub enum SpendAction {
 }
 
 impl SpendLimitPut {
-    /// With these members.
+    /// With these fields.
     pub const fn new(amount: u64, action: SpendAction) -> Self {
         Self { amount, action }
     }

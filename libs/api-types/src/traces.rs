@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-/// One thing that a trace shows. Members that do not apply are absent.
+/// One thing that a trace shows. Fields that do not apply are absent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(examples(json!({
     "kind": "received", "at": "2027-01-01T00:00:01.25Z", "detail": "", "node": "1234567890", "client_id": "sensor-7",

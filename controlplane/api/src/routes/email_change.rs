@@ -37,6 +37,9 @@ pub(crate) fn resource() -> Resource {
 ///
 /// Nothing changes until the link is used. It replaces the user's other links that open or change the account. The response does
 /// not tell whether another account has the address. A user can ask three times in an hour.
+///
+/// Using the link needs the account's cookie or password. The former address is told, and all links that were sent to it end.
+/// 409 `mail_needed`: the installation sends no email.
 #[utoipa::path(post, path = "/v1/me/email", tag = "account", params(WriteParams), request_body = EmailChangeRequest,
     responses((status = 200, body = EmailChange, description = "A mail is on its way to the new address")))]
 async fn request_email_change(

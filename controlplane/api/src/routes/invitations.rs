@@ -45,6 +45,9 @@ pub(crate) fn resource() -> Resource {
 ///
 /// The link is mailed, or shown here if the installation sends no mail. It lasts seven days, and replaces an open
 /// invitation of the same address. An organization has at most 100 open invitations, and sends at most 100 in a day.
+///
+/// 403 `quota_exceeded`: the organization is at its limit `members`, which is checked again when the user joins. A user
+/// belongs to at most 100 organizations. 409 `email_taken`: the address is that of a member.
 #[utoipa::path(post, path = "/v1/organizations/{organization}/invitations", tag = "members",
     params(("organization" = String, Path, description = "Its id or slug"), WriteParams),
     request_body = InvitationCreate,

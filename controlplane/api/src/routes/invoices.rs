@@ -183,6 +183,8 @@ async fn list_organization_invoices(
 /// Gets an organization's invoice of a month.
 ///
 /// The sums are of all its tenants, also of deleted ones. The lines come in pages. A past month without usage has no invoice.
+///
+/// A preview prices every tenant anew for each page. To get all lines of a large organization, take the CSV file.
 #[utoipa::path(get, path = "/v1/organizations/{organization}/invoices/{month}", tag = "billing",
     params(("organization" = String, Path, description = "Its id or slug"),
         ("month" = String, Path, description = "Such as `2027-01`, or `current`"), OrganizationInvoiceParams),
@@ -277,6 +279,9 @@ async fn get_platform_invoice_totals(
 /// Lists the invoices of all payers in a month, without their lines.
 ///
 /// A payer is an organization, or a tenant that has none. Deleted ones are listed too.
+///
+/// With `by=tenant`, an organization's tenants are charged up to its spend limit, and get its credit, in the order of their
+/// ids.
 #[utoipa::path(get, path = "/v1/platform/invoices", tag = "billing", params(PlatformInvoiceParams),
     responses((status = 200, body = Page<Invoice>, description = "A page")))]
 async fn list_platform_invoices(

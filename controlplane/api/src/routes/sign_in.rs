@@ -40,6 +40,10 @@ pub(crate) fn resource() -> Resource {
 /// It needs the header `Origin` with the public URL of the installation. After 10 wrong passwords in 10 minutes for an
 /// account, or 50 from a network address, the response is 429. A user with a second factor also needs `second_factor_code`:
 /// without it, the right password gets 401 `second_factor_needed`.
+///
+/// After 5 wrong codes in 10 minutes, or 20 in 24 hours, the response is 429. Wrong recovery codes are counted apart. A code
+/// is accepted once. A user has at most 20 sessions: a further one ends the one that was idle longest. 503 `overloaded`: too
+/// many passwords wait to be checked.
 #[utoipa::path(post, path = "/v1/login", tag = "sign-in", security(()), request_body = SignIn,
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
 async fn sign_in(visitor: Visitor, body: Body<SignIn>) -> Result<OpenedSession, ApiError> {

@@ -48,6 +48,9 @@ async fn get_tenant_spend_limit(read: Read, At(name): At<String>) -> Result<Resp
 /// Sets the spend limit of a tenant.
 ///
 /// If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has cost so far.
+///
+/// Each of 50, 80 and 100 percent is notified once a month, and again after the limit was raised. At most ten notices of a
+/// limit are emailed in a day.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/spend-limit", tag = "billing",
     params(("tenant" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),
@@ -104,6 +107,9 @@ async fn get_organization_spend_limit(
 ///
 /// If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers what the
 /// month has cost so far.
+///
+/// It counts what the tenants are charged under their own limits. A stop also covers tenants that the organization gets
+/// later.
 #[utoipa::path(put, path = "/v1/organizations/{organization}/spend-limit", tag = "billing",
     params(("organization" = String, Path, description = "Its id or slug"),
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),

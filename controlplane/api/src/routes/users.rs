@@ -65,6 +65,8 @@ async fn get_user(read: Read, At(name): At<String>) -> Result<Response, ApiError
 /// Blocks or unblocks a user, or changes the user's role in the platform.
 ///
 /// A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in links have opened.
+///
+/// A key gives or takes a role of the platform only if it has all scopes of that role, and does not expire.
 #[utoipa::path(patch, path = "/v1/platform/users/{user}", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
@@ -141,6 +143,8 @@ async fn delete_user(
 ///
 /// It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's organizations an
 /// entry in its audit log.
+///
+/// The caller needs all scopes of `platform-admin`, and a key must not expire.
 #[utoipa::path(delete, path = "/v1/platform/users/{user}/second-factor", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` of the user that was read")),
@@ -186,6 +190,9 @@ async fn reset_second_factor(
 ///
 /// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind, and those
 /// that sign in.
+///
+/// If the address is not verified, using the link also removes the user's identities, except those at an organization's own
+/// provider. The caller needs all scopes of `platform-admin`, and a key must not expire.
 #[utoipa::path(post, path = "/v1/platform/users/{user}/reset-link", tag = "users",
     params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
     responses((status = 200, body = Link, description = "The link")))]

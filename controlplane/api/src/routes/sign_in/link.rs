@@ -90,6 +90,8 @@ async fn describe_link(
 /// It needs the header `Origin` with the public URL of the installation. A link that was used, was withdrawn or is too old
 /// gets 410. A request that is refused does not use the link up. A user with a second factor also needs `second_factor_code`,
 /// unless the link accepts the account's cookie: without it, the response is 401 `second_factor_needed`.
+///
+/// An invitation lasts seven days, the link of a sign-up one day, and all others one hour.
 #[utoipa::path(post, path = "/v1/login/link", tag = "sign-in", security(()), request_body = LinkUse,
     extensions(("x-repeatable" = json!(false))),
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
