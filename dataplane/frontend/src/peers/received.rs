@@ -130,6 +130,7 @@ impl LastBatch {
 
     /// A batch of the current stream was delivered.
     pub(crate) fn note_delivered(&mut self, sequence: u64, kind: BatchKind, copies: Copies) {
+        debug_assert!(sequence > self.sequence, "each batch is delivered once");
         self.sequence = sequence;
         self.unreported_copies.add_all(copies);
         (self.copies, self.report) = match kind {

@@ -64,6 +64,7 @@ impl Receipts {
 
     /// Adds a new message.
     pub(super) fn insert(&mut self, packet_id: PacketId) {
+        debug_assert_eq!(self.stage(packet_id), None, "its identifier is free");
         self.0.get_or_insert_default().insert(packet_id);
     }
 

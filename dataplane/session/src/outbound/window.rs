@@ -192,6 +192,7 @@ impl Window {
 
     /// The delivery was written, with so many bytes. Lower numbers that were not written count as done.
     pub(super) fn written(&mut self, sequence: Sequence, qos: Qos, bytes: usize) {
+        debug_assert!(sequence.0 >= self.next, "deliveries are written in order");
         let state = DeliveryState::written(qos);
         let kib = u16::try_from(bytes.div_ceil(1024)).unwrap_or(u16::MAX);
         let kib = kib.min(u16::MAX - self.open_kib);
@@ -201,7 +202,7 @@ impl Window {
             self.slots.push_back(Slot { state, kib });
             (self.open, self.next) = (self.open + 1, self.next + 1);
             self.open_kib += kib;
-            return;
+            return self.check_invariants();
         }
         self.pass_to(sequence);
         self.extend_to(sequence);
@@ -344,6 +345,16 @@ impl Window {
         if self.slots.capacity() > KEPT_SLOTS_MAX && self.slots.is_empty() {
             self.slots = VecDeque::new();
         }
+        self.check_invariants();
+    }
+
+    #[inline]
+    fn check_invariants(&self) {
+        let len = self.slots.len() as u64;
+        debug_assert!(len <= SPAN_MAX, "packet identifiers are not used twice");
+        debug_assert!((self.base..=self.base + len).contains(&self.next));
+        debug_assert!(u64::from(self.open) <= len);
+        debug_assert!(self.open > 0 || self.open_kib == 0);
     }
 }
 

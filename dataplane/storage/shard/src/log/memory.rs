@@ -67,6 +67,7 @@ impl LogMemory {
             let mut state = self.state.lock();
             if state.epoch == epoch {
                 state.durable = state.durable.max(Some(last.log_id.index));
+                state.check_invariants();
             }
         }
         if let Some(proposer) = self.proposer.get() {
@@ -133,6 +134,7 @@ impl State {
             self.sizes.add(index, payload_bytes(entry));
             self.tail.push_back(entry.clone());
         }
+        self.check_invariants();
         Ok(())
     }
 
@@ -155,6 +157,7 @@ impl State {
         self.durable = self.durable.min(keep.map(|id| id.index));
         self.archived = self.archived.min(keep.map(|id| id.index));
         self.epoch += 1;
+        self.check_invariants();
     }
 
     pub(super) fn purge(&mut self, upto: LogId) {
@@ -170,6 +173,18 @@ impl State {
         self.first = upto.index + 1;
         if self.last.is_none_or(|last| last.index < upto.index) {
             self.last = Some(upto);
+        }
+        self.check_invariants();
+    }
+
+    #[inline]
+    fn check_invariants(&self) {
+        let last = self.last.map(|id| id.index);
+        debug_assert!(self.durable <= last, "a removed entry is not durable");
+        if let (Some(front), Some(back)) = (self.tail.front(), self.tail.back()) {
+            let (from, to) = (front.log_id.index, back.log_id.index);
+            debug_assert_eq!(Some(to), last, "the tail ends with the log");
+            debug_assert_eq!(to - from + 1, self.tail.len() as u64, "and has no gaps");
         }
     }
 }
