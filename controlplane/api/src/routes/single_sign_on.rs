@@ -37,7 +37,7 @@ async fn get_single_sign_on(read: Read, At(name): At<String>) -> Result<Response
 /// Sets whether an organization requires its identity provider.
 ///
 /// It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can switch it on
-/// only in a session that came through the provider.
+/// only in a session that came through the provider. Other sessions then get 403 `sign_in_requirement_unmet`.
 #[utoipa::path(put, path = "/v1/organizations/{organization}/single-sign-on", tag = "organizations",
     params(("organization" = String, Path, description = "Its id or slug"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),

@@ -86,7 +86,8 @@ enum Action {
     Resume(SuspensionArgs),
     /// Spread an existing tenant over all nodes. Its devices cannot connect while its data is copied.
     ///
-    /// This cannot be undone. If the command is interrupted, run it again.
+    /// This cannot be undone. If the command is interrupted, run it again. Meanwhile, backups, changes of logins, and requests
+    /// that delete sessions or messages get 409 `restore_in_progress`.
     Spread {
         /// Tenant ID or slug.
         tenant: String,

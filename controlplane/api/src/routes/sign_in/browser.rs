@@ -36,6 +36,7 @@ pub(super) fn operations() -> OpenApiRouter<Arc<App>> {
 /// Begins the sign-in of a program, which its user approves in a browser.
 ///
 /// It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in ten minutes.
+/// While 10,000 sign-ins wait in the whole installation, the response is 503.
 #[utoipa::path(post, path = "/v1/login/browser", tag = "sign-in", security(()),
     responses((status = 200, body = BrowserSignInCodes, description = "Begun")))]
 async fn begin_browser_sign_in(
@@ -51,6 +52,7 @@ async fn begin_browser_sign_in(
 ///
 /// It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if the sign-in was
 /// denied, is finished or is too old. The session has the rights and the age of the one that approved it.
+/// A sign-in lasts ten minutes. More than 60 calls for it in a minute get 429.
 #[utoipa::path(post, path = "/v1/login/browser/finish", tag = "sign-in", security(()), request_body = BrowserSignInFinish,
     responses((status = 200, body = Me, description = "Signed in", headers(("Set-Cookie"), ("ETag")))))]
 async fn finish_browser_sign_in(
