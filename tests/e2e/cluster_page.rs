@@ -241,10 +241,11 @@ impl Operator {
         let old = std::mem::take(&mut self.settings);
         self.stop(1, Signal::TERM).await;
         self.start(1, "--init-cluster").await;
-        self.run(0, "raise-level", &["2"]).await.unwrap();
+        assert_eq!(self.cluster().await.level, 5, "it has raised itself");
+        self.run(0, "raise-level", &["6"]).await.unwrap();
         self.run(1, "cluster token", &[]).await.unwrap();
         self.settings = old;
-        self.assert_cannot_join(8, "the cluster has level 2").await;
+        self.assert_cannot_join(8, "the cluster has level 6").await;
         self.settings = "";
     }
 

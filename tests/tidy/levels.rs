@@ -3,21 +3,16 @@
 use std::collections::BTreeMap;
 
 const SOURCE: &str = include_str!("../../libs/tenancy/src/cluster_level.rs");
+const STORED_FORMS: &str = include_str!("../../libs/tenancy/src/stored_form.rs");
 
-/// The features of each released level, from level 1 on.
-const RELEASED: [&str; 5] = [
-    "FIRST",
-    "SLICES",
-    "RESTORE",
-    "LARGE_MESSAGES ORDERED_DELIVERY HELD_WILLS CLAIMED_WILLS RELAY REFUSED_PUBLISHES EVENT_LOG \
-     DROP_QUEUED ACKNOWLEDGE_ALL QOS2_STEPS SHARED_QOS2_INSERTS JOURNAL ZONES EPHEMERAL_NODES \
-     SPREAD_TENANTS DEDICATED_NODES REMOTE_STORES REBALANCING SHARED_CATCH_UP HELD_MESSAGES SHARED_COPIES \
-     BOUNDED_RELEASES REPLACED_MEMBERS WILLS_BY_CLIENT COMPARED_CONFIG COUNTED_PUBLISHERS \
-     REPLICATED_INDEX",
-    "PAUSED_EXPIRY WEBHOOK_OPTIONS RESERVED_OBJECTS HTTP_COUNTED_APART RESPONSE_LOCKS CLUSTER_FIGURES \
-     PURGED_RETAINED GROWING_INCARNATION COMPARED_REPLICAS CLIENT_ACTIVITY COPIED_TENANTS UNBOUNDED_TENANTS \
-     CUSTOM_DOMAINS INTEGRATIONS CONVERSION LAZY_REPLICATION ONE_WAY_BATCHES",
-];
+/// The constants of each released level, from level 1 on.
+const RELEASED: [&str; 5] = ["FIRST", "", "", "", "FLOOR"];
+
+/// The stored forms of the levels 2 to 5.
+const RELEASED_FORMS: &str = "Slices 2 Restores 3 LargeMessages Fences Wills Qos2 EventLog DropQueued AcknowledgeAll \
+     CountedPublishers Placement EphemeralNodes DedicatedNodes SpreadTenants Logins TwoSecrets 4 \
+     PausedExpiry HttpSessions PurgedRetained GrowingIncarnation ComparedReplicas Integrations Conversion \
+     WebhookOptions ReservedObjects UnboundedTenants CustomDomains 5";
 
 #[test]
 fn released_levels_have_exactly_the_features_of_their_release() {
@@ -34,9 +29,17 @@ fn released_levels_have_exactly_the_features_of_their_release() {
     }
     for (level, released) in (1..).zip(RELEASED) {
         assert_eq!(
-            levels[&level].join(" "),
+            levels.remove(&level).unwrap_or_default().join(" "),
             released,
             "a new format needs a new level"
         );
     }
+}
+
+#[test]
+fn stored_forms_keep_the_levels_of_their_release() {
+    let (_, arms) = STORED_FORMS.split_once("match self {").unwrap();
+    let words = arms.split(|c: char| !c.is_alphanumeric());
+    let words = Vec::from_iter(words.filter(|word| !["", "Self"].contains(word)));
+    assert_eq!(words.join(" "), RELEASED_FORMS);
 }

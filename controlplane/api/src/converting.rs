@@ -62,7 +62,6 @@ pub(crate) async fn move_credentials(
 /// effect. It begins and switches in one transaction, because a cancellation in between would erase the only copy.
 pub(crate) async fn repeat(app: &App, from: TenantId, to: TenantId) -> Result<(), ApiError> {
     let mut tx = app.store.begin(View::Platform).await?;
-    app.batch_changes_if_upgraded(&mut tx);
     let Some(tenant) = tx.lock_tenant(from).await? else {
         return Ok(());
     };
@@ -90,11 +89,10 @@ pub(crate) async fn repeat(app: &App, from: TenantId, to: TenantId) -> Result<()
 }
 
 /// One step of a repeated conversion. Returns whether there was one.
-pub(crate) async fn finish_repeated(tx: &mut Tx, app: &App) -> Result<bool, StoreError> {
+pub(crate) async fn finish_repeated(tx: &mut Tx) -> Result<bool, StoreError> {
     let Some(to) = tx.conversion_target(NO_EXPORT).await? else {
         return Ok(false);
     };
-    app.batch_changes_if_upgraded(tx);
     if let Some(tenant) = tx.lock_tenant(to).await? {
         move_credentials(tx, &Auditor::system("finish_spread"), &tenant).await?;
     }

@@ -118,7 +118,7 @@ impl Job {
             Self::CheckIntegrations => alerts::check_integrations(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
-            Self::FinishConversions => converting::finish_repeated(tx, app).await,
+            Self::FinishConversions => converting::finish_repeated(tx).await,
             Self::RollOutTemplates => rollout::step(tx, app).await,
             Self::ResealTemplates => templates::recovery::reseal(tx, app).await,
             Self::PushLabels => tx.push_some_labels().await,

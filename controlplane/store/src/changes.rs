@@ -45,11 +45,6 @@ struct BatchRow {
 }
 
 impl Tx {
-    /// Lets the changes of one statement share rows. A control plane of release 3d58365 cannot read such rows, so none may be running.
-    pub const fn allow_change_batches(&mut self) {
-        self.may_batch_changes = true;
-    }
-
     /// Stores a change for the nodes under the next revision: see [`Tx::record_all`].
     pub(crate) async fn record(
         &mut self,
@@ -66,11 +61,7 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let mut batches = NewBatches::default();
-        match self.may_batch_changes {
-            true => batches.add(bodies),
-            false => bodies.chunks(1).for_each(|one| batches.add(one)),
-        }
+        let batches = NewBatches::of(bodies);
         let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
@@ -240,17 +231,18 @@ impl Store {
 }
 
 impl NewBatches {
-    /// Adds as few batches as these changes need.
-    fn add(&mut self, bodies: &[ChangeBody]) {
+    /// As few batches as these changes need.
+    fn of(bodies: &[ChangeBody]) -> Self {
         let bodies = Vec::from_iter(bodies.iter().map(ChangeBody::encode));
-        let mut end = self.ends.last().copied().unwrap_or_default();
+        let (mut batches, mut end) = (Self::default(), 0);
         for batch in divide_into_frames(bodies, |body| FrameUse::of([body])) {
             end += i64::try_from(batch.len()).unwrap_or_default();
             let mut lines = Vec::from_iter(batch.iter().map(EncodedBody::as_json));
-            self.ends.push(end);
-            self.last_bodies.extend(lines.pop().map(str::to_owned));
-            self.earlier_bodies.push(lines.join("\n"));
+            batches.ends.push(end);
+            batches.last_bodies.extend(lines.pop().map(str::to_owned));
+            batches.earlier_bodies.push(lines.join("\n"));
         }
+        batches
     }
 }
 

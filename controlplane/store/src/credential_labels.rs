@@ -48,7 +48,6 @@ impl Tx {
         let ids: Vec<CredentialId> = ids.collect::<Result<_, _>>()?;
         // The credentials of a deleted tenant are purged, or pushed when they move to its new id.
         if exists && !ids.is_empty() {
-            self.allow_change_batches();
             self.announce_credentials(tenant, &ids).await?;
         }
         Ok(true)

@@ -95,8 +95,6 @@ pub struct Tx {
     pub(crate) sql: Box<Statements>,
     /// The last change that it recorded for the nodes.
     pub(crate) recorded: Option<HistoryPoint>,
-    /// See [`Tx::allow_change_batches`].
-    pub(crate) may_batch_changes: bool,
     /// See [`Tx::has_audit_entry`].
     pub(crate) has_audit_entry: bool,
     /// See [`Store::announce_restores`].
@@ -208,7 +206,6 @@ impl Store {
         Ok(Tx {
             sql: Box::new(sql),
             recorded: None,
-            may_batch_changes: false,
             has_audit_entry: false,
             announces_restores: self.announces_restores.load(Ordering::Relaxed),
             announces_labels: self.announces_labels.load(Ordering::Relaxed),

@@ -89,9 +89,6 @@ pub enum TenantDefaults {
     New,
     /// No settings, and the newest version of its plan. It is restored or adopted, so devices may know its slug already.
     Recovered,
-    /// No settings, and no version of its plan that an upgrade has added. Nodes of the first release refuse a push with a
-    /// setting or a limit that they do not know.
-    ForOldNodes,
 }
 
 /// How a caller names a tenant.
@@ -234,13 +231,13 @@ impl Tx {
     pub async fn create_tenant(&mut self, new: &TenantNew) -> Result<TenantRow, CreateTenantError> {
         let settings = match new.defaults {
             TenantDefaults::New => SettingValues::for_new_tenant(),
-            TenantDefaults::Recovered | TenantDefaults::ForOldNodes => SettingValues::default(),
+            TenantDefaults::Recovered => SettingValues::default(),
         };
         let statement = sqlx::query!(
             r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, settings, had_logins,
                 plan_version)
             values ($1, $2, $3, $4, $5, $6, $7, $8,
-                (select case when $9 and version = built_in_version then 1 else version end from plans where slug = $3))
+                (select version from plans where slug = $3))
             on conflict (slug) do nothing"#,
             new.id.as_bytes(),
             new.slug.as_str(),
@@ -249,8 +246,7 @@ impl Tx {
             to_json(&new.labels)?,
             new.deletion_protection,
             to_json(&settings)?,
-            new.defaults == TenantDefaults::Recovered,
-            new.defaults == TenantDefaults::ForOldNodes
+            new.defaults == TenantDefaults::Recovered
         );
         let inserted = match self.run(statement).await {
             Err(error) if is_about_reserved_slug(&error) => {

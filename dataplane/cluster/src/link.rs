@@ -118,7 +118,6 @@ impl Link {
     /// it.
     pub fn start(options: LinkOptions) -> Result<Self, TlsError> {
         let tls = TlsConfigs::new(options.keys, options.node)?;
-        let level = KnownLevel::new(ClusterLevel::FIRST);
         let shared = Arc::new_cyclic(|shared| Shared {
             node: options.node,
             cluster: options.cluster,
@@ -126,12 +125,8 @@ impl Link {
             streams: OnceLock::new(),
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
-            relay: Relay::new(
-                options.node,
-                level.clone(),
-                DirectCalls(Weak::clone(shared)),
-            ),
-            level,
+            relay: Relay::new(options.node, DirectCalls(Weak::clone(shared))),
+            level: KnownLevel::new(ClusterLevel::FIRST),
             source: OnceLock::new(),
             addresses: RwLock::default(),
             callers: Callers::default(),

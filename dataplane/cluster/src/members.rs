@@ -151,7 +151,7 @@ impl Membership {
     }
 
     /// Makes every earlier copy of this node's disk outdated, as soon as the others have heard of it. Call it now and then while
-    /// the node writes. All members must know [`ClusterLevel::GROWING_INCARNATION`](tessera_tenancy::ClusterLevel::GROWING_INCARNATION).
+    /// the node writes. All members must know [`StoredForm::GrowingIncarnation`](tessera_tenancy::StoredForm::GrowingIncarnation).
     pub fn advance_life(&self) {
         self.0.state.lock().must_advance = true;
         self.0.unstored.notify_one();

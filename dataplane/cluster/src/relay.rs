@@ -25,8 +25,8 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
-use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_shard::{GoneNodes, Lane, Transport, TransportError};
+use tessera_tenancy::NodeId;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use self::peer::Peer;
@@ -79,15 +79,12 @@ pub trait Network: fmt::Debug + Send + Sync + 'static {
 
 /// Sends the calls of a node directly, or through other members where that fails. Relays their calls too. Cheap to
 /// clone.
-///
-/// Below [`ClusterLevel::RELAY`] it makes only direct calls.
 #[derive(Debug, Clone)]
 pub struct Relay(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
     node: NodeId,
-    level: KnownLevel,
     network: Box<dyn Network>,
     /// The other members.
     peers: RwLock<BTreeMap<NodeId, Arc<Peer>>>,
@@ -96,10 +93,9 @@ struct Shared {
 
 impl Relay {
     /// A relay that knows no other members yet. [`run`](Self::run) has to run beside it.
-    pub fn new(node: NodeId, level: KnownLevel, network: impl Network) -> Self {
+    pub fn new(node: NodeId, network: impl Network) -> Self {
         Self(Arc::new(Shared {
             node,
-            level,
             network: Box::new(network),
             peers: RwLock::default(),
             windows: RelayWindows::new(),
@@ -122,9 +118,7 @@ impl Relay {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
-            if self.0.level.allows(ClusterLevel::RELAY) {
-                self.handle_tick();
-            }
+            self.handle_tick();
         }
     }
 
@@ -340,9 +334,7 @@ impl Transport for Relay {
     /// Such requests are not relayed.
     fn send_one_way(&self, to: NodeId, request: Bytes) -> bool {
         let is_direct = |peer: Arc<Peer>| peer.selector.lock().path() == Path::Direct;
-        self.0.level.allows(ClusterLevel::ONE_WAY_BATCHES)
-            && self.peer(to).is_none_or(is_direct)
-            && self.0.network.send_one_way(to, request)
+        self.peer(to).is_none_or(is_direct) && self.0.network.send_one_way(to, request)
     }
 
     fn gone_nodes(&self) -> Option<GoneNodes> {

@@ -73,7 +73,7 @@ use crate::outbox::keep_alive::{KeepAlive, Watched};
 
 pub(crate) use burst::DeferredWakeups;
 pub(crate) use end_reason::EndReason;
-pub(crate) use held::{HeldCopies, HeldCopy, HeldMessage, HeldOutcome, STALL_MAX, join_held};
+pub(crate) use held::{HeldCopies, HeldCopy, HeldMessage, HeldOutcome, join_held};
 pub(crate) use ids::{ConnectionId, ConnectionKey, ListedClient};
 pub(crate) use live_topics::Position;
 pub(crate) use wake::Woken;

@@ -43,8 +43,7 @@ struct QueueEntry {
 
 /// No other request with `match: any` is published for the response topic until this is dropped.
 pub(crate) struct ResponseLock {
-    /// `None` during an upgrade, while some node may not know such locks.
-    _on_all_nodes: Option<Subscribed>,
+    _on_all_nodes: Subscribed,
     _on_this_node: OwnedMutexGuard<QueueEntry>,
 }
 
@@ -62,12 +61,8 @@ impl ResponseQueues {
                 .queue((login.tenant(), name.clone()))
                 .lock_owned()
                 .await;
-            let on_all_nodes = match login.can_lock_response_topics() {
-                true => Some(lock_on_all_nodes(client, &name, deadline).await?),
-                false => None,
-            };
             Ok(ResponseLock {
-                _on_all_nodes: on_all_nodes,
+                _on_all_nodes: lock_on_all_nodes(client, &name, deadline).await?,
                 _on_this_node: on_this_node,
             })
         };

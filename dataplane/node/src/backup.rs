@@ -32,7 +32,7 @@ use tessera_shard::DiskState;
 use tessera_tenancy::backup::{
     BackupNode, BackupRequest, BackupResponse, Checksum, SMALL_BYTES_MAX,
 };
-use tessera_tenancy::{NodeResponse, TenantId};
+use tessera_tenancy::{NodeResponse, StoredForm, TenantId};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -378,9 +378,9 @@ impl Backups {
     }
 
     fn expect_level(&self) -> Result<(), BackupError> {
-        match self.level() >= ClusterLevel::RESTORE {
+        match self.level() >= StoredForm::Restores.level() {
             true => Ok(()),
-            false => Err(BackupError::Level(ClusterLevel::RESTORE)),
+            false => Err(BackupError::Level(StoredForm::Restores.level())),
         }
     }
 

@@ -1,7 +1,7 @@
 //! This node as a member of a cluster of several nodes.
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
-//! - `join_secret`: reads the secret with which this node admits others.
+//! - `floor` raises a cluster with older data. `join_secret`: reads the secret with which this node admits others.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
 //! - `locked_out`: ends a node that has missed a replacement of the key. `quorum`: whom ranges without a quorum wait for.
@@ -10,6 +10,7 @@
 //!   what operators see.
 
 mod catch_up;
+mod floor;
 mod forward;
 #[cfg(test)]
 mod golden;
@@ -49,13 +50,14 @@ use tessera_frontend::{Frontend, OpeningStores, Stores, StoresError};
 use tessera_shard::{
     Engine, IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity, OpenError, Role, Slots, StoreKind,
 };
-use tessera_tenancy::{ClusterId, NodeId, TenantId};
+use tessera_tenancy::{ClusterId, NodeId, StoredForm, TenantId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::catch_up::{CatchUp, Ports};
+pub(crate) use self::floor::Floor;
 use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
 use self::member_info::{MemberInfo, OwnMemberInfo};
@@ -174,10 +176,10 @@ pub enum ClusterError {
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// Members of the cluster may not know ephemeral nodes.
-    #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::EPHEMERAL_NODES.0)]
+    #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, StoredForm::EphemeralNodes.level().0)]
     LevelTooLowForEphemeral(ClusterLevel),
     /// Members of the cluster may not know dedicated nodes.
-    #[error("the cluster has level {}, and dedicated nodes need level {}: see `tessera cluster raise-level`", .0.0, ClusterLevel::DEDICATED_NODES.0)]
+    #[error("the cluster has level {}, and dedicated nodes need level {}: see `tessera cluster raise-level`", .0.0, StoredForm::DedicatedNodes.level().0)]
     LevelTooLowForDedicated(ClusterLevel),
     /// The node has joined with another value of `--dedicated-to`, which is given here.
     #[error("--dedicated-to cannot change: this node has joined {}. Let it leave, and join with an empty data folder", .0.map_or_else(|| "without it".to_owned(), |tenant| format!("for {tenant}")))]
@@ -200,6 +202,7 @@ pub(crate) struct ClusterMember {
     pub(crate) link: Link,
     pub(crate) view: ClusterView,
     pub(crate) membership: Membership,
+    pub(crate) floor: Floor,
     info: OwnMemberInfo,
     probe: slow_disk::DiskProbe,
     pub(crate) threads: ClusterThreads,
@@ -291,6 +294,7 @@ impl ClusterMember {
                 draining: CancellationToken::new(),
                 is_quarantined: Arc::default(),
             },
+            floor: Floor::new(membership.clone()),
             info: OwnMemberInfo::new(info, membership.clone()),
             probe: slow_disk::DiskProbe::new(data_dir),
             link,
@@ -356,7 +360,9 @@ impl ClusterMember {
         );
         let removing =
             silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
+        let raising = self.floor.clone().raise(info.clone());
         let serving = Serving {
+            floor: self.floor.clone(),
             withdrawn: CancellationToken::new(),
             probe: self.probe.clone(),
             view,
@@ -401,7 +407,8 @@ impl ClusterMember {
             .serve(Service::Operators, Handle::current(), handler);
         (
             member,
-            futures_util::future::join4(serving.run(), forwarder, removing, shedding).map(drop),
+            futures_util::future::join5(serving.run(), forwarder, removing, shedding, raising)
+                .map(drop),
         )
     }
 
@@ -534,12 +541,12 @@ fn first_member_info(
     if level > level_max {
         return Err(ClusterError::LevelTooHigh { level, level_max });
     }
-    if options.is_ephemeral && level < ClusterLevel::EPHEMERAL_NODES {
+    if options.is_ephemeral && level < StoredForm::EphemeralNodes.level() {
         return Err(ClusterError::LevelTooLowForEphemeral(level));
     }
     let former = stored.iter().find(|(member, _)| *member == node);
     let former = former.map(|(_, member)| MemberInfo::of(member));
-    if options.dedicated_to.is_some() && level < ClusterLevel::DEDICATED_NODES {
+    if options.dedicated_to.is_some() && level < StoredForm::DedicatedNodes.level() {
         return Err(ClusterError::LevelTooLowForDedicated(level));
     }
     // The other nodes know from this member which tenants have ranges of their own.

@@ -52,7 +52,7 @@ pub struct TenantRecord {
     /// How it behaves, as far as that was set.
     #[serde(default, skip_serializing_if = "SettingValues::is_empty")]
     pub settings: SettingValues,
-    /// It is suspended only until it has become spread, or is restored. Needs [`ClusterLevel::CONVERSION`](crate::ClusterLevel::CONVERSION).
+    /// It is suspended only until it has become spread, or is restored. Needs [`StoredForm::Conversion`](crate::StoredForm::Conversion).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_converting: bool,
 }

@@ -266,12 +266,12 @@ impl TenantObject {
         }
     }
 
-    /// Whether nodes below [`crate::ClusterLevel::WEBHOOK_OPTIONS`] refuse a push with it.
+    /// Whether nodes below [`crate::StoredForm::WebhookOptions`] refuse a push with it.
     pub fn has_webhook_options(&self) -> bool {
         matches!(self, Self::EventWebhook(webhook) if !webhook.headers.is_empty() || !webhook.format.is_batch())
     }
 
-    /// Whether it is a custom domain. Nodes below [`crate::ClusterLevel::CUSTOM_DOMAINS`] refuse a push with one.
+    /// Whether it is a custom domain. Nodes below [`crate::StoredForm::CustomDomains`] refuse a push with one.
     pub const fn is_custom_domain(&self) -> bool {
         matches!(self, Self::CustomDomain(_))
     }

@@ -28,7 +28,6 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     );
     operator.stop(1, Signal::TERM).await;
     operator.start(1, "--init-cluster").await;
-    operator.run(0, "raise-level", &["4"]).await.unwrap();
 
     operator.spawn(2, "--ephemeral");
     operator.start(3, "--ephemeral").await;
@@ -55,8 +54,7 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     operator.run(0, "rotate-key", &[]).await.unwrap();
     assert_eq!(operator.member(2).await.state, MemberState::Removed);
     operator.run(1, "--minutes", &[]).await.unwrap();
-    operator.run(0, "raise-level", &["5"]).await.unwrap();
-    // The same folder and address make a new member. This one copies its tenants.
+    // The same folder and address make a new member.
     operator.start(2, "--ephemeral").await;
     let mut keeper = v311::Client::connect(&operator.running[&2].1, "keeper", false).await;
     while !operator.published.is_empty() {

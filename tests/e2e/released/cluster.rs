@@ -28,13 +28,22 @@ const MIB: u32 = 1 << 20;
 struct Cluster {
     servers: Vec<Server>,
     admin_addresses: Vec<String>,
-    _nodes: Vec<Child>,
+    nodes: Vec<Child>,
+    /// The arguments of each node, without `--cluster-level-max`.
+    arguments: Vec<Vec<String>>,
     sandbox: Sandbox,
 }
 
 impl Cluster {
+    /// Returns when the cluster has raised itself.
+    async fn start(release: Release) -> Self {
+        let cluster = Self::start_with(release, None, &json!({})).await;
+        cluster.until_raised().await;
+        cluster
+    }
+
     /// `tenant_settings` is the operator's file of limits and settings.
-    async fn start(release: Release, tenant_settings: &Value) -> Self {
+    async fn start_with(release: Release, level_max: Option<u16>, tenant_settings: &Value) -> Self {
         let sandbox = Sandbox::new();
         release.unpack("nodes.tar.gz", &sandbox.data());
         let secrets = release.json("secrets.json");
@@ -55,6 +64,7 @@ impl Cluster {
             "--ask-client-certificates".to_owned(),
         ];
         let (mut servers, mut admin_addresses, mut starting) = (Vec::new(), Vec::new(), Vec::new());
+        let mut all_arguments = Vec::new();
         for (folder, address) in move_to_free_ports(&sandbox, &secrets["addresses"]) {
             skip_time_since_recording(&sandbox.data().join(&folder));
             let [mqtt_port, mqtts_port, admin_port] = [(); 3].map(|()| free_port());
@@ -62,6 +72,8 @@ impl Cluster {
             arguments.push(format!("--cluster-listen={address}"));
             arguments.push(format!("--listen=mqtts://127.0.0.1:{mqtts_port}"));
             arguments.extend(common.clone());
+            all_arguments.push(arguments.clone());
+            arguments.extend(level_max.map(|level| format!("--cluster-level-max={level}")));
             let log = sandbox.path(&format!("{folder}.log"));
             starting.push(async move { start_node(&arguments, &log, mqtt_port).await });
             servers.push(Server {
@@ -81,7 +93,8 @@ impl Cluster {
         let cluster = Self {
             servers,
             admin_addresses,
-            _nodes: nodes,
+            nodes,
+            arguments: all_arguments,
             sandbox,
         };
         cluster.operate("wait").await;
@@ -101,6 +114,32 @@ impl Cluster {
         let mut status: Value =
             serde_json::from_str(&self.operate("status -o json").await).unwrap();
         status["level"].take()
+    }
+
+    async fn until_raised(&self) {
+        until("the cluster has level 5", async || self.level().await == 5).await;
+    }
+
+    /// Every node is ready, and says what holds the cluster at this level.
+    async fn assert_held_at(&self, level: u16) {
+        let held = format!("; the cluster stays at level {level}, because node ");
+        let flag = format!(" has --cluster-level-max {level}");
+        for address in &self.admin_addresses {
+            until("the node names the flag", async || {
+                let (status, text) = get(address, "/readyz");
+                status == 200 && text.contains(&held) && text.contains(&flag)
+            })
+            .await;
+        }
+        assert_eq!(self.level().await, level);
+    }
+
+    async fn restart_without_level_max(&mut self, node: usize) {
+        self.nodes[node].kill().await.unwrap();
+        let log = self.sandbox.path("restarted.log");
+        self.nodes[node] =
+            start_node(&self.arguments[node], &log, self.servers[node].mqtt_port).await;
+        self.operate("wait").await;
     }
 
     /// Looks for all that `content.py` and `logins.py` have left.
@@ -190,33 +229,43 @@ async fn announced_packet_size(server: &Server, tenant: &str) -> Option<u32> {
 
 #[tokio::test]
 async fn three_nodes_have_all_logins_sessions_and_messages_of_the_second_release() {
-    let cluster = Cluster::start(SECOND, &json!({})).await;
-    assert_eq!(cluster.level().await, 3);
+    let cluster = Cluster::start(SECOND).await;
     cluster.assert_content(SECOND).await;
 }
 
 #[tokio::test]
 async fn three_nodes_have_all_data_of_the_third_release_and_can_raise_its_level() {
-    let cluster = Cluster::start(THIRD, &json!({})).await;
-    assert_eq!(cluster.level().await, 4);
+    let cluster = Cluster::start(THIRD).await;
     cluster.assert_content(THIRD).await;
     cluster.raise_and_assert_customers(THIRD).await;
 }
 
 #[tokio::test]
 async fn three_nodes_have_all_data_of_the_fourth_release_and_its_integrations_go_on() {
-    let cluster = Cluster::start(FOURTH, &json!({})).await;
-    assert_eq!(cluster.level().await, 5);
+    let cluster = Cluster::start(FOURTH).await;
     cluster.assert_content(FOURTH).await;
     let control = cluster.raise_and_assert_customers(FOURTH).await;
     assert_integrations_go_on(&cluster.sandbox, &control, cluster.servers[0].mqtt_port).await;
 }
 
+#[tokio::test]
+async fn clusters_that_are_held_at_the_level_of_their_release_have_all_its_data() {
+    for (release, level) in [(SECOND, 3), (THIRD, 4)] {
+        let cluster = Cluster::start_with(release, Some(level), &json!({})).await;
+        cluster.assert_content(release).await;
+        cluster.assert_held_at(level).await;
+    }
+}
+
 /// The release itself refuses such a limit, so it comes from the operator's file. `fleet` has the override `unlimited`.
 #[tokio::test]
-async fn a_cluster_of_the_second_release_allows_larger_packets_only_after_its_level_was_raised() {
+async fn a_cluster_of_the_second_release_allows_larger_packets_only_when_no_node_holds_it_back() {
     let limits = json!({"packet_bytes_max": 16 * MIB, "receive_maximum": 7});
-    let cluster = Cluster::start(SECOND, &json!({"acme": {"limits": limits}})).await;
+    let settings = json!({"acme": {"limits": limits}});
+    let mut cluster = Cluster::start_with(SECOND, Some(3), &settings).await;
+    cluster.restart_without_level_max(0).await;
+    cluster.restart_without_level_max(1).await;
+    cluster.assert_held_at(3).await;
     // A node reads the file only for tenants that have connections.
     let _devices = join_all(cluster.servers.iter().map(|server| connect(server, "acme"))).await;
     for server in &cluster.servers {
@@ -225,11 +274,18 @@ async fn a_cluster_of_the_second_release_allows_larger_packets_only_after_its_le
         until("the limits of the file hold", has_read_the_file).await;
         assert_eq!(announced_packet_size(server, "acme").await, Some(MIB));
     }
-    cluster.operate("raise-level 4 --yes").await;
-    assert_eq!(cluster.level().await, 4);
+    cluster.restart_without_level_max(2).await;
+    cluster.until_raised().await;
+    let _device = connect(&cluster.servers[2], "acme").await;
     for server in &cluster.servers {
         let is_raised = || async { announced_packet_size(server, "acme").await == Some(16 * MIB) };
         until("the node allows 16 MiB", is_raised).await;
         assert_eq!(announced_packet_size(server, "fleet").await, Some(MIB));
     }
+    cluster.assert_content(SECOND).await;
+    assert_eq!(
+        cluster.level().await,
+        5,
+        "only an operator raises it further"
+    );
 }

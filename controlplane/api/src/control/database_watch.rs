@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use tessera_outage::Outage;
 use tessera_store::{StoreError, View};
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::{ClusterLevel, StoredForm};
 use tokio::time::{sleep, timeout};
 
 use crate::app::App;
@@ -65,7 +65,7 @@ impl App {
         }
         self.hub.set_gone(gone, began);
         self.raised_level.set(level, began);
-        let is_raised = self.raised_level.get() >= Some(ClusterLevel::CONVERSION);
+        let is_raised = self.raised_level.get() >= Some(StoredForm::Conversion.level());
         self.store.announce_restores(is_raised);
         let has_labels = self.raised_level.get() >= Some(ClusterLevel::POLICY_VARIABLES);
         self.store.announce_labels(has_labels);

@@ -16,7 +16,6 @@ impl App {
         tenant: TenantId,
         request: EventRequest,
     ) -> Result<EventResponse, ApiError> {
-        self.require_upgraded_nodes("this request about events")?;
         let node = self
             .find_node(tenant, NodeRequestKind::KeepsSessions)
             .await?;

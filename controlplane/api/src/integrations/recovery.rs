@@ -7,7 +7,7 @@ use tessera_domain::integration::Pause;
 use tessera_domain::second_factor::former_fingerprints;
 use tessera_store::{IntegrationNew, IntegrationRow, StoreError, TenantRow, Tx, View};
 use tessera_tenancy::integration::ConsumerFilters;
-use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, TenantId};
+use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, StoredForm, TenantId};
 
 use super::opened::Opened;
 use super::secrets::Secrets;
@@ -30,7 +30,7 @@ pub(crate) async fn restore(
         let Some(saved) = &credential.integration else {
             continue;
         };
-        app.require_raised_level(ClusterLevel::INTEGRATIONS, "an integration of this backup")?;
+        app.require_stored_form(StoredForm::Integrations, "an integration of this backup")?;
         let mut new = IntegrationNew {
             id: saved.id,
             credential: credential.id,

@@ -11,7 +11,7 @@ use tessera_domain::integration::{
 use tessera_store::{IntegrationNew, Tx};
 use tessera_tenancy::integration::{self, Direction};
 use tessera_tenancy::{
-    ClusterLevel, CredentialId, LimitCode, ObjectId, ObjectName, Policy, TenantId,
+    CredentialId, LimitCode, ObjectId, ObjectName, Policy, StoredForm, TenantId,
 };
 
 use super::opened::Opened;
@@ -126,7 +126,7 @@ impl Wanted {
         tx: &mut Tx,
         tenant: TenantId,
     ) -> Result<ObjectId, ApiError> {
-        app.require_raised_level(ClusterLevel::INTEGRATIONS, "an integration")?;
+        app.require_stored_form(StoredForm::Integrations, "an integration")?;
         let quotas = tx.quotas(tenant).await?;
         let max = quotas.effective().at_most(LimitCode::Integrations);
         if quotas.integrations >= max {

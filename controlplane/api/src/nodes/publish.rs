@@ -55,7 +55,6 @@ impl App {
         tenant: TenantId,
         request: PublishRequest,
     ) -> Result<Result<Vec<PublishResult>, MessageError>, ApiError> {
-        self.require_upgraded_nodes("publishing through the API")?;
         let kind = NodeRequestKind::Publish(request);
         let response = self.request_serving_node(tenant, kind).await?;
         let NodeResponse::Published { results } = response else {

@@ -30,7 +30,6 @@ impl App {
         tenant: TenantId,
         request: StoredRequest,
     ) -> Result<StoredResponse, ApiError> {
-        self.require_upgraded_nodes("a request about stored messages")?;
         let kind = NodeRequestKind::Stored { request };
         stored_response(self.request_serving_node(tenant, kind).await?)
     }

@@ -9,22 +9,24 @@ use std::time::{Duration, Instant};
 use tessera_api_types::ErrorCode;
 use tessera_push::NodeView;
 use tessera_store::Tx;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::{ClusterLevel, NodeId, StoredForm};
 
 use crate::app::App;
 use crate::error::ApiError;
 
 /// A node that has been silent for longer is not expected back.
 const EXPECTED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
-/// What [`App::require_upgraded_nodes`] asks for. It does not grow with releases, or each upgrade would take features away while it lasts.
-const UPGRADED: ClusterLevel = ClusterLevel(4);
-/// The most tenants that a node takes below [`ClusterLevel::UNBOUNDED_TENANTS`].
+/// The most tenants that a node takes below [`StoredForm::UnboundedTenants`].
 const FORMER_TENANTS_MAX: u64 = 1_000_000;
 
 impl App {
-    /// Refuses what nodes have known since level 4. Anything newer names its level in [`Self::require_raised_level`].
-    pub(crate) fn require_upgraded_nodes(&self, what: &str) -> Result<(), ApiError> {
-        self.require_nodes_of_level(UPGRADED, what)
+    /// Refuses what `--cluster-level-max` keeps off the disks of nodes. Anything newer names its level in
+    /// [`Self::require_raised_level`].
+    pub(crate) fn require_stored_form(&self, form: StoredForm, what: &str) -> Result<(), ApiError> {
+        match form.level() < ClusterLevel::FLOOR {
+            true => self.require_nodes_of_level(form.level(), what),
+            false => self.require_raised_level(form.level(), what),
+        }
     }
 
     /// Whether all nodes know this level.
@@ -74,21 +76,13 @@ impl App {
     /// Refuses a tenant that is one too many for older nodes. Call it after the transaction has created the tenant: it then holds
     /// the revision counter, so two requests cannot both take the last place.
     pub(crate) async fn check_tenant_count(&self, tx: &mut Tx) -> Result<(), ApiError> {
-        let level = ClusterLevel::UNBOUNDED_TENANTS;
+        let level = StoredForm::UnboundedTenants.level();
         let is_unbounded = self.all_nodes_know(level) && !self.raised_level.is_below(level);
         if is_unbounded || tx.tenant_count().await? <= FORMER_TENANTS_MAX {
             return Ok(());
         }
         let what = format!("room for more than {FORMER_TENANTS_MAX} tenants");
         self.require_raised_level(level, &what)
-    }
-
-    /// Makes a transaction with many changes cheaper, unless a former control plane may still have to read them. Control planes
-    /// are upgraded first, so none is left when all nodes are upgraded.
-    pub(crate) fn batch_changes_if_upgraded(&self, tx: &mut Tx) {
-        if self.all_nodes_know(UPGRADED) {
-            tx.allow_change_batches();
-        }
     }
 
     fn outdated_node(&self, level: ClusterLevel) -> Option<NodeId> {
@@ -126,7 +120,7 @@ mod tests {
                 format!(r#"{{"node":1,"incarnation":1,"timeline":null,"revision":0{level}}}"#);
             let mut nodes = KnownNodes::default();
             nodes.take_report(serde_json::from_str(&report).unwrap(), seen);
-            let found = is_outdated(&nodes.nodes()[0], UPGRADED, seen + silent_for);
+            let found = is_outdated(&nodes.nodes()[0], ClusterLevel(4), seen + silent_for);
             assert_eq!(found, expected, "{report} after {silent_for:?}");
         }
     }

@@ -7,7 +7,6 @@ use tessera_api_types::{
 };
 use tessera_domain::Scope;
 use tessera_domain::client_activity::KnownActivity;
-use tessera_tenancy::ClusterLevel;
 use tessera_tenancy::client_activity::{
     Activity, ConnectionCounts, EndedConnection, LossCount, LossCounts, WillExcerpt,
 };
@@ -44,7 +43,7 @@ struct ActivityParams {
 /// Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
 ///
 /// It needs no event log, and also works after the session has ended. Nodes keep these records in memory until they restart.
-/// The response is empty for a client without any. 409 `upgrade_needed`: a node does not keep them yet.
+/// The response is empty for a client without any.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients/{client_id}/activity", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("client_id" = String, Path, description = "Its client ID"), ActivityParams),
@@ -61,7 +60,6 @@ async fn get_client_activity(
         tenant = read.begin_reading_payloads(&name).await?;
     }
     let app = &read.app;
-    app.require_nodes_of_level(ClusterLevel::CLIENT_ACTIVITY, "client activity")?;
     let request = DiagnosisRequest::Activity {
         client_id,
         with_payload,
@@ -91,8 +89,7 @@ struct DropParams {
 
 /// Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
 ///
-/// Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a node does not
-/// keep them yet.
+/// Every occurrence is counted. Nodes keep the counts in memory until they restart.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/drops", tag = "diagnosis",
     params(("tenant" = String, Path, description = "Its id or slug"), DropParams),
     responses((status = 200, body = DropReport, description = "The counts")))]
@@ -103,7 +100,6 @@ async fn get_drops(
 ) -> Result<Json<DropReport>, ApiError> {
     let tenant = find_tenant(&read, Scope::CredentialsRead, &tenant).await?;
     let (app, by_client) = (&read.app, params.by_client.unwrap_or(false));
-    app.require_nodes_of_level(ClusterLevel::CLIENT_ACTIVITY, "counting denials and drops")?;
     let request = (DiagnosisRequest::Losses { by_client }, ALL_NODES_LIMIT);
     let collected = app.request_diagnosis(tenant, request, losses_of).await?;
     let is_truncated = collected.responses.iter().any(|(_, of)| of.is_truncated);

@@ -63,7 +63,7 @@ struct ClientListParams {
 /// Lists a tenant's clients: those that are connected, and those with a stored session.
 ///
 /// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients for
-/// one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
+/// one page, so a page may be empty and yet have a `next_cursor`.
 ///
 /// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over 200,000.
 /// 503 `list_not_ready`: they are still being read.
@@ -97,14 +97,11 @@ async fn list_clients(
     let limit = paging.rows();
     let kind = match filter {
         None => NodeRequestKind::Clients { after, limit },
-        Some(filter) => {
-            read.app.require_upgraded_nodes("a filter of clients")?;
-            NodeRequestKind::FindClients {
-                after,
-                limit,
-                filter,
-            }
-        }
+        Some(filter) => NodeRequestKind::FindClients {
+            after,
+            limit,
+            filter,
+        },
     };
     let (known, nodes_missing) = request_clients(&read.app, tenant, kind).await?;
     let key_of = |client: &KnownClient| client.state.client_id.clone();

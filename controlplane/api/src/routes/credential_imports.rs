@@ -72,7 +72,6 @@ async fn import_credentials(
                         check_nodes_verify(&app, Some(&one.password))?;
                         app.check_variables_of_policy(&one.policy)?;
                     }
-                    app.batch_changes_if_upgraded(tx);
                     let created = tx.import_credentials(tenant.id, &new).await?;
                     let config = tx.config_revision().await?;
                     let audit = audit_of(&new, &created);

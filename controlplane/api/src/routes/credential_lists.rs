@@ -46,7 +46,7 @@ struct CredentialListParams {
 /// Lists the credentials of a tenant, by user name.
 ///
 /// One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a `next_cursor`.
-/// For `online`, all live nodes must answer (503 `nodes_unavailable`), and know this filter (409 `upgrade_needed`).
+/// For `online`, all live nodes must answer (503 `nodes_unavailable`).
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/credentials", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"), CredentialListParams),
     responses((status = 200, body = Page<CredentialDetails>, description = "A page")))]
@@ -106,7 +106,6 @@ async fn connected_among(
     tenant: TenantId,
     credentials: Vec<CredentialId>,
 ) -> Result<HashSet<CredentialId>, ApiError> {
-    app.require_upgraded_nodes("the filter `online`")?;
     let read = |response| {
         let NodeResponse::ConnectedCredentials { credentials } = response else {
             return None;

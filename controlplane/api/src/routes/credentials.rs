@@ -22,7 +22,7 @@ use tessera_store::{
 use tessera_tenancy::names::USERNAME_LEN_MAX;
 use tessera_tenancy::{
     CertificateFingerprint, CredentialId, DeviceUsername, GeneratedSecret, PasswordHash, Policy,
-    TenantId,
+    StoredForm, TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
 
@@ -132,7 +132,10 @@ async fn read_new(
 /// Refuses a user name while a node could not read it.
 pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(), ApiError> {
     if username.needs_upgraded_nodes() {
-        app.require_upgraded_nodes("a username that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`")?;
+        app.require_stored_form(
+            StoredForm::Logins,
+            "a username that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`",
+        )?;
     }
     Ok(())
 }
@@ -140,7 +143,10 @@ pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(
 /// Refuses a hash while a node would refuse every password for it.
 pub(crate) fn check_nodes_verify(app: &App, hash: Option<&PasswordHash>) -> Result<(), ApiError> {
     if hash.is_some_and(password::needs_upgraded_nodes) {
-        app.require_upgraded_nodes("a password hash that does not say where its salt stands")?;
+        app.require_stored_form(
+            StoredForm::Logins,
+            "a password hash that does not say where its salt stands",
+        )?;
     }
     Ok(())
 }

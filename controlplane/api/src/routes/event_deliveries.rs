@@ -48,7 +48,6 @@ async fn get_event_webhook_status(
     At((tenant, name)): At<(String, String)>,
 ) -> Result<Response, ApiError> {
     let (tenant, webhook) = find_webhook(&read, EventWebhook::READ, &tenant, &name).await?;
-    read.app.require_upgraded_nodes("the status of a webhook")?;
     // Each node sends the events that are not in the log, so each has attempts of its own.
     let request = EventRequest::WebhookStatus {
         webhook: webhook.id,

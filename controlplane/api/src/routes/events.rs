@@ -184,7 +184,6 @@ async fn stream_organization_events(
     let after = given
         .map(|text| OrganizationCursor::parse(row.id, text).ok_or_else(foreign))
         .transpose()?;
-    read.app.require_upgraded_nodes("a stream of events")?;
     let holder = Holder::Organization(row.id);
     let permit = read.app.event_streams.try_acquire(holder)?;
     let frames = OrganizationFollower::new(read.app, row.id, &tenants, filter, after)

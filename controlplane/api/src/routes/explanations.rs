@@ -66,7 +66,6 @@ async fn explain_delivery(
     let reading = read_evidence(&read, &tenant, &question, asked.publisher.as_deref());
     let stored = timeout_at(database_deadline(&parts), reading).await;
     let (tenant, mut evidence) = stored.unwrap_or_else(|_| Err(ApiError::unavailable()))?;
-    read.app.require_upgraded_nodes("an explanation")?;
     let request = DiagnosisRequest::Inspect {
         client_id: question.client_id.clone(),
         topic: question.topic.clone(),

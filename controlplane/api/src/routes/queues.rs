@@ -8,9 +8,9 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{DroppedMessages, ErrorCode, Page, QueuedMessage};
 use tessera_domain::Scope;
-use tessera_tenancy::NodeRequestKind;
 use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
+use tessera_tenancy::{NodeRequestKind, StoredForm};
 use utoipa_axum::router::OpenApiRouter;
 
 use self::reader::{QueueReader, QueuedPartParams};
@@ -117,7 +117,7 @@ async fn drop_queued_messages(
     let (tx, tenant) = read.begin_tenant(Scope::MessagesWrite, &tenant).await?;
     tx.commit().await?;
     read.app
-        .require_upgraded_nodes("dropping queued messages")?;
+        .require_stored_form(StoredForm::DropQueued, "dropping queued messages")?;
     let client = find_client(&read.app, tenant.id, &client_id).await?;
     let audit = Audit::of("clients", format!("{client_id}/queue"));
     read.record_order(audit.in_tenant(&tenant)).await?;

@@ -34,8 +34,6 @@ async fn get_receivers(
 ) -> Result<Response, ApiError> {
     let tenant = find_tenant(&read, Scope::CredentialsRead, &tenant).await?;
     check_parameter("topic", check_topic(&topic))?;
-    read.app
-        .require_upgraded_nodes("finding the receivers of a topic")?;
     let request = StoredRequest::Receivers {
         topic,
         client_id: None,

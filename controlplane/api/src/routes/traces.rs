@@ -74,7 +74,6 @@ async fn stream_trace(
     let seconds = params.seconds.unwrap_or(SECONDS_MAX);
     let subject = trace::check(params.client_id, params.filter, seconds)
         .map_err(|fault| ApiError::new(ErrorCode::InvalidParameter, fault))?;
-    read.app.require_upgraded_nodes("a trace")?;
     let permit = read.app.traces.try_acquire(holder)?;
     let (trace, now) = (NodeRequestId::from_bytes(random_bytes()?), Instant::now());
     let mut running = RunningTrace {

@@ -3,7 +3,7 @@
 use tessera_api_types::ErrorCode;
 use tessera_domain::object_counts::ObjectCounts;
 use tessera_store::{CreateObjectError, PolicyUsers, Tx};
-use tessera_tenancy::{ClusterLevel, ObjectId, TenantId, TenantObject};
+use tessera_tenancy::{ObjectId, StoredForm, TenantId, TenantObject};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -20,7 +20,7 @@ pub(crate) fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiEr
     }
     if counts.need_level_5() {
         let what = "a tenant with so many policies, issuers, webhooks and bans";
-        app.require_raised_level(ClusterLevel::RESERVED_OBJECTS, what)?;
+        app.require_stored_form(StoredForm::ReservedObjects, what)?;
     }
     Ok(())
 }

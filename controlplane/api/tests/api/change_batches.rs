@@ -6,10 +6,9 @@ use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::{Store, Tx};
 use tessera_tenancy::{
-    BackupId, Change, ChangeBody, ChangeId, ClusterLevel, Frame, HistoryPoint, NodeId, Revision,
+    BackupId, Change, ChangeBody, ChangeId, Frame, HistoryPoint, NodeId, Revision,
 };
 
-use crate::clients::be_live;
 use crate::pruning::{committed, store};
 use crate::push::Node;
 use crate::rig::Rig;
@@ -81,29 +80,8 @@ async fn a_node_gets_each_change_once_and_in_order_wherever_its_stream_ends() {
     }
 }
 
-/// A control plane of 3d58365 may serve such a node, and reads only the column `body`.
 #[tokio::test]
-async fn each_change_has_its_own_row_while_a_node_is_not_upgraded() {
-    let (rig, mut node) = start().await;
-    be_live(&rig, 8, Some(ClusterLevel(3))).await;
-    import(&rig, 0..300, &Value::Null).await;
-    assert_eq!(count(&rig, "config_changes").await, 1 + 300);
-    assert_eq!(
-        count(&rig, "config_changes where earlier_bodies <> ''").await,
-        0
-    );
-    be_live(&rig, 8, Some(ClusterLevel::LATEST)).await;
-    import(&rig, 300..400, &Value::Null).await;
-    assert_eq!(count(&rig, "config_changes").await, 1 + 300 + 1);
-    let mut revisions = Vec::new();
-    while revisions.len() < 400 {
-        revisions.extend(next_frame(&mut node).await.iter().map(|one| one.revision.0));
-    }
-    assert_eq!(revisions, Vec::from_iter(2..402));
-}
-
-#[tokio::test]
-async fn a_restore_makes_batches_only_when_all_nodes_are_upgraded() {
+async fn a_restore_makes_batches() {
     let (rig, _node) = start().await;
     import(&rig, 0..100, &Value::Null).await;
     let call = async |call: BackupCall| {
@@ -115,21 +93,18 @@ async fn a_restore_makes_batches_only_when_all_nodes_are_upgraded() {
     let page = BackupCall::ReadCredentials(tenant, CredentialsAfter::Live(None));
     let page: CredentialPage = from_value(call(page).await).unwrap();
     let saved: SavedTenant = from_value(call(BackupCall::ReadTenant(tenant)).await).unwrap();
-    for (backup, level, rows) in [(1, ClusterLevel(3), 100), (2, ClusterLevel::LATEST, 1)] {
-        be_live(&rig, 8, Some(level)).await;
-        let restore = Box::new(Restore {
-            backup: BackupId::from_bytes([backup; 16]),
-            scope: RestoreScope::Tenant,
-            tenant: saved.clone(),
-        });
-        let attempt = from_value(call(BackupCall::Begin(restore, NodeId(7))).await).unwrap();
-        while call(BackupCall::Clear(attempt)).await == true {}
-        call(BackupCall::SetTenant(attempt, Box::new(saved.clone()))).await;
-        let before = count(&rig, "config_changes").await;
-        call(BackupCall::AddCredentials(attempt, page.clone())).await;
-        assert_eq!(count(&rig, "credentials").await, 100);
-        assert_eq!(count(&rig, "config_changes").await - before, rows);
-    }
+    let restore = Box::new(Restore {
+        backup: BackupId::from_bytes([1; 16]),
+        scope: RestoreScope::Tenant,
+        tenant: saved.clone(),
+    });
+    let attempt = from_value(call(BackupCall::Begin(restore, NodeId(7))).await).unwrap();
+    while call(BackupCall::Clear(attempt)).await == true {}
+    call(BackupCall::SetTenant(attempt, Box::new(saved))).await;
+    let before = count(&rig, "config_changes").await;
+    call(BackupCall::AddCredentials(attempt, page)).await;
+    assert_eq!(count(&rig, "credentials").await, 100);
+    assert_eq!(count(&rig, "config_changes").await - before, 1);
 }
 
 #[tokio::test]

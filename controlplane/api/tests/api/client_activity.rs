@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 use tessera_tenancy::client_list::{ClientQuery, SortedClients};
 use tessera_tenancy::diagnosis::DiagnosisRequest;
 use tessera_tenancy::stored::ShownBytes;
-use tessera_tenancy::{ClientState, ClusterLevel, NodeRequestKind, NodeResponse};
+use tessera_tenancy::{ClientState, NodeRequestKind, NodeResponse};
 
-use crate::clients::{AnsweringNode, be_live, connected, offline};
+use crate::clients::{AnsweringNode, connected, offline};
 use crate::rig::Rig;
 
 const CLIENTS: &str = "/v1/tenants/acme/clients";
@@ -115,10 +115,6 @@ async fn a_list_that_would_be_wrong_is_refused() {
         rig.get(&format!("{CLIENTS}?{query}"))
             .refused(status, code)
             .await;
-    }
-    be_live(&rig, 2, Some(ClusterLevel(4))).await;
-    for path in [format!("{CLIENTS}?sort=natural").as_str(), ACTIVITY, DROPS] {
-        rig.get(path).refused(409, "upgrade_needed").await;
     }
 }
 

@@ -5,9 +5,9 @@ use std::sync::mpsc::channel;
 
 use serde_json::{Value, json};
 use tessera_tenancy::diagnosis::DiagnosisRequest;
-use tessera_tenancy::{ClusterLevel, NodeRequest, NodeRequestKind, NodeResponse};
+use tessera_tenancy::{NodeRequest, NodeRequestKind, NodeResponse};
 
-use crate::clients::{AnsweringNode, be_live};
+use crate::clients::AnsweringNode;
 use crate::rig::Rig;
 
 const EXPLAIN: &str = "/v1/tenants/acme/explain";
@@ -104,18 +104,15 @@ async fn bad_input_is_refused_before_missing_or_old_nodes_are() {
             .refused(400, "invalid_parameter")
             .await;
     }
-    let all_are_refused = async |status, code| {
-        rig.post(EXPLAIN, &question()).refused(status, code).await;
-        rig.post(PREVIEW, &no_statements())
-            .refused(status, code)
-            .await;
-        rig.get(&format!("{TRACE}?filter=t"))
-            .refused(status, code)
-            .await;
-    };
-    all_are_refused(503, "nodes_unavailable").await;
-    be_live(&rig, 1, Some(ClusterLevel(3))).await;
-    all_are_refused(409, "upgrade_needed").await;
+    rig.post(EXPLAIN, &question())
+        .refused(503, "nodes_unavailable")
+        .await;
+    rig.post(PREVIEW, &no_statements())
+        .refused(503, "nodes_unavailable")
+        .await;
+    rig.get(&format!("{TRACE}?filter=t"))
+        .refused(503, "nodes_unavailable")
+        .await;
 }
 
 #[tokio::test]

@@ -232,7 +232,6 @@ async fn requests_about_the_log_are_refused_with_their_reason() {
 
     node.log().refusal = None;
     be_live(&rig, 2, None).await;
-    all_refused(409, "upgrade_needed").await;
     let switch_on = rig.patch(
         "/v1/tenants/acme",
         &json!({"settings": {"event_log": "on"}}),

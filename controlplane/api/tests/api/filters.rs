@@ -2,11 +2,9 @@
 
 use serde_json::{Value, json};
 use tessera_store::credential_search::EXAMINED_MAX;
-use tessera_tenancy::{
-    ClientPage, ClientState, ClusterLevel, NodeRequest, NodeRequestKind, NodeResponse,
-};
+use tessera_tenancy::{ClientPage, ClientState, NodeRequest, NodeRequestKind, NodeResponse};
 
-use crate::clients::{AnsweringNode, answer_from, be_live, connected, offline};
+use crate::clients::{AnsweringNode, answer_from, connected, offline};
 use crate::rig::Rig;
 
 const CREDENTIALS: &str = "/v1/tenants/acme/credentials";
@@ -152,8 +150,6 @@ async fn a_credential_is_online_if_any_node_has_a_connection_with_it() {
     let path = format!("{CREDENTIALS}?online=false");
     let _unable = AnsweringNode::start(&rig, 3, |_| NodeResponse::Unavailable).await;
     rig.get(&path).refused(503, "nodes_unavailable").await;
-    be_live(&rig, 4, Some(ClusterLevel(3))).await;
-    rig.get(&path).refused(409, "upgrade_needed").await;
     assert_eq!(usernames(&rig, "prefix=a").await, ["a"]);
 }
 
@@ -189,9 +185,6 @@ async fn the_clients_that_nodes_find_are_one_list() {
         assert!(found[0].is_empty(), "{query}");
         assert_eq!(found.concat(), expected, "{query}");
     }
-    be_live(&rig, 3, Some(ClusterLevel(3))).await;
-    let filtered = rig.get(&format!("{CLIENTS}?prefix=p"));
-    filtered.refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]

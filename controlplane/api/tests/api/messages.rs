@@ -111,9 +111,6 @@ async fn a_node_publishes_and_its_results_become_responses() {
     };
     assert_eq!(key_of(&rig.admin).await, key_of(&rig.admin).await);
     assert_ne!(key_of(&rig.admin).await, key_of(&acme.admin).await);
-
-    be_live(&rig, 2, None).await;
-    rig.post(ONE, &to("t")).refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]

@@ -180,10 +180,4 @@ async fn new_tenants_get_the_new_defaults_and_a_stored_one_adopts_them_with_null
     assert_eq!(settings(&rig.put(PATH, &body).expect(200).await), former);
     let reset = rig.patch(PATH, &json!({"settings": {"over_rate": null}}));
     assert_eq!(reset.expect(200).await.field("/settings/over_rate"), "wait");
-
-    be_live(&rig, 8, None).await;
-    let beside_an_old_node = rig.put("/v1/tenants/early", &body).expect(201).await;
-    assert_eq!(settings(&beside_an_old_node), former);
-    let quotas = rig.get("/v1/tenants/early/quotas").expect(200).await;
-    assert_eq!(quotas.number("/plan_version"), 1);
 }

@@ -283,17 +283,8 @@ async fn retained_messages_are_set_and_deleted_by_publishes_and_purged_in_steps(
     }
 
     be_live(rig, 2, None).await;
-    for call in [
-        rig.get(&path),
-        rig.delete(&path),
-        rig.put(&path, &json!({"payload": "p"})),
-        rig.post(&purge, &json!({"filter": "#"})),
-        rig.get(&format!("{T}/receivers?topic=t")),
-        rig.get(&format!("{T}/clients/c/queue")),
-        rig.delete(&format!("{T}/clients/c/queue")),
-    ] {
-        call.refused(409, "upgrade_needed").await;
-    }
+    let dropping = rig.delete(&format!("{T}/clients/c/queue"));
+    dropping.refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]

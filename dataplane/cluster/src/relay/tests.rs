@@ -72,20 +72,16 @@ impl Network for Port {
 }
 
 impl Cluster {
-    fn start(nodes: u64, level: &KnownLevel) -> Arc<Self> {
+    fn of(nodes: u64) -> Arc<Self> {
         let this = Arc::new(Self::default());
         for node in (1..=nodes).map(NodeId) {
             let cluster = Arc::downgrade(&this);
-            let relay = Relay::new(node, level.clone(), Port { node, cluster });
+            let relay = Relay::new(node, Port { node, cluster });
             relay.set_members((1..=nodes).map(NodeId));
             tokio::spawn(relay.clone().run());
             this.relays.lock().insert(node, relay);
         }
         this
-    }
-
-    fn of(nodes: u64) -> Arc<Self> {
-        Self::start(nodes, &KnownLevel::new(ClusterLevel::RELAY))
     }
 
     fn relay(&self, node: u64) -> Relay {
@@ -178,17 +174,6 @@ async fn a_slow_service_is_not_taken_for_a_cut() {
     let slow = cluster.begin((1, 2), Lane::Log, NEVER);
     timeout(Duration::from_secs(10), slow).await.unwrap_err();
     assert_eq!(cluster.relay(1).relayed(), []);
-}
-
-#[tokio::test(start_paused = true)]
-async fn nothing_is_relayed_until_the_level_is_raised() {
-    let level = KnownLevel::new(ClusterLevel::RESTORE);
-    let cluster = Cluster::start(3, &level);
-    cluster.cut(&[(1, 2)]);
-    assert_eq!(cluster.time_of_call(1, 2).await, None);
-    assert_eq!(*cluster.relay_calls.lock(), []);
-    level.raise(ClusterLevel::RELAY);
-    cluster.assert_reaches(1, 2, 1_000).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -42,8 +42,7 @@ pub(crate) enum Frame {
     },
     Ping,
     Pong,
-    /// A request for the front end that gets no response. Needs
-    /// [`ClusterLevel::ONE_WAY_BATCHES`](tessera_tenancy::ClusterLevel::ONE_WAY_BATCHES).
+    /// A request for the front end that gets no response.
     OneWay(Bytes),
 }
 
@@ -58,9 +57,9 @@ pub enum Service {
     Members,
     /// Requests of operators.
     Operators,
-    /// Pings and relayed calls. Needs [`ClusterLevel::RELAY`](tessera_tenancy::ClusterLevel::RELAY).
+    /// Pings and relayed calls.
     Relay,
-    /// Copies of tenants for ephemeral nodes. Needs [`ClusterLevel::COPIED_TENANTS`](tessera_tenancy::ClusterLevel::COPIED_TENANTS).
+    /// Copies of tenants for ephemeral nodes.
     Config,
 }
 

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use tessera_cluster::{ClusterKey, Handler, Link, Service};
 use tessera_shard::{Lane, TransportError};
-use tessera_tenancy::{ClusterId, ClusterLevel, NodeId};
+use tessera_tenancy::{ClusterId, NodeId};
 use tokio::sync::{Notify, mpsc};
 
 use crate::nodes::{listening, options, serve};
@@ -158,7 +158,7 @@ async fn a_call_that_the_engine_does_not_answer_ends_at_its_deadline() {
 }
 
 #[tokio::test]
-async fn a_one_way_request_needs_its_level_and_takes_one_frame() {
+async fn a_one_way_request_takes_one_frame() {
     let (arrived, mut requests) = mpsc::channel(3);
     let (caller, called) = pair(Arc::new(move |_from, request| {
         arrived.try_send(request).unwrap();
@@ -168,8 +168,6 @@ async fn a_one_way_request_needs_its_level_and_takes_one_frame() {
     let transport = caller.transport();
     let call = || transport.call_frontend(NodeId(2), Lane::Messages, "call".into());
     call().await.unwrap();
-    assert!(!transport.send_one_way(NodeId(2), "too early".into()));
-    caller.level().raise(ClusterLevel::ONE_WAY_BATCHES);
     let before = [&caller, &called].map(|link| link.frames_sent().get());
     assert!(transport.send_one_way(NodeId(2), "one way".into()));
     call().await.unwrap();
@@ -188,7 +186,7 @@ async fn a_member_whose_name_leads_to_its_former_address_is_reached_where_it_cal
     // It accepts and never answers, like an address whose packets are dropped.
     let former = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = former.local_addr().unwrap().port();
-    let moved = tessera_cluster::Link::start(options(2, &key)).unwrap();
+    let moved = Link::start(options(2, &key)).unwrap();
     let present = tokio::net::TcpListener::bind(("127.0.0.2", port)).await;
     moved.listen(present.unwrap());
     stayed.set_address(NodeId(2), &format!("localhost:{port}"));

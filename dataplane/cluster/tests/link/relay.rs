@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use tessera_cluster::{ClusterKey, Life, Link, Service};
 use tessera_shard::Lane;
-use tessera_tenancy::{ClusterLevel, Incarnation, NodeId};
+use tessera_tenancy::{Incarnation, NodeId};
 use tokio::net::TcpListener;
 use tokio::time::{Duration, interval};
 
@@ -17,7 +17,6 @@ async fn member(node: u64, incarnation: u64, key: &Arc<ClusterKey>) -> (Link, St
     let mut options = options(node, key);
     options.life = Life::new(Incarnation(incarnation), 1);
     let (link, address) = listening(options).await;
-    link.level().raise(ClusterLevel::RELAY);
     link.relay().set_members([1, 2, 3].map(NodeId));
     let handler = |from: NodeId, _request| async move { Bytes::from(from.to_string()) }.boxed();
     serve(&link, Service::Frontend, Arc::new(handler));

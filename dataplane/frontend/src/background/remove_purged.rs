@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_mqtt::{TopicFilter, TopicName};
 use tessera_retain::BrowseRequest;
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
@@ -51,7 +51,7 @@ async fn search_in_turns(state: &FrontendState) {
         if !std::mem::take(&mut has_advanced) || searches.is_empty() {
             sleep(PAUSE).await;
         }
-        if !state.level.allows(ClusterLevel::PURGED_RETAINED) {
+        if !state.level.may_store(StoredForm::PurgedRetained) {
             continue;
         }
         // A purge during a search gets another search after that one.

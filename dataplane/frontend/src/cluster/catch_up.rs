@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use tessera_dist::LoadError;
 use tessera_shard::ReadError;
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::time::{sleep, timeout};
 
 use crate::peers::{CALL_TIMEOUT, Peers, Request};
@@ -69,9 +69,10 @@ impl FrontendState {
 
     /// Any node can coordinate this. The leader is preferred, so that the subscribers of all nodes share its rounds.
     async fn catch_up_everywhere(&self, peers: &Peers, tenant: TenantId) {
-        let leader = self.dist.leader(tenant).filter(|leader| {
-            *leader != self.dist.node() && self.level.allows(ClusterLevel::SHARED_CATCH_UP)
-        });
+        let leader = self
+            .dist
+            .leader(tenant)
+            .filter(|leader| *leader != self.dist.node());
         let request = Request::CatchUpEverywhere {
             tenant: tenant.into(),
         };
@@ -110,12 +111,8 @@ impl FrontendState {
                 sleep(RETRY_PAUSE).await;
             };
             self.until_retained_stored(tenant).await;
-            let index = self
-                .level
-                .allows(ClusterLevel::SHARED_CATCH_UP)
-                .then_some(index);
             peers
-                .ask_to_catch_up(&self.dist, tenant, sessions, index)
+                .ask_to_catch_up(&self.dist, tenant, sessions, Some(index))
                 .await;
         };
         self.catch_up_rounds.to_all_nodes.run(tenant, round).await;

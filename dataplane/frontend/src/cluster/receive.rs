@@ -5,14 +5,12 @@ mod delivery;
 
 use std::sync::Arc;
 
-use futures_util::future::join_all;
 use tessera_dist::NodeSession;
-use tessera_tenancy::{ClusterLevel, NodeId, TenantId};
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::timeout;
 
 use self::delivery::{BatchDelivery, Interrupted};
 use crate::metrics::DropReason;
-use crate::outbox::STALL_MAX;
 use crate::peers::{
     Batch, BatchKind, BatchState, CALL_TIMEOUT, Clocks, Copies, Item, ItemId, LastBatch, Response,
     forget_ended_senders,
@@ -60,31 +58,25 @@ async fn deliver_in_order(
     kind: BatchKind,
 ) -> Response {
     let arrived_at = state.clock.now();
-    let is_ordered = state.level.allows(ClusterLevel::ORDERED_DELIVERY);
     let (node, number) = batch.from;
     let last = Arc::clone(tenant.received.lock().entry(NodeId(node)).or_default());
     let (stream, sequence) = ((number, batch.stream), batch.sequence);
     let locking = LastBatch::lock_for(&last, stream, sequence, kind);
     // A sender without a response would give up, and let its clients send newer messages through other nodes.
-    let mut last = match timeout(CALL_TIMEOUT / 2, locking).await {
-        Ok(last) => last,
-        Err(_elapsed) if is_ordered => return Response::Delivering,
-        Err(_elapsed) => return Response::Unavailable,
+    let Ok(mut last) = timeout(CALL_TIMEOUT / 2, locking).await else {
+        return Response::Delivering;
     };
     let from = NodeSession {
         node: NodeId(node),
         number,
     };
-    // Its clients may have sent newer messages through other nodes. An older version would repeat the batch for ever.
-    let may_have_ended = !tenant.is_live(from) || state.dist.is_unwatched(tenant.id);
-    if is_ordered {
-        if may_have_ended {
-            return Response::Unavailable;
-        }
-        // Their batches are refused above, so none of them can be delivered twice.
-        if batch.sequence == 1 {
-            forget_ended_senders(&tenant.received, |sender| tenant.is_live(sender));
-        }
+    // Its clients may have sent newer messages through other nodes.
+    if !tenant.is_live(from) || state.dist.is_unwatched(tenant.id) {
+        return Response::Unavailable;
+    }
+    // Their batches are refused above, so none of them can be delivered twice.
+    if batch.sequence == 1 {
+        forget_ended_senders(&tenant.received, |sender| tenant.is_live(sender));
     }
     match last.check(stream, sequence, kind) {
         BatchState::New => {}
@@ -97,7 +89,7 @@ async fn deliver_in_order(
         here: arrived_at,
     };
     let mut delivery = BatchDelivery::new(state, tenant, from, clocks);
-    let delivered = deliver_items(state, &mut delivery, batch, &mut last).await;
+    let delivered = deliver_items(&mut delivery, batch, &mut last).await;
     let copies = delivery.finish();
     if delivered.is_err() {
         return Response::Unavailable;
@@ -107,12 +99,11 @@ async fn deliver_in_order(
 }
 
 async fn deliver_items(
-    state: &FrontendState,
     delivery: &mut BatchDelivery<'_>,
     batch: Batch,
     last: &mut LastBatch,
 ) -> Result<(), Interrupted> {
-    let (len, mut unreported) = (batch.items.len(), Vec::new());
+    let len = batch.items.len();
     for (position, item) in batch.items.into_iter().enumerate() {
         let Some(item) = last.reassembly.add(item) else {
             continue;
@@ -124,13 +115,7 @@ async fn deliver_items(
         if is_refusable {
             let batch = batch.sequence;
             last.held.add(ItemId { batch, position }, held);
-        } else {
-            unreported.push(held);
         }
-    }
-    // An older version waits for no report. Only a late response slows its publishers down.
-    if !state.level.allows(ClusterLevel::HELD_MESSAGES) && !unreported.is_empty() {
-        drop(timeout(STALL_MAX, join_all(unreported)).await);
     }
     Ok(())
 }

@@ -3,7 +3,9 @@
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
-use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, TenantId};
+use tessera_tenancy::{
+    ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, StoredForm, TenantId,
+};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
@@ -19,7 +21,7 @@ impl Frontend {
         integration: ObjectId,
     ) -> Result<NodeResponse, RequestError> {
         let state = &self.state;
-        if !state.level.allows(ClusterLevel::INTEGRATIONS) {
+        if !state.level.may_store(StoredForm::Integrations) {
             return Ok(NodeResponse::Unavailable);
         }
         let mut backlog = state.inbox.integration(tenant, integration).await?.backlog;
@@ -112,7 +114,7 @@ impl Frontend {
         through: Option<u64>,
     ) -> Result<StoredResponse, RequestError> {
         let state = &self.state;
-        if !state.level.allows(ClusterLevel::DROP_QUEUED) {
+        if !state.level.may_store(StoredForm::DropQueued) {
             return Ok(StoredResponse::UpgradeNeeded);
         }
         let dropped = match state

@@ -26,7 +26,7 @@ use crate::outbox::bounds::{Full, QUEUE_MESSAGES_MAX, overflow_policy};
 use crate::outbox::buffers;
 
 /// How long a client may take no messages before some are dropped.
-pub(crate) const STALL_MAX: Duration = Duration::from_secs(1);
+const STALL_MAX: Duration = Duration::from_secs(1);
 /// Pause between two checks of a client for which messages are held.
 const CHECK_PAUSE: Duration = Duration::from_millis(100);
 

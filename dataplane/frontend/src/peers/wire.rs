@@ -38,22 +38,17 @@ pub(crate) enum Request {
         round: u64,
         tenants: Vec<TenantDemand>,
     },
-    /// Like `CatchUp`, for the routes up to a log index. Needs
-    /// [`ClusterLevel::SHARED_CATCH_UP`](tessera_tenancy::ClusterLevel::SHARED_CATCH_UP), as does the next one.
+    /// Like `CatchUp`, for the routes up to a log index.
     CatchUpTo { tenant: TenantBytes, index: u64 },
     /// To the leader of the tenant's routes: answer when every front end has caught up, also the sender.
     CatchUpEverywhere { tenant: TenantBytes },
-    /// Name the last change of the tenant's configuration that you have. Needs
-    /// [`ClusterLevel::COMPARED_CONFIG`](tessera_tenancy::ClusterLevel::COMPARED_CONFIG).
+    /// Name the last change of the tenant's configuration that you have.
     LastChange { tenant: TenantBytes },
-    /// Name what you count for the tenant. Needs
-    /// [`ClusterLevel::CLUSTER_FIGURES`](tessera_tenancy::ClusterLevel::CLUSTER_FIGURES).
+    /// Name what you count for the tenant.
     Figures { tenant: TenantBytes },
-    /// Answer [`Response::Done`] if none of your connections has this response lock. Needs
-    /// [`ClusterLevel::RESPONSE_LOCKS`](tessera_tenancy::ClusterLevel::RESPONSE_LOCKS).
+    /// Answer [`Response::Done`] if none of your connections has this response lock.
     CheckUnlocked { tenant: TenantBytes, lock: Vec<u8> },
-    /// Like `Deliver`, but only directly after the batch before it, and without a response. Needs
-    /// [`ClusterLevel::ONE_WAY_BATCHES`](tessera_tenancy::ClusterLevel::ONE_WAY_BATCHES), as does the next one.
+    /// Like `Deliver`, but only directly after the batch before it, and without a response.
     DeliverOneWay(Batch),
     /// The batch after those. Its response stands for them too.
     DeliverAndConfirm(Batch),
@@ -105,8 +100,7 @@ pub(crate) enum Response {
     Unavailable,
     /// The batch was delivered, and messages of its stream are or were held. Only an [`Item::Refusable`] leads to this.
     Holding(Copies, HeldReport),
-    /// The batch, or an earlier one, is still being delivered: repeat it, for as long as that takes. Needs
-    /// [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
+    /// The batch, or an earlier one, is still being delivered: repeat it, for as long as that takes.
     Delivering,
     /// `None`: the node does not know the tenant.
     LastChange(Option<LastChange>),
@@ -245,14 +239,13 @@ pub(crate) enum Item {
     },
     /// A part of a large payload. The last one is followed, in its batch, by the message, which lacks the payload.
     Part(PayloadPart),
-    /// Like `Everybody`, from a publisher that waits while a receiver's queue is full, and can be refused. Needs
-    /// [`ClusterLevel::HELD_MESSAGES`](tessera_tenancy::ClusterLevel::HELD_MESSAGES).
+    /// Like `Everybody`, from a publisher that waits while a receiver's queue is full, and can be refused.
     Refusable {
         message: WireMessage,
         /// As above.
         origin: Option<WireOrigin>,
     },
-    /// Like `Owner`, for several sessions. Needs [`ClusterLevel::SHARED_COPIES`](tessera_tenancy::ClusterLevel::SHARED_COPIES).
+    /// Like `Owner`, for several sessions.
     Owners {
         message: WireMessage,
         /// As above.

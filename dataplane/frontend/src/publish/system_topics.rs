@@ -10,7 +10,7 @@ use futures_util::{StreamExt as _, stream};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{ClientId, FilterSpec, Message, Qos, SubscriptionId, TopicFilter, TopicName};
 use tessera_session::Grant;
-use tessera_tenancy::{ClusterLevel, EventLog, PrincipalId, TenantId};
+use tessera_tenancy::{EventLog, PrincipalId, TenantId};
 
 use crate::metrics::DropReason;
 use crate::outbox::Outbox;
@@ -251,11 +251,7 @@ pub(crate) async fn publish(state: Arc<FrontendState>) {
 pub(crate) async fn refresh_figures(state: &FrontendState, tenant: &Tenant) {
     state.inbox.refresh_figures(tenant.id).await;
     state.retain.refresh_figures(tenant.id).await;
-    let Some(peers) = state
-        .peers
-        .as_ref()
-        .filter(|_| state.level.allows(ClusterLevel::CLUSTER_FIGURES))
-    else {
+    let Some(peers) = &state.peers else {
         return;
     };
     let request = Request::Figures {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_config::LastChange;
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::time::{sleep, timeout};
 
 use crate::state::FrontendState;
@@ -33,8 +33,8 @@ pub(crate) enum ConfigLag {
 
 impl FrontendState {
     /// Whether a denial has to be confirmed with other nodes.
-    pub(crate) fn confirms_denials(&self) -> bool {
-        self.peers.is_some() && self.level.allows(ClusterLevel::COMPARED_CONFIG)
+    pub(crate) const fn confirms_denials(&self) -> bool {
+        self.peers.is_some()
     }
 
     /// Succeeds if this node has every change of the tenant that another live node had before the call.
@@ -65,7 +65,7 @@ impl FrontendState {
         &self,
         tenant: TenantId,
     ) -> Result<Arc<[LastChange]>, ConfigLag> {
-        let Some(peers) = self.peers.as_ref().filter(|_| self.confirms_denials()) else {
+        let Some(peers) = &self.peers else {
             return Ok(Arc::default());
         };
         let round = peers.last_changes(&self.dist, tenant);

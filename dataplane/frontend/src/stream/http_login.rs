@@ -7,7 +7,7 @@ use tessera_config::TenantObjects;
 use tessera_limits::TenantLimits;
 use tessera_login::{LoggedIn, Proof};
 use tessera_mqtt::{ClientId, Message};
-use tessera_tenancy::{Action, ClusterLevel, LimitCode, PrincipalId, TenantId};
+use tessera_tenancy::{Action, LimitCode, PrincipalId, TenantId};
 use tokio::time::Instant;
 
 use crate::fairness::throttle::TenantWork;
@@ -86,11 +86,6 @@ impl HttpLogin {
         };
         self.device
             .may(action, client.as_bytes(), message.topic.as_bytes())
-    }
-
-    /// Whether all nodes know [response locks](crate::RESPONSE_LOCK_PREFIX).
-    pub fn can_lock_response_topics(&self) -> bool {
-        self.state.level.allows(ClusterLevel::RESPONSE_LOCKS)
     }
 
     /// The bound of a limit that always has one.

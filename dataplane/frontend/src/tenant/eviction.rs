@@ -12,7 +12,7 @@ use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
 use tessera_shard::KnownLevel;
 use tessera_tenancy::integration::is_dead_letter_client;
-use tessera_tenancy::{ClusterLevel, LimitCode, QueueOverflow};
+use tessera_tenancy::{LimitCode, QueueOverflow, StoredForm};
 use tokio::sync::Notify;
 
 use crate::clock::Environment;
@@ -71,7 +71,7 @@ pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -
 pub(crate) fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
     limits.read(|values, settings| {
         let may_drop = settings.queue_overflow == QueueOverflow::DropOldest
-            && level.allows(ClusterLevel::DROP_QUEUED);
+            && level.may_store(StoredForm::DropQueued);
         values.get(LimitCode::SessionBytes).filter(|_| may_drop)
     })
 }

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use tessera_inbox::SessionsCheck;
 use tessera_retain::RetainedPage;
 use tessera_tenancy::backup::{BackupResponse, Checksum};
-use tessera_tenancy::{Partition, TenantId};
+use tessera_tenancy::{Partition, StoredForm, TenantId};
 
 use super::error::BackupError;
 use super::files::Files;
@@ -76,8 +76,8 @@ impl Contents {
         file: Checksum,
         level: ClusterLevel,
     ) -> Result<Self, BackupError> {
-        if tenant.is_spread() && level < ClusterLevel::SPREAD_TENANTS {
-            return Err(BackupError::Level(ClusterLevel::SPREAD_TENANTS));
+        if tenant.is_spread() && level < StoredForm::SpreadTenants.level() {
+            return Err(BackupError::Level(StoredForm::SpreadTenants.level()));
         }
         Ok(Self {
             file,
@@ -124,11 +124,11 @@ impl Contents {
                 return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
-        if self.sessions.needs_level_5() && self.level < ClusterLevel::PAUSED_EXPIRY {
-            return Err(BackupError::Level(ClusterLevel::PAUSED_EXPIRY));
+        if self.sessions.needs_level_5() && self.level < StoredForm::PausedExpiry.level() {
+            return Err(BackupError::Level(StoredForm::PausedExpiry.level()));
         }
-        if has_large_message && self.level < ClusterLevel::LARGE_MESSAGES {
-            return Err(BackupError::Level(ClusterLevel::LARGE_MESSAGES));
+        if has_large_message && self.level < StoredForm::LargeMessages.level() {
+            return Err(BackupError::Level(StoredForm::LargeMessages.level()));
         }
         Ok(ControlFlow::Continue(()))
     }

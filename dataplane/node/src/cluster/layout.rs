@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
 use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementGroups, PlacementState};
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{NodeId, StoredForm};
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
 
@@ -56,7 +56,7 @@ impl DownTimes {
         let replaced =
             Vec::from_iter(answering.flat_map(|one| MemberInfo::of(&one.member).replaced));
         // Below this level, some nodes may not know zones, and would compute another layout.
-        let has_zones = level_of(members) >= ClusterLevel::ZONES;
+        let has_zones = level_of(members) >= StoredForm::Placement.level();
         let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
@@ -133,7 +133,10 @@ mod tests {
     #[test]
     fn zones_count_only_when_every_member_knows_them() {
         let mut members = members(&[true]);
-        for (level, has_zone) in [(ClusterLevel::RESTORE, false), (ClusterLevel::ZONES, true)] {
+        for (level, has_zone) in [
+            (StoredForm::Restores.level(), false),
+            (StoredForm::Placement.level(), true),
+        ] {
             let (zone, info) = ("a".parse().ok(), MemberInfo::default());
             members[0].member.record.info = MemberInfo {
                 level,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
 use tessera_shard::{PlacementGroups, Reassignments, Replication, Role, Slots, StoreKind};
 pub use tessera_tenancy::ClusterLevel;
-use tessera_tenancy::{NodeId, TenantId, Zone};
+use tessera_tenancy::{NodeId, StoredForm, TenantId, Zone};
 
 /// Members that one member names as replaced.
 pub(super) const REPLACED_MAX: usize = 8;
@@ -18,7 +18,7 @@ pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Op
 }
 
 pub(super) fn replication_at(level: ClusterLevel) -> Replication {
-    if level >= ClusterLevel::SLICES {
+    if level >= StoredForm::Slices.level() {
         Replication::BySlice
     } else {
         Replication::Everywhere
@@ -34,7 +34,7 @@ pub(super) fn remote_stores(
 ) -> Vec<StoreKind> {
     let was_remote = |kind: &StoreKind| match former {
         Some(former) => former.remote_stores.contains(kind),
-        None => level >= ClusterLevel::REMOTE_STORES,
+        None => level >= StoredForm::Placement.level(),
     };
     let lacking = StoreKind::OPTIONAL
         .into_iter()
@@ -51,7 +51,7 @@ pub(crate) enum Disk {
     NearlyFull,
     Full,
     Slow,
-    /// From [`ClusterLevel::COMPARED_REPLICAS`] on.
+    /// From the level of [`StoredForm::ComparedReplicas`] on.
     Damaged,
 }
 
@@ -190,7 +190,7 @@ pub(super) mod tests {
             [StoreKind::Retain]
         );
         assert_eq!(
-            remote_stores(&[Role::Dist], ClusterLevel::RESTORE, None),
+            remote_stores(&[Role::Dist], StoredForm::Restores.level(), None),
             []
         );
         let mut former = MemberInfo::default();

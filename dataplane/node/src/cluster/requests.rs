@@ -41,7 +41,7 @@ pub(super) enum MemberRequest {
     Operator(ClusterRequest),
     /// The response is a [`MemberReport`].
     Report,
-    /// The response is a [`TenantReport`]. Nodes below level 4 do not know it.
+    /// The response is a [`TenantReport`].
     TenantReport(TenantId),
     ChooseLeader {
         shard: u64,

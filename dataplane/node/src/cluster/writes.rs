@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tessera_cluster::Membership;
 use tessera_shard::WeakEngine;
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::StoredForm;
 use tokio::time::sleep;
 
 use super::rules::present;
@@ -20,7 +20,7 @@ pub(super) async fn announce(engine: WeakEngine, membership: Membership) {
         .upgrade()
         .map(|engine| (engine.appends(), engine.level().clone()))
     {
-        if appends == announced || !level.allows(ClusterLevel::GROWING_INCARNATION) {
+        if appends == announced || !level.may_store(StoredForm::GrowingIncarnation) {
             sleep(LOOK_EVERY).await;
             continue;
         }

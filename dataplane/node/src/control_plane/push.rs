@@ -79,15 +79,6 @@ pub(crate) struct PushClient {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PushProblem(Arc<watch::Sender<Option<String>>>);
 
-/// What the control plane understands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum PushVersion {
-    /// Ids of changes, and reports with a number and a problem.
-    ChangeIds,
-    /// Revisions only: an older control plane.
-    Revisions,
-}
-
 impl PushClient {
     pub(crate) fn new(
         control_plane: &ControlPlane,
@@ -179,10 +170,10 @@ impl PushClient {
     async fn follow(&mut self) -> StreamFailure {
         let nonce = nonce().map_err(PushStreamError::Random)?;
         let turn = self.gate.writer_turn().await;
-        let (response, version) = self.open(&nonce).await?;
+        let response = self.open(&nonce).await?;
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
         let (mut received, mut reader) = spawn_reader(response);
-        self.acknowledge(version).await;
+        self.acknowledge().await;
         loop {
             let Some(lines) = next_lines(&mut received).await else {
                 let end = reader.join_next().await.ok_or(PushStreamError::Ended)?;
@@ -203,40 +194,21 @@ impl PushClient {
                 info!(node = %self.node, %revision, "configuration applied");
             }
             if solved || progress.applied.is_some() {
-                self.acknowledge(version).await;
+                self.acknowledge().await;
             }
         }
     }
 
-    /// An older control plane refuses the parameter `change`. Then the request is repeated without it.
-    async fn open(&self, nonce: &str) -> Result<(reqwest::Response, PushVersion), PushStreamError> {
-        match self.request(nonce, PushVersion::ChangeIds).await {
-            Err(PushStreamError::Status(StatusCode::BAD_REQUEST)) => {
-                let response = self.request(nonce, PushVersion::Revisions).await?;
-                Ok((response, PushVersion::Revisions))
-            }
-            other => Ok((other?, PushVersion::ChangeIds)),
-        }
-    }
-
-    async fn request(
-        &self,
-        nonce: &str,
-        version: PushVersion,
-    ) -> Result<reqwest::Response, PushStreamError> {
+    async fn open(&self, nonce: &str) -> Result<reqwest::Response, PushStreamError> {
         let (timeline, revision) = self.config.position();
         let text = |id: Option<String>| id.unwrap_or_default();
-        let mut path = format!(
-            "/internal/v1/push?node={}&incarnation={}&nonce={nonce}&timeline={}&after={revision}",
+        let path = format!(
+            "/internal/v1/push?node={}&incarnation={}&nonce={nonce}&timeline={}&after={revision}&change={}",
             self.node,
             self.incarnation,
             text(timeline.map(|id| id.to_string())),
+            text(self.config.history_point().change.map(|id| id.to_string())),
         );
-        if version == PushVersion::ChangeIds {
-            let change = self.config.history_point().change;
-            path += "&change=";
-            path += &text(change.map(|id| id.to_string()));
-        }
         let request = self.control_plane.get_signed(&path);
         let response = tokio::time::timeout(SILENCE_MAX, request)
             .await
@@ -248,39 +220,28 @@ impl PushClient {
     }
 
     /// Tells the control plane what is applied. If an acknowledgement is lost, the next one replaces it.
-    async fn acknowledge(&mut self, version: PushVersion) {
+    async fn acknowledge(&mut self) {
         self.reports += 1;
         let (timeline, revision) = self.config.position();
-        let current = version == PushVersion::ChangeIds;
-        let mut report = ConfigReport {
+        let report = ConfigReport {
             node: self.node,
             incarnation: self.incarnation,
-            number: current.then_some(self.reports),
+            number: Some(self.reports),
             timeline,
             revision,
-            change: self.config.history_point().change.filter(|_| current),
-            problem: self.problem.get().filter(|_| current),
-            level_max: current.then_some(self.level_max),
+            change: self.config.history_point().change,
+            problem: self.problem.get(),
+            level_max: Some(self.level_max),
         };
-        // A control plane below level 4 refuses the member `level_max`.
-        if self.post(&report).await == Some(StatusCode::UNPROCESSABLE_ENTITY) {
-            report.level_max = None;
-            self.post(&report).await;
-        }
-    }
-
-    /// Returns the status of the response, if there is one.
-    async fn post(&self, report: &ConfigReport) -> Option<StatusCode> {
         let path = "/internal/v1/push/applied";
         let sent = self
             .control_plane
-            .post_signed(path, report, ACKNOWLEDGE_TIMEOUT)
+            .post_signed(path, &report, ACKNOWLEDGE_TIMEOUT)
             .await;
-        match &sent {
+        match sent {
             Ok(_response) => self.acknowledgements.note_success(),
-            Err(error) => self.acknowledgements.note_failure(error),
+            Err(error) => self.acknowledgements.note_failure(&error),
         }
-        sent.ok().map(|response| response.status())
     }
 }
 

@@ -11,7 +11,7 @@ use tracing::info;
 
 use super::config_file;
 use crate::acceptance::{Acceptance, Verdict};
-use crate::cluster::{ClusterLevel, ClusterMember};
+use crate::cluster::ClusterMember;
 use crate::copies::Copier;
 use crate::data_folder::{CONFIG_FILE, shards_folder};
 use crate::error::NodeError;
@@ -75,16 +75,17 @@ impl Node {
         }
         engine.keep_scrubbing();
         let (config, config_damage) = config_file::open(&engine, &options.data_dir)?;
-        let copies_tenants =
-            options.is_ephemeral() && engine.level().allows(ClusterLevel::COPIED_TENANTS);
-        let copier = member.as_ref().filter(|_| copies_tenants).map(|member| {
-            Copier::new(
-                identity.node,
-                config.clone(),
-                member.link.clone(),
-                member.view.clone(),
-            )
-        });
+        let copier = member
+            .as_ref()
+            .filter(|_| options.is_ephemeral())
+            .map(|member| {
+                Copier::new(
+                    identity.node,
+                    config.clone(),
+                    member.link.clone(),
+                    member.view.clone(),
+                )
+            });
         Ok(Some(Self {
             identity,
             engine,

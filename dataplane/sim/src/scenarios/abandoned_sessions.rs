@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use tessera_mqtt::ProtocolVersion::V311;
 use tessera_mqtt::Qos::AtLeastOnce;
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::{ClusterLevel, StoredForm};
 
 use super::*;
 use crate::service::tenants::SPREAD;
@@ -116,7 +116,7 @@ fn evictions_begin_when_the_level_of_the_cluster_is_raised() {
             raises_level_after: Some(SLOW),
             ..Plan::plain(seed, 1)
         })
-        .find(|plan| plan.first_level() < ClusterLevel::DROP_QUEUED);
+        .find(|plan| plan.first_level() < StoredForm::DropQueued.level());
     on_plan(plan.unwrap(), async |nodes| {
         let tenant = nodes.new_tenant(V311)?;
         let mut sensor = filled(tenant, "drop_oldest").await?;

@@ -1,12 +1,10 @@
 //! What a message costs in frames between nodes and in syncs, and how long it takes. None of this depends on the machine.
 //!
-//! A cluster is measured at level 4, where every request is sent at once and answered, and again at the latest level.
 //! `--nocapture` shows the figures.
 
 use futures_util::future::try_join_all;
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce};
 use tessera_shard::StoreKind;
-use tessera_tenancy::ClusterLevel;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::*;
@@ -167,55 +165,36 @@ async fn measure(world: &World, pairs: &mut [Pair], load: Load) -> Result<Cost, 
     })
 }
 
-/// What a message of a load may cost at the latest level: frames and syncs.
-type Bound = (Load, f64, f64);
+/// What a message of a load may cost: frames, syncs, and the milliseconds until it is delivered and acknowledged.
+///
+/// The times are those of a cluster that sends every request at once, and under load 0.25 ms more, because chance decides how
+/// many messages meet a commit of PUBACKs. So saving frames must not slow a load down.
+type Bound = (Load, f64, f64, [f64; 2]);
 
-/// Checks the bounds, and that no load is slower than at level 4.
 fn check_costs(node_count: u64, is_spread: bool, bounds: &[Bound]) {
-    let mut plans = (1..100).map(|seed| Plan {
+    let plan = Plan {
         is_placed: true,
-        raises_level_after: Some(SLOW),
-        ..Plan::plain(seed, node_count)
-    });
-    let plan = plans.find(|plan| plan.first_level() == ClusterLevel(4));
-    on_plan(plan.unwrap(), async |nodes| {
+        ..Plan::plain(1, node_count)
+    };
+    on_plan(plan, async |nodes| {
         let tenant = match is_spread {
             true => nodes.add_tenant(SPREAD, ProtocolVersion::V5)?,
             false => nodes.new_tenant(ProtocolVersion::V5)?,
         };
         until_settled(nodes.world).await?;
         let mut by_qos = [Vec::new(), Vec::new()];
-        let mut costs = Vec::new();
-        for level in [ClusterLevel(4), ClusterLevel::LATEST] {
-            for node in 0..nodes.count() {
-                nodes.process(node)?.engine.level().raise(level);
+        for (load, frames_max, syncs_max, [delivered_ms, acknowledged_ms]) in bounds {
+            let pairs = &mut by_qos[usize::from(load.qos.as_u8())];
+            if pairs.is_empty() {
+                *pairs = connect_pairs(tenant, load.qos).await?;
             }
-            for (load, ..) in bounds {
-                let pairs = &mut by_qos[usize::from(load.qos.as_u8())];
-                if pairs.is_empty() {
-                    *pairs = connect_pairs(tenant, load.qos).await?;
-                }
-                let cost = measure(nodes.world, pairs, *load).await?;
-                println!("{}, level {}: {cost:.2?}", load.name, level.0);
-                costs.push(cost);
-            }
-        }
-        for (at, (load, frames_max, syncs_max)) in bounds.iter().enumerate() {
-            let (before, now) = (costs[at], costs[bounds.len() + at]);
-            assert!(
-                now.frames <= *frames_max && now.syncs <= *syncs_max,
-                "{load:?}"
-            );
-            // Under load, chance decides how many messages meet a commit of PUBACKs.
-            let slack = Duration::from_micros(if load.per_pair == 1 { 0 } else { 250 });
-            assert!(
-                now.delivered_after <= before.delivered_after + slack,
-                "{load:?}"
-            );
-            assert!(
-                now.acknowledged_after <= before.acknowledged_after + slack,
-                "{load:?}"
-            );
+            let cost = measure(nodes.world, pairs, *load).await?;
+            println!("{}: {cost:.2?}", load.name);
+            let ms = |time: Duration| time.as_secs_f64() * 1_000.0;
+            let is_cheap = cost.frames <= *frames_max && cost.syncs <= *syncs_max;
+            let is_fast = ms(cost.delivered_after) <= *delivered_ms
+                && ms(cost.acknowledged_after) <= *acknowledged_ms;
+            assert!(is_cheap && is_fast, "{load:?}: {cost:.2?}");
         }
         Ok(())
     });
@@ -227,22 +206,26 @@ fn of_an_ordinary_tenant_on_three_nodes() {
         3,
         false,
         &[
-            (LONE, 26.0, 6.5),
-            (LIGHT, 7.5, 3.2),
-            (DEVICES, 3.5, 1.5),
-            (TRANSIENT, 1.0, 0.1),
+            (LONE, 26.0, 6.5, [4.45, 4.45]),
+            (LIGHT, 7.5, 3.2, [5.39, 5.03]),
+            (DEVICES, 3.5, 1.5, [10.51, 8.96]),
+            (TRANSIENT, 1.0, 0.1, [0.92, 0.25]),
         ],
     );
 }
 
 #[test]
 fn of_a_spread_tenant_on_three_nodes() {
-    check_costs(3, true, &[(LIGHT, 7.5, 3.2)]);
+    check_costs(3, true, &[(LIGHT, 7.5, 3.2, [5.07, 4.87])]);
 }
 
 #[test]
 fn of_a_spread_tenant_on_six_nodes() {
-    check_costs(6, true, &[(Load { gap_ms: 2, ..LIGHT }, 10.5, 3.6)]);
+    check_costs(
+        6,
+        true,
+        &[(Load { gap_ms: 2, ..LIGHT }, 10.5, 3.6, [5.46, 5.19])],
+    );
 }
 
 /// One of the two followers is the eager one. A silent one is the worst case, because no error tells of it.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
 use tessera_cluster::{Caller, Network, Relay, Service};
-use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
+use tessera_shard::{GoneNodes, Lane, Transport, TransportError};
 use tessera_tenancy::NodeId;
 
 use crate::net::{RequestHandler, SimNet};
@@ -36,7 +36,7 @@ struct Guarded<H> {
 
 impl Link {
     /// For the `life`th process of `node`. [`Relay::run`] has to run beside it.
-    pub(crate) fn new(env: &Environment, node: NodeId, life: u64, level: KnownLevel) -> Self {
+    pub(crate) fn new(env: &Environment, node: NodeId, life: u64) -> Self {
         let services = [
             (Service::Engine, &env.shards),
             (Service::Frontend, &env.peers),
@@ -48,7 +48,7 @@ impl Link {
             life,
             services: services.map(|(service, net)| (service, net.clone(), net.line(node, life))),
         };
-        let relay = Relay::new(node, level, lines.clone());
+        let relay = Relay::new(node, lines.clone());
         relay.set_members(env.plan.topology.0.iter().map(|member| member.id));
         let link = Self { relay, lines };
         link.serve(Service::Relay, link.relay.clone());

@@ -285,7 +285,7 @@ impl Node {
     ) -> Result<Process, Refused> {
         let stop = CancellationToken::new();
         let stops_unless_open = stop.clone().drop_guard();
-        let link = Link::new(env, self.id, life, options.level.clone());
+        let link = Link::new(env, self.id, life);
         if env.plan.is_cluster() {
             options.transport = Some(Arc::new(link.relay.clone()));
             spawn_until(&stop, link.relay.clone().run());

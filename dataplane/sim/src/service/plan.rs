@@ -12,7 +12,7 @@ use crate::rng::Rng;
 
 use crate::service::topology::{Size, Topology};
 
-/// The levels at which a cluster of the last release can be.
+/// The level of the last release, and those at which `--cluster-level-max` can hold the data of older ones.
 const RELEASED_LEVELS: [ClusterLevel; 3] = [ClusterLevel(3), ClusterLevel(4), ClusterLevel(5)];
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
@@ -162,7 +162,7 @@ impl Plan {
         if (plan.pair_cut.is_some() || plan.topology.changes()) && rng.chance(500) {
             plan = plan.without_random_faults();
         }
-        // Nodes relay calls only from level 4 on.
+        // Relays work alike at all levels, so runs that need one throughout have the latest.
         let needs_relay = plan.is_cut_for(CutSpan::WholeRun);
         if plan.is_cluster() && !needs_relay && !reassigns && rng.chance(200) {
             plan.raises_level_after = Some(rng.millis(0, 500));

@@ -68,7 +68,7 @@ pub(crate) const SENT_UNKNOWN: u64 = u64::MAX;
 
 /// The same, but from the first one that the client has not acknowledged, which may have been dropped. So the span does not move
 /// along with the dropped messages, each of which would need a mark. It needs
-/// [`ClusterLevel::BOUNDED_RELEASES`](tessera_tenancy::ClusterLevel::BOUNDED_RELEASES).
+/// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
 pub(crate) const SENT_WITHIN_SPAN: u64 = u64::MAX - 1;
 
 /// Stored wills of one client: one of the present connection, the others still to be published.

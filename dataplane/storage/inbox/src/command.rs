@@ -46,7 +46,7 @@ pub(crate) enum Command<'a> {
     /// A connection becomes the owner of a stored session, or a new session is made.
     Attach(Attach<'a>),
     /// The same for an inner connection, which takes no place from devices. Needs
-    /// [`ClusterLevel::HTTP_COUNTED_APART`](tessera_tenancy::ClusterLevel::HTTP_COUNTED_APART).
+    /// [`StoredForm::HttpSessions`](tessera_tenancy::StoredForm::HttpSessions).
     AttachHttp(Attach<'a>),
     /// Makes a stored session for a connection with a transient one. It ends with the connection.
     /// Needed to join a shared subscription that has a queue.
@@ -71,7 +71,7 @@ pub(crate) enum Command<'a> {
     /// shared queues.
     Expire { client: &'a [u8] },
     /// Stops the clock by which the tenant's sessions expire. Needs
-    /// [`ClusterLevel::PAUSED_EXPIRY`](tessera_tenancy::ClusterLevel::PAUSED_EXPIRY).
+    /// [`StoredForm::PausedExpiry`](tessera_tenancy::StoredForm::PausedExpiry).
     PauseExpiry,
     /// Lets that clock run on. Needs the same level.
     ResumeExpiry,
@@ -99,7 +99,7 @@ pub(crate) enum Command<'a> {
     /// Puts a message into queues.
     Insert(Insert<'a>),
     /// The same for messages that came together. Origins need
-    /// [`ClusterLevel::SHARED_QOS2_INSERTS`](tessera_tenancy::ClusterLevel::SHARED_QOS2_INSERTS).
+    /// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
     InsertAll(Vec<Insert<'a>>),
     /// Stores a part of a large payload.
     PutPart(Part<'a>),
@@ -110,10 +110,10 @@ pub(crate) enum Command<'a> {
     /// All messages with a smaller sequence number are acknowledged.
     Acknowledge { fence: Fence<'a>, below: u64 },
     /// The same for several sessions, but it removes no marks. Needs
-    /// [`ClusterLevel::ACKNOWLEDGE_ALL`](tessera_tenancy::ClusterLevel::ACKNOWLEDGE_ALL).
+    /// [`StoredForm::AcknowledgeAll`](tessera_tenancy::StoredForm::AcknowledgeAll).
     AcknowledgeAll(Vec<Acknowledged<'a>>),
     /// Drops some of the oldest messages of a queue. Needs
-    /// [`ClusterLevel::DROP_QUEUED`](tessera_tenancy::ClusterLevel::DROP_QUEUED).
+    /// [`StoredForm::DropQueued`](tessera_tenancy::StoredForm::DropQueued).
     DropQueued(DropQueued<'a>),
     /// PUBREC or PUBCOMP arrived for one message.
     Mark {
@@ -132,7 +132,7 @@ pub(crate) enum Command<'a> {
     /// PUBREL arrived: the packet identifier is free again.
     PublishReleased { fence: Fence<'a>, id: u16 },
     /// Several commands of one of these kinds, which are applied in order: [`Self::Publishing`], [`Self::PublishReceived`],
-    /// [`Self::PublishReleased`] and [`Self::Mark`]. Needs [`ClusterLevel::QOS2_STEPS`](tessera_tenancy::ClusterLevel::QOS2_STEPS).
+    /// [`Self::PublishReleased`] and [`Self::Mark`]. Needs [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
     Qos2Steps(Vec<Self>),
     /// The connection of a transient session has ended: decides about its will.
     EndWill {
@@ -208,7 +208,7 @@ pub(crate) struct StoreSession<'a> {
 }
 
 /// A QoS 2 PUBLISH of the client. Commands with it need
-/// [`ClusterLevel::REFUSED_PUBLISHES`](tessera_tenancy::ClusterLevel::REFUSED_PUBLISHES).
+/// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Qos2Packet<'a> {
     pub(crate) fence: Fence<'a>,

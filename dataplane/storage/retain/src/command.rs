@@ -59,14 +59,14 @@ pub(crate) enum Command<'a> {
         origin: Option<Origin<'a>>,
     },
     /// The same, unless the topic's message is of another writer. Needs
-    /// [`ClusterLevel::PURGED_RETAINED`](tessera_tenancy::ClusterLevel::PURGED_RETAINED).
+    /// [`StoredForm::PurgedRetained`](tessera_tenancy::StoredForm::PurgedRetained).
     ClearWrittenBy { path: &'a [u8], writer: PrincipalId },
     /// Removes some messages that have expired by the group's time, and parts of a payload that no message needs.
     Expire,
     /// Removes some rows of a deleted tenant.
     Erase,
     /// A put of messages that expire, with the Unix time in milliseconds at which it was sent. Needs
-    /// [`ClusterLevel::ORDERED_DELIVERY`](tessera_tenancy::ClusterLevel::ORDERED_DELIVERY).
+    /// [`StoredForm::Fences`](tessera_tenancy::StoredForm::Fences).
     Timed { sent_at_ms: u64, put: Box<Self> },
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct Origin<'a> {
     /// Publishes with a smaller number will not be sent again.
     pub(crate) floor: u64,
     /// How many publishers may be counted. `None`: this one is kept for days, and not counted. `Some` needs
-    /// [`ClusterLevel::COUNTED_PUBLISHERS`](tessera_tenancy::ClusterLevel::COUNTED_PUBLISHERS).
+    /// [`StoredForm::CountedPublishers`](tessera_tenancy::StoredForm::CountedPublishers).
     pub(crate) counted_max: Option<u64>,
 }
 

@@ -20,7 +20,7 @@ use tessera_store_base::payloads::{Payloads, Upload};
 use tessera_store_base::{
     DueTenants, ExpiryRound, PartitionFigures, by_partition, try_each_finished,
 };
-use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
+use tessera_tenancy::{PrincipalId, StoredForm, TenantId};
 use tokio::sync::watch;
 
 use crate::apply::Machine;
@@ -172,7 +172,7 @@ impl Retain {
         }
     }
 
-    /// Clears a topic, unless another writer has replaced its message. Needs [`ClusterLevel::PURGED_RETAINED`].
+    /// Clears a topic, unless another writer has replaced its message. Needs [`StoredForm::PurgedRetained`].
     pub async fn clear_written_by(
         &self,
         tenant: TenantId,
@@ -242,7 +242,7 @@ impl Retain {
             Origin::publisher_of(client, origin.incarnation)
         });
         let origin = request.origin.as_ref().zip(publisher.as_deref());
-        let counts = || self.store.level().allows(ClusterLevel::COUNTED_PUBLISHERS);
+        let counts = || self.store.level().may_store(StoredForm::CountedPublishers);
         let origin = origin.map(|(origin, publisher)| Origin {
             publisher,
             number: origin.number,
@@ -317,7 +317,7 @@ impl Retain {
             request.message.expiry_seconds.is_some() && !request.message.payload.is_empty()
         });
         let command = match expiring.filter_map(|request| request.sent_at_ms).min() {
-            Some(sent_at_ms) if self.store.level().allows(ClusterLevel::ORDERED_DELIVERY) => {
+            Some(sent_at_ms) if self.store.level().may_store(StoredForm::Fences) => {
                 let put = Box::new(command);
                 Command::Timed { sent_at_ms, put }
             }

@@ -108,7 +108,7 @@
 //! - *A node that goes on alone begins with a much later term*, because the lost nodes may have
 //!   reached terms that it has not heard of.
 //! - *A leader cannot remove itself from its group*: leadership must be transferred first.
-//! - *A follower keeps up to 64 mebibytes of its log*, because it may become the leader. From level 4 on, it asks the leader
+//! - *A follower keeps up to 64 mebibytes of its log*, because it may become the leader. It asks the leader
 //!   what all replicas have, and purges that.
 //! - *Group time is the largest time of any batch.* So one wrong time would expire everything for
 //!   ever, and a member with a [`ClusterClock`] forms no batch before that clock is set.

@@ -11,8 +11,7 @@
 //!
 //! New entries go to the `journal`, a ring, and stay in memory too. Most are purged there. The others move to the `archive`, a
 //! redb file, before the ring reaches them again. So the journal is read only at a start, and its size bounds both that work and
-//! the memory, however long a group keeps its log. Below [`ClusterLevel::JOURNAL`](tessera_tenancy::ClusterLevel::JOURNAL),
-//! everything goes straight to the archive, which is the whole log of earlier versions.
+//! the memory, however long a group keeps its log.
 
 mod anew;
 mod archive;

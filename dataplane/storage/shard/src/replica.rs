@@ -140,7 +140,6 @@ impl Replica {
             kind,
             group: Arc::clone(&state.group),
             log: Arc::clone(&state.log),
-            level: options.level.clone(),
             removed_at: read_removal(&*setup.log.database().get_open()?, shard)?,
         };
         let config = raft_config(shard, &options.timing, link.removed_at.is_none())?;

@@ -3,7 +3,7 @@
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::Conversion;
 use tessera_store::{ConversionRow, TenantRow, Tx, View};
-use tessera_tenancy::{BackupId, ClusterLevel, OperationId, TenantId};
+use tessera_tenancy::{BackupId, OperationId, StoredForm, TenantId};
 
 use super::restore::commit;
 use crate::app::App;
@@ -19,7 +19,7 @@ pub(super) async fn begin(
     auditor: &Auditor,
     from: TenantId,
 ) -> Result<Conversion, ApiError> {
-    app.require_raised_level(ClusterLevel::CONVERSION, "making an existing tenant spread")?;
+    app.require_stored_form(StoredForm::Conversion, "making an existing tenant spread")?;
     let mut tx = app.store.begin(View::Platform).await?;
     let tenant = lock(&mut tx, from).await?;
     if from.is_spread() {
@@ -57,7 +57,6 @@ pub(super) async fn check_load(app: &App, to: TenantId) -> Result<(), ApiError> 
 pub(super) async fn switch(app: &App, wanted: Conversion) -> Result<(), ApiError> {
     let Conversion { from, to, .. } = wanted;
     let mut tx = app.store.begin(View::Platform).await?;
-    app.batch_changes_if_upgraded(&mut tx);
     if tx.lock_tenant(from).await?.is_none() {
         let is_repeated = tx
             .converted_tenant(from)
@@ -82,7 +81,6 @@ pub(super) async fn move_credentials(
     to: TenantId,
 ) -> Result<bool, ApiError> {
     let mut tx = app.store.begin(View::Platform).await?;
-    app.batch_changes_if_upgraded(&mut tx);
     let tenant = lock(&mut tx, to).await?;
     let has_more = converting::move_credentials(&mut tx, auditor, &tenant).await?;
     let resumed = tx.recorded().filter(|_| !has_more);

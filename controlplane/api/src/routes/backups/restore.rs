@@ -10,7 +10,7 @@ use tessera_store::{
     View,
 };
 use tessera_tenancy::{
-    AttemptId, BackupId, ClusterLevel, NodeId, TenantId, TenantObject, TenantStatus,
+    AttemptId, BackupId, NodeId, StoredForm, TenantId, TenantObject, TenantStatus,
 };
 
 use crate::app::App;
@@ -231,8 +231,8 @@ pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Res
 /// A backup may come from an installation whose nodes are newer than those here.
 fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiError> {
     if saved.objects.len() > TenantObject::COUNT_MAX_BELOW_LEVEL_5 {
-        app.require_raised_level(
-            ClusterLevel::RESERVED_OBJECTS,
+        app.require_stored_form(
+            StoredForm::ReservedObjects,
             "a backup with so many policies, issuers, webhooks and bans",
         )?;
     }
@@ -241,23 +241,23 @@ fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiErr
         .values()
         .any(TenantObject::needs_upgraded_nodes)
     {
-        app.require_upgraded_nodes("a token issuer, webhook or ban of this backup")?;
+        app.require_stored_form(
+            StoredForm::Logins,
+            "a token issuer, webhook or ban of this backup",
+        )?;
     }
     if saved
         .objects
         .values()
         .any(TenantObject::has_webhook_options)
     {
-        app.require_raised_level(ClusterLevel::WEBHOOK_OPTIONS, "a webhook of this backup")?;
+        app.require_stored_form(StoredForm::WebhookOptions, "a webhook of this backup")?;
     }
     for object in saved.objects.values() {
         app.check_variables_of_object(object)?;
     }
     if saved.objects.values().any(TenantObject::is_custom_domain) {
-        app.require_raised_level(
-            ClusterLevel::CUSTOM_DOMAINS,
-            "a custom domain of this backup",
-        )?;
+        app.require_stored_form(StoredForm::CustomDomains, "a custom domain of this backup")?;
     }
     Ok(())
 }
@@ -385,7 +385,6 @@ fn audit_of(tenant: &TenantRow, restore: &RestoreRow) -> Audit {
 /// Begins a step: locks the tenant, and refuses if another attempt has begun since.
 async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow), ApiError> {
     let mut tx = app.store.begin(View::Tenant(attempt.tenant)).await?;
-    app.batch_changes_if_upgraded(&mut tx);
     let deleted = || ApiError::no_such("tenant", &attempt.tenant.to_string());
     let tenant = tx.lock_tenant(attempt.tenant).await?.ok_or_else(deleted)?;
     let row = tx.restore(attempt.tenant).await?;

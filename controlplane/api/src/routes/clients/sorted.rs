@@ -10,7 +10,7 @@ use tessera_tenancy::client_list::{
     ClientListing, ClientOrder, ClientQuery, SORTED_CLIENTS_MAX, SortKey, fold_case,
 };
 use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse};
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, ClientFilter, ClusterLevel, TenantId};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, ClientFilter, TenantId};
 use time::OffsetDateTime;
 
 use super::shape;
@@ -56,10 +56,6 @@ pub(super) async fn read_page(
     params: ListParams,
 ) -> Result<ClientPage, ApiError> {
     let paging = Paging::new(app, format!("clients of {tenant} with {query:?}"), params)?;
-    app.require_nodes_of_level(
-        ClusterLevel::CLIENT_ACTIVITY,
-        "sorting or searching clients",
-    )?;
     (query.after, query.limit) = (decode_key(&paging.after), paging.limit());
     let order = query.order;
     let request = (DiagnosisRequest::Clients { query }, ALL_NODES_LIMIT);

@@ -4,7 +4,7 @@ use axum::response::Response;
 use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret, WebhookFormat};
 use tessera_domain::template::WITHHELD;
 use tessera_domain::{Scope, Violation, object, webhook_headers};
-use tessera_tenancy::{ClusterLevel, ObjectName, ObjectType, TenantObject, object as stored};
+use tessera_tenancy::{ObjectName, ObjectType, StoredForm, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::webhook_secret::{RotateParams, Rotation};
@@ -62,8 +62,8 @@ impl ObjectResource for EventWebhook {
             events: put.events,
         });
         if webhook.has_webhook_options() {
-            at.app.require_raised_level(
-                ClusterLevel::WEBHOOK_OPTIONS,
+            at.app.require_stored_form(
+                StoredForm::WebhookOptions,
                 "a webhook with `headers` or the format `single`",
             )?;
         }

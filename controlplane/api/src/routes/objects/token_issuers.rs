@@ -7,7 +7,7 @@ use tessera_domain::{Violation, object};
 use tessera_login_methods::token::TokenVerifier;
 use tessera_tenancy::object::TokenKeys;
 use tessera_tenancy::{
-    ObjectName, ObjectType, Policy, TenantObject, VariableSource, object as stored,
+    ObjectName, ObjectType, Policy, StoredForm, TenantObject, VariableSource, object as stored,
 };
 use utoipa_axum::router::OpenApiRouter;
 
@@ -76,7 +76,8 @@ impl ObjectResource for TokenIssuer {
         }
         let issuer = TenantObject::TokenIssuer(issuer);
         if issuer.needs_upgraded_nodes() {
-            at.app.require_upgraded_nodes(
+            at.app.require_stored_form(
+                StoredForm::Logins,
                 "a token issuer with `any_audience`, or with `keys_url` and no `audience`,",
             )?;
         }

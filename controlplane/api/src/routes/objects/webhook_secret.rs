@@ -8,8 +8,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use tessera_api_types::ErrorCode;
 use tessera_domain::object::{OVERLAP_SECONDS_DEFAULT, OVERLAP_SECONDS_MAX};
-use tessera_tenancy::TenantObject;
 use tessera_tenancy::object::WebhookSecret;
+use tessera_tenancy::{StoredForm, TenantObject};
 use time::OffsetDateTime;
 
 use super::{ObjectResource, change};
@@ -103,7 +103,7 @@ pub(super) async fn rotate<T: ObjectResource>(
 /// Older nodes cannot read two secrets. A request that does not ask for an overlap is then served without one, because
 /// it must stay possible to replace a secret during an upgrade.
 fn overlap(app: &App, asked: Option<u32>) -> Result<u32, ApiError> {
-    let upgraded = || app.require_upgraded_nodes("signing with two secrets");
+    let upgraded = || app.require_stored_form(StoredForm::TwoSecrets, "signing with two secrets");
     match asked {
         Some(0) => Ok(0),
         Some(seconds) => upgraded().map(|()| seconds),

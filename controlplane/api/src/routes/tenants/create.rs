@@ -11,7 +11,7 @@ use tessera_store::{
     CreateTenantError, OrganizationRow, TemplateRow, TenantDefaults, TenantNew, TenantRef,
     TenantRow, TenantUpdate, Tx, View,
 };
-use tessera_tenancy::{ClusterLevel, OrganizationId, PlanSlug, TenantId, TenantSlug};
+use tessera_tenancy::{OrganizationId, PlanSlug, StoredForm, TenantId, TenantSlug};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::outcomes::{created, unchanged};
@@ -129,17 +129,15 @@ async fn write_new_tenant(
     mut wanted: CheckedTenant,
     if_taken: IfTaken,
 ) -> Result<Response, ApiError> {
-    // Older nodes report no level, so each may be of the first release.
-    if !write.app.all_nodes_know(ClusterLevel::EVENT_LOG) {
-        wanted.defaults = TenantDefaults::ForOldNodes;
-    }
     let id = TenantId::new(random_bytes()?, wanted.is_spread);
     let (app, about) = (write.app.clone(), write.caller.about.clone());
     let (setup, awaited) = (std::mem::take(&mut wanted.setup), AwaitedCopies::of(&write));
     let noted = awaited.clone();
     if write.caller.has_on_platform(Scope::TenantsCreate) {
         if wanted.is_spread {
-            write.app.require_upgraded_nodes("a spread tenant")?;
+            write
+                .app
+                .require_stored_form(StoredForm::SpreadTenants, "a spread tenant")?;
         }
         let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {

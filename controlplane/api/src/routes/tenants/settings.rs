@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tessera_domain::setting;
 use tessera_store::TenantRow;
-use tessera_tenancy::{EventLog, SettingValues};
+use tessera_tenancy::{EventLog, SettingValues, StoredForm};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -26,7 +26,7 @@ pub(super) fn with_settings(
     }
     let logs = [&tenant.settings, &settings].map(|of| of.effective().event_log);
     if logs == [EventLog::Off, EventLog::On] {
-        app.require_upgraded_nodes("the event log")?;
+        app.require_stored_form(StoredForm::EventLog, "the event log")?;
     }
     Ok(settings)
 }

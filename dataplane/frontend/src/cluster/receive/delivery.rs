@@ -10,7 +10,6 @@ use tessera_dist::{NodeSession, SessionIncarnation};
 use tessera_inbox::{LiveGrant, LiveOutcome, PublishOrigin, WillNumber};
 use tessera_mqtt::{ClientId, Message, TopicName};
 use tessera_session::Delivery;
-use tessera_tenancy::ClusterLevel;
 
 use crate::metrics::DropReason;
 use crate::outbox::{HeldCopies, HeldCopy, join_held};
@@ -207,7 +206,7 @@ impl<'a> BatchDelivery<'a> {
         let (state, sender) = (Arc::clone(self.state), self.sender);
         let (received, targets) = (received.clone(), Arc::clone(targets));
         let giving = self.tenant.run_long(move |tenant| {
-            check_live(&state, tenant, sender)?;
+            check_live(tenant, sender)?;
             Ok(received.give_once(&state, tenant, &targets))
         });
         giving.await.unwrap_or(Err(Interrupted))
@@ -304,18 +303,13 @@ impl<'a> BatchDelivery<'a> {
         while state.dist.is_unwatched(tenant.id) && !state.shutdown.is_cancelled() {
             tokio::time::sleep(UNWATCHED_PAUSE).await;
         }
-        check_live(state, tenant, self.sender)
+        check_live(tenant, self.sender)
     }
 }
 
 /// Fails if the sender's session has ended. Its clients may have sent newer messages through other nodes then.
-fn check_live(
-    state: &FrontendState,
-    tenant: &Tenant,
-    sender: NodeSession,
-) -> Result<(), Interrupted> {
-    let must_stop = state.level.allows(ClusterLevel::ORDERED_DELIVERY) && !tenant.is_live(sender);
-    (!must_stop).then_some(()).ok_or(Interrupted)
+fn check_live(tenant: &Tenant, sender: NodeSession) -> Result<(), Interrupted> {
+    tenant.is_live(sender).then_some(()).ok_or(Interrupted)
 }
 
 impl Received {

@@ -8,7 +8,7 @@ use tessera_login::{Identity, LoggedIn};
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
 use tessera_tenancy::integration::owner_of;
-use tessera_tenancy::{ClusterLevel, LimitCode, PrincipalId, is_http_client};
+use tessera_tenancy::{LimitCode, PrincipalId, StoredForm, is_http_client};
 
 use super::Connecting;
 use crate::connection::session::completions::detail_of;
@@ -59,7 +59,7 @@ impl Connecting {
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
         let mut limits = tenant.connection_limits.current(&tenant.limits);
-        if !self.state.level.allows(ClusterLevel::LARGE_MESSAGES) {
+        if !self.state.level.may_store(StoredForm::LargeMessages) {
             limits = without_large_messages(limits);
         }
         if identity.is_integration {
@@ -165,7 +165,7 @@ pub(super) fn check_connect(
         let text = "an integration needs MQTT 5";
         return Err(Refusal::new(ReasonCode::UnsupportedProtocolVersion, text));
     }
-    if owner.is_some() && !state.level.allows(ClusterLevel::INTEGRATIONS) {
+    if owner.is_some() && !state.level.may_store(StoredForm::Integrations) {
         let text = "integrations are not available until the cluster's upgrade is finished";
         return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
     }

@@ -9,7 +9,7 @@ use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal};
-use tessera_tenancy::{ClusterLevel, LimitCode, TenantId};
+use tessera_tenancy::{LimitCode, StoredForm, TenantId};
 
 use super::Connecting;
 use super::admit::at_limit;
@@ -31,7 +31,7 @@ impl Connecting {
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
-        if tenant.id.is_spread() && !self.state.level.allows(ClusterLevel::SPREAD_TENANTS) {
+        if tenant.id.is_spread() && !self.state.level.may_store(StoredForm::SpreadTenants) {
             let text = "a spread tenant needs level 4 of the cluster";
             return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
         }

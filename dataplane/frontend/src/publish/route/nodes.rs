@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use tessera_dist::NodeSession;
 use tessera_inbox::PublishOrigin;
 use tessera_mqtt::{ClientId, Qos};
-use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 use tokio::sync::oneshot::error::RecvError;
 
@@ -38,8 +37,7 @@ impl Walk<'_> {
         let owners = self.fan_out.owners.get_or_insert_default();
         owners.bytes += owner.bytes();
         owners.by_node.entry(node).or_default().push(owner);
-        let may_share = self.state.level.allows(ClusterLevel::SHARED_COPIES);
-        if !may_share || owners.bytes >= OWNERS_BYTES_MAX {
+        if owners.bytes >= OWNERS_BYTES_MAX {
             self.send_to_owners();
         }
         true
@@ -124,10 +122,7 @@ impl Walk<'_> {
         let is_acknowledged = publication.message.qos > Qos::AtMostOnce;
         let message = publication.encoded();
         let origin = publication.origin.as_ref().map(Into::into);
-        let is_refusable = is_acknowledged
-            && publication.refusable
-            && self.state.level.allows(ClusterLevel::HELD_MESSAGES);
-        let item = match is_refusable {
+        let item = match is_acknowledged && publication.refusable {
             true => Item::Refusable { message, origin },
             false => Item::Everybody { message, origin },
         };

@@ -15,7 +15,7 @@ use tessera_inbox::{
 };
 use tessera_mqtt::Qos;
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
-use tessera_tenancy::{ClusterLevel, LimitCode};
+use tessera_tenancy::{LimitCode, StoredForm};
 use tokio::sync::oneshot;
 
 use self::spending::{cost_of, spend};
@@ -171,7 +171,7 @@ impl Walk<'_> {
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         let names = self
             .stamped_as
-            .filter(|_| self.state.level.allows(ClusterLevel::INTEGRATIONS));
+            .filter(|_| self.state.level.may_store(StoredForm::Integrations));
         let is_qos0 = publication.message.qos == Qos::AtMostOnce;
         InsertRequest {
             message: publication.message.clone(),
@@ -333,7 +333,7 @@ async fn evict(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
 /// The store of retained messages keeps rows for each publishing session, for days. So a will must not count as a session of
 /// its own there, or each lost connection of a device would leave such rows.
 fn origin_for_retain(state: &FrontendState, origin: &PublishOrigin) -> PublishOrigin {
-    match WillNumber::of(origin).filter(|_| state.level.allows(ClusterLevel::WILLS_BY_CLIENT)) {
+    match WillNumber::of(origin).filter(|_| state.level.may_store(StoredForm::Wills)) {
         Some(will) => will.in_shared_session(origin.client.clone()),
         None => origin.clone(),
     }

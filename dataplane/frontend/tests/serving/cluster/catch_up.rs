@@ -1,8 +1,6 @@
 //! The requests between nodes that SUBACKs wait for.
 
 use tessera_mqtt::{FilterSpec, Packet, Qos, SubscriptionOptions};
-use tessera_shard::KnownLevel;
-use tessera_tenancy::ClusterLevel;
 
 use super::nodes::{Cluster, EPHEMERAL, NODES};
 use crate::client::{Hello, subscription};
@@ -69,21 +67,15 @@ async fn subscribers_that_wait_together_need_fewer_requests_than_there_are_subsc
 }
 
 #[tokio::test(start_paused = true)]
-async fn nodes_use_the_leader_and_a_log_index_only_when_all_know_these_requests() {
-    let level = KnownLevel::new(ClusterLevel::RESTORE);
-    let cluster = Cluster::start_at(&level).await;
-    let subscribe_on_each_node = async || {
-        for node in NODES {
-            let mut device = cluster.connected(node, &Hello::new(ACME, "device")).await;
-            device.subscribe("t", Qos::AtMostOnce).await;
-            device.unsubscribe("t").await;
-        }
-        let requests = take_catch_ups(&cluster);
-        KINDS.map(|kind| requests.contains(&kind))
-    };
-    assert_eq!(subscribe_on_each_node().await, [true, false, false]);
-    level.raise(ClusterLevel::SHARED_CATCH_UP);
-    assert_eq!(subscribe_on_each_node().await[1..], [true, true]);
+async fn nodes_use_the_leader_and_a_log_index_to_catch_up() {
+    let cluster = Cluster::start().await;
+    for node in NODES {
+        let mut device = cluster.connected(node, &Hello::new(ACME, "device")).await;
+        device.subscribe("t", Qos::AtMostOnce).await;
+        device.unsubscribe("t").await;
+    }
+    let requests = take_catch_ups(&cluster);
+    assert!(requests.contains(&CATCH_UP_TO) && requests.contains(&CATCH_UP_EVERYWHERE));
     cluster.stop().await;
 }
 

@@ -6,8 +6,6 @@ use bytes::BytesMut;
 use futures_util::FutureExt as _;
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, encode};
-use tessera_shard::KnownLevel;
-use tessera_tenancy::ClusterLevel;
 
 use super::nodes::{Cluster, contains};
 use crate::client::{Device, Hello, message, overlapping_filters};
@@ -35,10 +33,9 @@ async fn subscribers(
     receivers
 }
 
-/// Publishes a megabyte at QoS 0 for persistent sessions. Returns how many copies were delivered and dropped, and in how
-/// many batches.
-async fn copies_at(level: ClusterLevel) -> (u64, u64, usize) {
-    let cluster = Cluster::start_at(&KnownLevel::new(level)).await;
+#[tokio::test(start_paused = true)]
+async fn a_message_of_qos_0_travels_once_for_all_persistent_sessions_of_a_node() {
+    let cluster = Cluster::start().await;
     let mut receivers = subscribers(&cluster, RECEIVERS, Hello::persistent).await;
     let mut marker = cluster.connected(2, &Hello::new(ACME, "marker")).await;
     marker.subscribe("end", Qos::AtLeastOnce).await;
@@ -58,21 +55,9 @@ async fn copies_at(level: ClusterLevel) -> (u64, u64, usize) {
     let requests = cluster.take_request_kinds().into_iter();
     let batches = requests.filter(|request| *request == (2, DELIVER)).count();
     cluster.stop().await;
-    (delivered, dropped, batches)
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_message_of_qos_0_travels_once_for_all_persistent_sessions_of_a_node() {
-    let (delivered, dropped, batches) = copies_at(ClusterLevel::SHARED_COPIES).await;
     assert_eq!((delivered, dropped), (RECEIVERS, 0));
     // The marker's message may have one of its own, and a batch with a late response is sent again.
     assert!(batches < 8, "{batches} batches");
-}
-
-#[tokio::test(start_paused = true)]
-async fn below_level_4_each_copy_of_qos_0_is_delivered_or_counted() {
-    let (delivered, dropped, _) = copies_at(ClusterLevel::RESTORE).await;
-    assert_eq!(delivered + dropped, RECEIVERS, "{dropped} were dropped");
 }
 
 // One thread: the first batch is full, and its 32 messages need more than one turn.

@@ -4,7 +4,7 @@ use std::num::NonZeroU32;
 
 use tessera_mqtt::{Message, Qos};
 use tessera_shard::KnownLevel;
-use tessera_tenancy::{ClusterLevel, LimitCode};
+use tessera_tenancy::{LimitCode, StoredForm};
 
 use super::nodes::Cluster;
 use crate::client::Hello;
@@ -13,7 +13,7 @@ use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 
 #[tokio::test(start_paused = true)]
 async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated() {
-    let level = KnownLevel::new(ClusterLevel::RESTORE);
+    let level = KnownLevel::new(StoredForm::Restores.level());
     let cluster = Cluster::start_at(&level).await;
     cluster.change(&set_tenant(
         ACME,
@@ -33,7 +33,7 @@ async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated
         .await;
     assert_eq!(answer.packet_bytes_max, NonZeroU32::new(1 << 20));
 
-    level.raise(ClusterLevel::LARGE_MESSAGES);
+    level.raise(StoredForm::LargeMessages.level());
     let mut camera = cluster.connected(1, &Hello::new(ACME, "camera")).await;
     let mut late = cluster.connected(2, &Hello::new(ACME, "late")).await;
     let (large, small) = (picture(2 * MIB + 1), picture(10));

@@ -3,7 +3,7 @@
 use tessera_frontend::{EventQuery, LogError};
 use tessera_mqtt::Qos;
 use tessera_shard::KnownLevel;
-use tessera_tenancy::{ClusterLevel, LimitValues};
+use tessera_tenancy::{LimitValues, StoredForm};
 
 use super::nodes::Cluster;
 use crate::client::Hello;
@@ -12,7 +12,7 @@ use crate::presence::{CONNECTED, DISCONNECTED, expect_event, log_on, stalled};
 
 #[tokio::test(start_paused = true)]
 async fn a_takeover_through_another_node_tells_the_old_end_first_and_the_log_waits_for_its_level() {
-    let level = KnownLevel::new(ClusterLevel::RESTORE);
+    let level = KnownLevel::new(StoredForm::Restores.level());
     let cluster = Cluster::start_at(&level).await;
     cluster.change(&log_on(ACME, LimitValues::UNSET));
     let hello = Hello::new(ACME, "unlogged");
@@ -25,7 +25,7 @@ async fn a_takeover_through_another_node_tells_the_old_end_first_and_the_log_wai
         .events(tenant_id(ACME), EventQuery::default());
     assert_eq!(read.await, Err(LogError::NeedsUpgrade));
 
-    level.raise(ClusterLevel::EVENT_LOG);
+    level.raise(StoredForm::EventLog.level());
     let mut watcher = cluster
         .connected(3, &Hello::persistent(ACME, "watcher"))
         .await;

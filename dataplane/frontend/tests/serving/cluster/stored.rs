@@ -2,7 +2,7 @@
 
 use tessera_mqtt::Qos;
 use tessera_shard::KnownLevel;
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::StoredForm;
 use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 
@@ -13,7 +13,7 @@ use crate::stored::{ask, lines, receivers};
 
 #[tokio::test(start_paused = true)]
 async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level() {
-    let level = KnownLevel::new(ClusterLevel::RESTORE);
+    let level = KnownLevel::new(StoredForm::Restores.level());
     let cluster = Cluster::start_at(&level).await;
     let mut member = cluster.connected(1, &Hello::new(ACME, "member")).await;
     member
@@ -76,7 +76,7 @@ async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level()
         ask(cluster.frontend(2), dropping.clone()).await,
         StoredResponse::UpgradeNeeded
     );
-    level.raise(ClusterLevel::DROP_QUEUED);
+    level.raise(StoredForm::DropQueued.level());
     let dropped = StoredResponse::Dropped {
         dropped: 1,
         remaining: 0,

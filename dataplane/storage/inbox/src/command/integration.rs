@@ -1,4 +1,4 @@
-//! The commands about integrations. They need [`ClusterLevel::INTEGRATIONS`](tessera_tenancy::ClusterLevel::INTEGRATIONS).
+//! The commands about integrations. They need [`StoredForm::Integrations`](tessera_tenancy::StoredForm::Integrations).
 
 use tessera_shard::DiskUse;
 use tessera_store_base::{Reader, Writer};

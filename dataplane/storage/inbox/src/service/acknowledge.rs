@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Proposal, ProposeError};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
@@ -202,7 +202,7 @@ impl Inbox {
             .inner
             .store
             .level()
-            .allows(ClusterLevel::ACKNOWLEDGE_ALL)
+            .may_store(StoredForm::AcknowledgeAll)
         {
             true => ACKNOWLEDGED_SESSIONS_MAX,
             false => 1,

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{ClusterLevel, PrincipalId, is_http_client};
+use tessera_tenancy::{PrincipalId, StoredForm, is_http_client};
 use tokio::time::Instant;
 
 use super::Inbox;
@@ -286,7 +286,7 @@ impl Inbox {
     fn attach_command<'a>(&self, attach: Attach<'a>, request: &AttachRequest) -> Command<'a> {
         // The front end lets only a managed credential use such an identifier.
         if integration_of(attach.client).is_some()
-            && self.inner.store.level().allows(ClusterLevel::INTEGRATIONS)
+            && self.inner.store.level().may_store(StoredForm::Integrations)
         {
             return Command::Integration(IntegrationCommand::Attach(attach));
         }
@@ -305,11 +305,7 @@ impl Inbox {
 
     fn counts_as_http(&self, request: &AttachRequest) -> bool {
         is_http_client(request.client.as_bytes())
-            && self
-                .inner
-                .store
-                .level()
-                .allows(ClusterLevel::HTTP_COUNTED_APART)
+            && self.inner.store.level().may_store(StoredForm::HttpSessions)
     }
 
     /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.

@@ -1,6 +1,6 @@
 //! Connections leave their sessions.
 
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::StoredForm;
 
 use super::abandoned::Abandoned;
 use super::owner::done;
@@ -117,7 +117,7 @@ impl Inbox {
     /// Records that the will of a connection is to be published, but does not make it due. Call it if the detach has to wait for
     /// a flush: a failure of this node meanwhile would otherwise let the client's return cancel the will.
     pub async fn hold_will(&self, session: &SessionRef) -> Result<(), SessionError> {
-        let is_known = self.inner.store.level().allows(ClusterLevel::HELD_WILLS);
+        let is_known = self.inner.store.level().may_store(StoredForm::Wills);
         // A node that is alone has nothing to flush.
         let Some(number) = session
             .will

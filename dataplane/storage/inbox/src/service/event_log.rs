@@ -1,6 +1,6 @@
 //! The event log: adding to it, reading it, and the cursors of its readers.
 //!
-//! The caller makes sure that the cluster has [`ClusterLevel::EVENT_LOG`](tessera_tenancy::ClusterLevel::EVENT_LOG).
+//! The caller makes sure that the cluster has [`StoredForm::EventLog`](tessera_tenancy::StoredForm::EventLog).
 
 use std::ops::ControlFlow;
 

@@ -10,7 +10,7 @@ use tessera_mqtt::{Message, Qos};
 use tessera_shard::{ProposeError, Submission};
 use tessera_store_base::payloads::Upload;
 use tessera_store_base::{Writer, by_partition, try_each_finished};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 
 use super::Inbox;
 use crate::batch::{Delivery, Share};
@@ -93,7 +93,7 @@ impl Inbox {
     /// Whether a message can go to its queues with [the command of others](Self::submit_inserts).
     pub fn can_share_a_command(&self, request: &InsertRequest) -> bool {
         let level = self.inner.store.level();
-        (request.origin.is_none() || level.allows(ClusterLevel::SHARED_QOS2_INSERTS))
+        (request.origin.is_none() || level.may_store(StoredForm::Qos2))
             && !request.message.is_large()
             && request.targets.len() <= SHARED_TARGETS_MAX
             && check(&request.targets).is_ok()
@@ -159,7 +159,7 @@ impl Inbox {
         message.is_large()
             || (commands > 1
                 && message.payload.len() >= STORED_ONCE_BYTES_MIN
-                && level.allows(ClusterLevel::LARGE_MESSAGES))
+                && level.may_store(StoredForm::LargeMessages))
     }
 
     fn encode_part(
@@ -190,7 +190,7 @@ impl Inbox {
         let level = self.inner.store.level();
         match &self.inner.nodes {
             None => 0,
-            Some(_) if level.allows(ClusterLevel::BOUNDED_RELEASES) => SENT_WITHIN_SPAN,
+            Some(_) if level.may_store(StoredForm::Qos2) => SENT_WITHIN_SPAN,
             Some(_) => SENT_UNKNOWN,
         }
     }
@@ -226,14 +226,7 @@ impl Inbox {
             .origin
             .as_ref()
             .and_then(WillNumber::of)
-            .filter(|_| {
-                share.is_none()
-                    && self
-                        .inner
-                        .store
-                        .level()
-                        .allows(ClusterLevel::ORDERED_DELIVERY)
-            });
+            .filter(|_| share.is_none() && self.inner.store.level().may_store(StoredForm::Fences));
         InsertTarget {
             client,
             incarnation: if no_member_has_room {

@@ -4,7 +4,7 @@
 //! session, it also compares the stored [clock](crate::expiry_clock) with its configuration.
 
 use tessera_shard::{RowError, Rows};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 
 use super::Inbox;
 use crate::command::Command;
@@ -82,7 +82,7 @@ impl Inbox {
     }
 
     fn can_pause_expiry(&self) -> bool {
-        self.inner.store.level().allows(ClusterLevel::PAUSED_EXPIRY)
+        self.inner.store.level().may_store(StoredForm::PausedExpiry)
     }
 }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use tessera_shard::{ReadError, RowError, Rows};
 use tessera_store_base::payloads::PayloadRef;
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 
 use super::Inbox;
 use crate::attached::SessionRef;
@@ -171,7 +171,7 @@ impl Inbox {
 
     /// How many steps of a session's QoS 2 handshakes one call may have.
     pub fn qos2_steps_max(&self) -> usize {
-        match self.inner.store.level().allows(ClusterLevel::QOS2_STEPS) {
+        match self.inner.store.level().may_store(StoredForm::Qos2) {
             true => QOS2_STEPS_MAX,
             false => 1,
         }

@@ -3,7 +3,7 @@
 use tessera_mqtt::{ClientId, Message, PacketId};
 use tessera_shard::ReadError;
 use tessera_store_base::PublishOrigin;
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::StoredForm;
 
 use super::Inbox;
 use super::owner::{done, refusal};
@@ -145,10 +145,7 @@ impl Inbox {
     }
 
     fn keeps_refused_publishes(&self) -> bool {
-        self.inner
-            .store
-            .level()
-            .allows(ClusterLevel::REFUSED_PUBLISHES)
+        self.inner.store.level().may_store(StoredForm::Qos2)
     }
 
     fn qos2_packet<'a>(

@@ -1,7 +1,7 @@
 //! Wills that are due. The front end publishes them.
 
 use tessera_shard::{ReadError, Rows};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 
 use super::Inbox;
 use super::owner::done;
@@ -87,7 +87,7 @@ impl Inbox {
     /// A CONNECT that came in time may still be on its way to the shard. If it cancelled a will that some receivers have
     /// already, the new connection would not wait for the others.
     pub async fn claim_will(&self, will: &DueWill) -> Result<bool, SessionError> {
-        if !will.is_cancellable || !self.inner.store.level().allows(ClusterLevel::CLAIMED_WILLS) {
+        if !will.is_cancellable || !self.inner.store.level().may_store(StoredForm::Wills) {
             return Ok(true);
         }
         let (client, number) = (will.client.as_bytes(), will.number.0);

@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::{NodeId, StoredForm};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -106,7 +106,7 @@ impl Rebalancer {
     async fn prepare(&self) -> Option<()> {
         let engine = self.engine.upgrade()?;
         let level = &engine.setup.options.level;
-        if !level.allows(ClusterLevel::REBALANCING) || engine.stores.lock().is_stopping {
+        if !level.may_store(StoredForm::Placement) || engine.stores.lock().is_stopping {
             return None;
         }
         let replicas = engine.replicas();

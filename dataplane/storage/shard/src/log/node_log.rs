@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use tessera_tenancy::ClusterLevel;
 use tokio::sync::oneshot;
 
 use crate::disk::database::SharedDatabase;
@@ -22,7 +21,6 @@ use crate::log::journal::{self, Contents, Journal, JournalStart, SECTOR_BYTES};
 use crate::log::op::{MetaChange, Op};
 use crate::log::writer::{Writer, WritingSince};
 use crate::options::EngineOptions;
-use crate::options::level::KnownLevel;
 use crate::range::ShardId;
 use crate::runtime::Random;
 use crate::runtime::workers::{WorkQueue, Worker, Workers};
@@ -40,7 +38,6 @@ pub(crate) struct LogOptions {
     pub(crate) block_bytes_min: usize,
     /// Whether the journal gets its whole length before its first record.
     pub(crate) is_preallocated: bool,
-    pub(crate) level: KnownLevel,
     pub(crate) random: Option<Random>,
 }
 
@@ -59,7 +56,6 @@ impl LogOptions {
                 false => SECTOR_BYTES,
             },
             is_preallocated: options.has_reserve,
-            level: options.level.clone(),
             random: options.environment.random.clone(),
         }
     }
@@ -71,7 +67,6 @@ impl LogOptions {
             journal_bytes: bytes,
             block_bytes_min: SECTOR_BYTES,
             is_preallocated: false,
-            level: KnownLevel::new(ClusterLevel::LATEST),
             random: None,
         }
     }
@@ -141,7 +136,7 @@ impl NodeLog {
         if options.is_preallocated {
             journal.preallocate();
         }
-        let writer = Writer::new(database.clone(), journal, options.level, fence.clone());
+        let writer = Writer::new(database.clone(), journal, fence.clone());
         let (queue, writing_since) = (WorkQueue::new(workers), writer.writing_since());
         let syncs = writer.syncs();
         let worker = queue

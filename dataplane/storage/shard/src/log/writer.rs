@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use redb::Durability;
-use tessera_tenancy::ClusterLevel;
 use tokio::time::Instant;
 
 use crate::disk::checksum::SealedTable;
@@ -19,7 +18,6 @@ use crate::log::memory::payload_bytes;
 use crate::log::op::Op;
 use crate::log::rows::{ENTRIES, committed_key, encode_entry, encode_log_id, entry_key};
 use crate::log::unarchived::{Archived, Unarchived};
-use crate::options::level::KnownLevel;
 use crate::range::ShardId;
 use crate::runtime::workers::Work;
 
@@ -54,7 +52,6 @@ pub(super) struct Writer {
     syncs: Arc<AtomicU64>,
     database: SharedDatabase,
     journal: Journal,
-    level: KnownLevel,
     fence: Fence,
     unarchived: Unarchived,
     /// Purged entries that still have to be deleted: shard, next index, last index.
@@ -101,18 +98,12 @@ impl Work for Writer {
 }
 
 impl Writer {
-    pub(super) fn new(
-        database: SharedDatabase,
-        journal: Journal,
-        level: KnownLevel,
-        fence: Fence,
-    ) -> Self {
+    pub(super) fn new(database: SharedDatabase, journal: Journal, fence: Fence) -> Self {
         Self {
             writing_since: WritingSince::default(),
             syncs: Arc::default(),
             database,
             journal,
-            level,
             fence,
             unarchived: Unarchived::default(),
             sweeps: VecDeque::new(),
@@ -147,9 +138,7 @@ impl Writer {
         for op in ops {
             self.note(op);
         }
-        let needs_archive =
-            !self.level.allows(ClusterLevel::JOURNAL) || ops.iter().any(Op::needs_whole_archive);
-        if needs_archive {
+        if ops.iter().any(Op::needs_whole_archive) {
             return self.write_archive(ops, Archiving::Everything);
         }
         self.write_record(ops)?;

@@ -14,7 +14,6 @@ use tokio::sync::Semaphore;
 use crate::log::GroupLog;
 use crate::log::raft_types::LogId;
 use crate::options::RaftTiming;
-use crate::options::level::KnownLevel;
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::runtime::workers::Workers;
 use crate::state::Group;
@@ -105,7 +104,6 @@ pub(crate) struct GroupLink {
     pub(crate) kind: StoreKind,
     pub(crate) group: Arc<Group>,
     pub(crate) log: Arc<GroupLog>,
-    pub(crate) level: KnownLevel,
     /// Set if this node was removed from the group and then added again: the change of members that
     /// removed it. Its old vote and log are deleted. Until its new log contains that change, the
     /// node knows only old members, so it must not vote and must not become a candidate.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use tessera_tenancy::ClusterLevel;
+use tessera_tenancy::{ClusterLevel, StoredForm};
 
 /// The level of the cluster, as far as this node has heard. All clones show the same level.
 ///
@@ -21,6 +21,11 @@ impl KnownLevel {
     /// Whether all members can read what needs this level.
     pub fn allows(&self, needed: ClusterLevel) -> bool {
         self.0.load(Ordering::Relaxed) >= needed.0
+    }
+
+    /// Whether the cluster is not held below the level of this form.
+    pub fn may_store(&self, form: StoredForm) -> bool {
+        self.allows(form.level())
     }
 
     /// Raises the level. A lower one has no effect.

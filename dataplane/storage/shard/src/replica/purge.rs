@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::NodeId;
 
 use crate::log::raft_types::{LogId, Metrics};
 use crate::raft::Inner;
@@ -93,7 +93,7 @@ impl Replica {
     async fn request_replicated_index(&self, metrics: &Metrics) -> Option<u64> {
         let leader = metrics.current_leader.filter(|node| *node != metrics.id)?;
         let is_short = self.state.log.bytes() <= self.checkpoint_bytes / SHORT_LOG_PART;
-        if is_short || !self.level.allows(ClusterLevel::REPLICATED_INDEX) {
+        if is_short {
             return None;
         }
         let (request, within) = (Request::ReplicatedIndex, self.timing.heartbeat);

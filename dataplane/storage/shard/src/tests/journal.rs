@@ -9,7 +9,6 @@ use openraft::storage::{IOFlushed, RaftLogReader as _, RaftLogStorage as _};
 use openraft::type_config::TypeConfigExt as _;
 use proptest::collection::vec;
 use proptest::prelude::*;
-use tessera_tenancy::ClusterLevel;
 
 use super::disk::TestDisk;
 use super::kit::{add, count, open, open_store, options, tenant};
@@ -19,7 +18,7 @@ use crate::disk::folder::{ARCHIVE_FILE, JOURNAL_FILE};
 use crate::error::fence::Fence;
 use crate::log::raft_types::{Entry, Types, Vote, log_id};
 use crate::log::{GroupLog, LogHandle, LogOptions, NodeLog};
-use crate::{Engine, KnownLevel, ShardId, Workers};
+use crate::{Engine, ShardId, Workers};
 
 const JOURNAL_BYTES: usize = 32 * 1024;
 /// The first append stores in the archive that the journal has an end marker.
@@ -289,17 +288,13 @@ async fn the_oldest_records_of_an_almost_full_journal_are_archived_while_nothing
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_released_format_stays_until_the_level_is_raised_and_returns_with_a_shutdown() {
+async fn the_format_without_a_journal_returns_with_a_shutdown() {
     let temp = tempfile::tempdir().unwrap();
     let format = || std::fs::read_to_string(temp.path().join("format")).unwrap();
-    let (journal, level) = (temp.path().join(JOURNAL_FILE), ClusterLevel::RESTORE);
-    let mut options = options(temp.path(), 1);
-    options.level = KnownLevel::new(level);
-    let engine = Engine::open(options).unwrap();
+    let journal = temp.path().join(JOURNAL_FILE);
+    let engine = Engine::open(options(temp.path(), 1)).unwrap();
     let store = open_store(&engine).await;
     add(&store, tenant(1), b"a").await;
-    assert!(format().ends_with(" 4\n") && !journal.exists());
-    engine.level().raise(ClusterLevel::JOURNAL);
     add(&store, tenant(1), b"a").await;
     assert!(format().ends_with(" 5\n") && journal.exists());
     engine.shutdown().await;

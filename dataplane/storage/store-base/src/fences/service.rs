@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use tessera_shard::{
     DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, StoreKind, Submission,
 };
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::{StoredForm, TenantId};
 
 use super::apply::{Fence, SessionStamp, is_fenced};
 use crate::erase::tenant_span;
@@ -53,7 +53,7 @@ impl Fences {
 
     /// Whether all nodes of the cluster can read stamps and fences.
     pub fn is_enabled(&self) -> bool {
-        self.0.level.allows(ClusterLevel::ORDERED_DELIVERY)
+        self.0.level.may_store(StoredForm::Fences)
     }
 
     /// Submits a command that must not take effect once this node's present session is fenced. It keeps its order with

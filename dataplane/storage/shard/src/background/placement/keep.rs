@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tessera_tenancy::{ClusterLevel, NodeId, SPREAD_IDS_START};
+use tessera_tenancy::{NodeId, SPREAD_IDS_START, StoredForm};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -42,11 +42,11 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiv
         let replicas = engine.replicas();
         let level = &engine.setup.options.level;
         let has_spread_tenants =
-            engine.setup.spread.exist() && level.allows(ClusterLevel::SPREAD_TENANTS);
+            engine.setup.spread.exist() && level.may_store(StoredForm::SpreadTenants);
         let notice_bytes_max = engine.setup.options.notice_bytes_max;
         keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
         let missing = level
-            .allows(ClusterLevel::EPHEMERAL_NODES)
+            .may_store(StoredForm::EphemeralNodes)
             .then_some(&mut missing);
         begin_steps(
             &replicas,

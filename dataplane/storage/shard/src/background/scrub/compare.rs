@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::{NodeId, StoredForm};
 
 use super::part;
 use crate::commands::submission::{DiskUse, Submission};
@@ -27,7 +27,7 @@ impl Replica {
         let nodes = [&members.voters[..], &members.learners].concat();
         if !self.raft.is_leader()
             || nodes.len() < 2
-            || !self.level.allows(ClusterLevel::COMPARED_REPLICAS)
+            || !self.level.may_store(StoredForm::ComparedReplicas)
         {
             return None;
         }

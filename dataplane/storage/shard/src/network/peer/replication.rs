@@ -8,7 +8,6 @@ use openraft::RaftNetworkV2 as _;
 use openraft::error::RPCError;
 use openraft::network::RPCOption;
 use openraft::raft::AppendResult;
-use tessera_tenancy::ClusterLevel;
 use tokio::time::{Instant, sleep_until};
 
 use super::Peer;
@@ -62,9 +61,6 @@ impl Replication<'_> {
     }
 
     async fn next_request(&mut self) -> Option<Append> {
-        if !self.peer.group.level.allows(ClusterLevel::LAZY_REPLICATION) {
-            return self.requests.next().await;
-        }
         loop {
             self.merge_ready_requests();
             let (due_at, now) = (
