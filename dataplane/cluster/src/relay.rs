@@ -1,4 +1,4 @@
-//! Relays the calls between two nodes that cannot reach each other (`dataplane/RELAYED_CALLS.md`).
+//! Relays the calls between two nodes that cannot reach each other (protocols/replication.md, Relayed calls).
 //!
 //! - `selector` decides on the path to one peer, without I/O. `peer` shares that between tasks, and logs it.
 //! - `wire` has the bytes of pings and of relayed calls.

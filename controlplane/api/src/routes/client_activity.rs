@@ -44,6 +44,8 @@ struct ActivityParams {
 ///
 /// It needs no event log, and also works after the session has ended. Nodes keep these records in memory until they restart.
 /// The response is empty for a client without any.
+///
+/// A node remembers about twice as many clients as the tenant has had connections there, at least 1,024 and at most 131,072.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients/{client_id}/activity", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("client_id" = String, Path, description = "Its client ID"), ActivityParams),

@@ -67,6 +67,8 @@ struct ClientListParams {
 ///
 /// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over 200,000.
 /// 503 `list_not_ready`: they are still being read.
+///
+/// Such a list of more than 1,000 clients can be up to 45 seconds old.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"), ClientListParams),
     responses((status = 200, body = ClientPage, description = "A page")))]

@@ -123,6 +123,9 @@ async fn list_events(
 /// The `id` of each is its `cursor`. A reader that connects again with the last one misses nothing; if events have left the
 /// log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in an event named
 /// `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its organization has its share.
+///
+/// The first block has only an `id`: the position of the stream. After 15 seconds without an event comes the comment
+/// `heartbeat`. A reader that takes nothing for 30 seconds is disconnected.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/events/stream", tag = "events",
     params(("tenant" = String, Path, description = "Its id or slug"), EventStreamParams,
         ("Last-Event-ID" = Option<String>, Header, description = "The last `id` that was received. It overrides `after`")),
@@ -160,6 +163,9 @@ async fn stream_events(
 /// `source` of an event names its tenant. Tenants without a log are left out, and one that gets a log later is followed from
 /// its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the organization has 10 such streams
 /// already, or its share of all streams.
+///
+/// Send a long cursor as `Last-Event-ID`, and not as `after`. There is no order between tenants. A tenant that leaves or
+/// switches its log off is left out without a notice. A log that cannot be read is caught up later.
 #[utoipa::path(get, path = "/v1/organizations/{organization}/events/stream", tag = "events",
     params(("organization" = String, Path, description = "Its id or slug"), EventStreamParams,
         ("Last-Event-ID" = Option<String>, Header, description = "The last `id` that was received. It overrides `after`")),

@@ -44,6 +44,9 @@ pub(crate) fn resource() -> Resource {
 ///
 /// Nothing is published. The checks follow the way of a message, and judge the state of now. 404 if `publisher` is no
 /// credential; a client that nobody knows is explained too. 503 `nodes_unavailable`: no node has answered.
+///
+/// The size and the expiry of the message are not judged, nor more than 10,000 stored subscriptions of the client. For drops
+/// and reconnect loops, each node remembers the last 64 of the tenant until it restarts.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/explain", tag = "diagnosis",
     params(("tenant" = String, Path, description = "Its id or slug")),
     request_body = DeliveryQuestion,
