@@ -27,8 +27,8 @@ const DATABASE_TIMEOUT_MS_MAX: u64 = 600_000;
 /// Runs a control plane.
 #[derive(Debug, clap::Args)]
 pub struct ControlArgs {
-    /// The folder with push.key and server.key, if the options for these files are not given.
-    #[arg(long, value_name = "FOLDER", required_unless_present_all = ["push_key_file", "server_key_file"])]
+    /// The directory with push.key and server.key, if the options for these files are not given.
+    #[arg(long, value_name = "DIR", required_unless_present_all = ["push_key_file", "server_key_file"])]
     data_dir: Option<PathBuf>,
     /// The address of the API and the console. Nodes connect to it too.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:7880")]

@@ -67,10 +67,10 @@ const API_TLS_PORT: u16 = 7443;
 /// Starts a complete installation on this machine, for development.
 #[derive(Debug, clap::Args)]
 pub struct DevArgs {
-    /// The folder for all data, keys and logs.
-    #[arg(long, value_name = "FOLDER", default_value = DATA_FOLDER_DEFAULT)]
+    /// The directory for all data, keys and logs.
+    #[arg(long, value_name = "DIR", default_value = DATA_FOLDER_DEFAULT)]
     data_dir: PathBuf,
-    /// Use a temporary data folder and remove it at the end.
+    /// Use a temporary data directory and remove it at the end.
     #[arg(long, conflicts_with = "data_dir")]
     ephemeral: bool,
     /// The port for MQTT. If it is in use, the next free port is taken. Default: the port of the last start,
@@ -118,7 +118,7 @@ pub struct DevArgs {
         hide_env_values = true
     )]
     smtp_url: Option<String>,
-    /// The folders in which programs are looked up.
+    /// The directories in which programs are looked up.
     #[arg(long, env = "PATH", hide = true, default_value = "")]
     search_path: OsString,
 }

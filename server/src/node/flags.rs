@@ -49,8 +49,8 @@ pub(super) struct Flags {
     /// Print the effective configuration as TOML and exit.
     #[arg(long)]
     pub(super) print_config: bool,
-    /// The folder for the node's data.
-    #[arg(long, value_name = "FOLDER", required_unless_present = "config")]
+    /// The directory for the node's data.
+    #[arg(long, value_name = "DIR", required_unless_present = "config")]
     pub(super) data_dir: Option<PathBuf>,
     /// The address for MQTT over plain TCP. The default does not apply if the file has listeners.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:1883")]
@@ -117,7 +117,7 @@ pub(super) struct Flags {
     /// it, and the log twice as much. A smaller cache saves memory, and costs CPU time for queued messages.
     #[arg(long, value_name = "MIB", default_value_t = 16)]
     pub(super) cache_mib: usize,
-    /// Create a new cluster if the data folder has none.
+    /// Create a new cluster if the data directory has none.
     #[arg(long)]
     pub(super) init_cluster: bool,
     /// The address for the other nodes of a cluster, usually with port 7882. Without it, the node runs standalone. Once
@@ -127,11 +127,11 @@ pub(super) struct Flags {
     /// The address at which other nodes reach this one. Default: that of --cluster-listen.
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) cluster_advertise: Option<String>,
-    /// The address of a member. A node with an empty data folder joins its cluster. A member asks there for the addresses
-    /// of members that it cannot reach. Repeatable: one node that answers is enough.
+    /// The address of a member. A node with an empty data directory joins its cluster. A member asks there for the
+    /// addresses of members that it cannot reach. Repeatable: one node that answers is enough.
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "init_cluster")]
     pub(super) join: Vec<String>,
-    /// The file with the token to join with, if the data folder is empty. `tessera cluster token` makes one.
+    /// The file with the token to join with, if the data directory is empty. `tessera cluster token` makes one.
     #[arg(long, value_name = "FILE")]
     pub(super) join_token_file: Option<PathBuf>,
     /// A file with a secret of at least 32 random characters, in place of a token. A new node joins with it, and a member

@@ -128,7 +128,7 @@ enum RestoreAction {
 
 #[derive(Debug, clap::Args)]
 struct ToArgs {
-    /// Destination: a folder or `s3://BUCKET/PREFIX`. Use a new one for each backup.
+    /// Destination: a directory or `s3://BUCKET/PREFIX`. Use a new one for each backup.
     #[arg(long, value_name = "PLACE")]
     to: String,
     #[command(flatten)]
@@ -137,7 +137,7 @@ struct ToArgs {
 
 #[derive(Debug, clap::Args)]
 struct FromArgs {
-    /// The backup: a folder, or `s3://BUCKET/PREFIX`.
+    /// The backup: a directory, or `s3://BUCKET/PREFIX`.
     #[arg(long, value_name = "PLACE")]
     from: String,
     /// Use the latest complete backup that `backup all` wrote to this location.

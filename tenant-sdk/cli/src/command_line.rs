@@ -128,7 +128,7 @@ enum Command {
     ///
     /// These tenants have data on nodes but are missing from the database, for example after a restore.
     UnknownTenant(UnknownTenantArgs),
-    /// Back up to a folder or S3, without downtime.
+    /// Back up to a directory or S3, without downtime.
     ///
     /// Run the same command again to resume an interrupted backup.
     Backup(Box<BackupArgs>),

@@ -38,8 +38,8 @@ const FORMAT: u32 = 1;
 pub(crate) struct ExportArgs {
     /// Tenant ID or slug.
     tenant: String,
-    /// Folder to create. It appears only when the export is complete.
-    #[arg(long, value_name = "FOLDER")]
+    /// Directory to create. It appears only when the export is complete.
+    #[arg(long, value_name = "DIR")]
     to: PathBuf,
 }
 

@@ -15,7 +15,7 @@ use crate::access::ApiArgs;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct AllArgs {
-    /// A folder, or `s3://BUCKET/PREFIX`, for one installation. Each backup gets a folder in it, named after the time.
+    /// A directory, or `s3://BUCKET/PREFIX`, for one installation. Each backup gets a directory in it, named after the time.
     #[arg(long, value_name = "PLACE")]
     to: String,
     /// Number of complete backups to keep. Default: all.

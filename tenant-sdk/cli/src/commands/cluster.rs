@@ -24,9 +24,9 @@ const ASK_EVERY: Duration = Duration::from_millis(500);
 pub(crate) struct ClusterArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Data folder of a cluster node. Talks to the nodes directly, without the control plane.
+    /// Data directory of a cluster node. Talks to the nodes directly, without the control plane.
     #[cfg(feature = "server")]
-    #[arg(long, global = true, value_name = "FOLDER")]
+    #[arg(long, global = true, value_name = "DIR")]
     data_dir: Option<std::path::PathBuf>,
     #[command(subcommand)]
     action: Action,

@@ -12,8 +12,8 @@ use tessera_node::{
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SalvageArgs {
-    /// The data folder of the node.
-    #[arg(long, value_name = "FOLDER")]
+    /// The data directory of the node.
+    #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
     /// Confirm that journal writes after the damage will be discarded.
     #[arg(long, required = true)]

@@ -92,7 +92,7 @@ enum Action {
         /// Tenant ID or slug.
         tenant: String,
     },
-    /// Write a tenant's configuration without secrets, and its stored messages with whole payloads, to a folder.
+    /// Write a tenant's configuration without secrets, and its stored messages with whole payloads, to a directory.
     ///
     /// It has retained messages, sessions with their queues, and the backlogs and dead letters of integrations, as JSON Lines.
     /// Suspend the tenant first for an exact export.
