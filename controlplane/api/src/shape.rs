@@ -195,7 +195,7 @@ pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> sh
         } else if limit.code == LimitCode::Integrations {
             quota.usage = Some(rows.integrations);
         }
-        if limit.kind.is_counted() || used.is_some_and(|used| used.exceeded > 0) {
+        if limit.is_counted() || used.is_some_and(|used| used.exceeded > 0) {
             quota.exceeded = Some(used.map_or(0, |used| used.exceeded));
         }
         quota.reported_at = used.map(|used| used.reported_at);

@@ -152,7 +152,10 @@ impl Client {
                     packet_id,
                     reply,
                 }),
-                Err(error) => drop(reply.send(Err(error))),
+                Err(error) => {
+                    accepted.login.count_exceeded(error.limit.as_deref());
+                    drop(reply.send(Err(error)));
+                }
             }
         }
         self.with(|protocol| {

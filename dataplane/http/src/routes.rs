@@ -126,7 +126,8 @@ async fn admit<'a>(
         Route::Request => (Kind::Request, Bound::Json(packet_bytes_max)),
     };
     let permit = publisher.permit(tenant, kind)?;
-    let body = body::read(incoming, bound, (&publisher.memory, tenant)).await?;
+    let body = body::read(incoming, bound, (&publisher.memory, tenant)).await;
+    let body = body.inspect_err(|error| accepted.login.count_exceeded(error.limit.as_deref()))?;
     let cost = REQUEST_COST + body.bytes.len() / BYTES_PER_UNIT;
     accepted
         .login

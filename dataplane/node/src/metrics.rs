@@ -412,7 +412,7 @@ impl NodeMetrics {
     }
 
     fn limits_exceeded(&self) -> Result<IntCounterVec, prometheus::Error> {
-        let counted = LIMITS.iter().filter(|row| row.kind.is_counted());
+        let counted = LIMITS.iter().filter(|row| row.is_counted());
         counters_by(
             ("tessera_limits_exceeded_total", "limit"),
             "times that a limit of a tenant refused or delayed something, or would have",

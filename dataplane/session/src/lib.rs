@@ -80,7 +80,7 @@ pub use inbound::{
     RequestToken, SubscribeEntry, SubscribeOutcome, SubscribeRequest, Ticket, UnsubscribeRequest,
     assign_client_id, is_dot_segment, why_reserved,
 };
-pub use limits::ServerLimits;
+pub use limits::{RefusalCounter, ServerLimits};
 pub use outbound::{
     AckOutcome, Delivery, Grant, LeftQueue, Loan, LoanTerms, Numbering, Outbound, OutboundBounds,
     OutboundConfig, QueuePosition, Sequence,

@@ -1,8 +1,12 @@
 //! What the server allows one connection.
 
+use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_mqtt::{Message, Qos};
+
+use crate::refusal::Violation;
 
 /// How many QoS 2 packet identifiers of a client may wait for PUBREL, over all its connections. A
 /// stored session keeps as many. They do not stop the server from reading, because otherwise PUBREL
@@ -60,7 +64,45 @@ pub struct ServerLimits {
     pub subscription_ids_available: bool,
     /// The longest time between the opening of the connection and an accepted CONNECT.
     pub connect_timeout: Duration,
+    /// Counts what these limits refuse.
+    pub refusals: RefusalCounter,
 }
+
+/// Gets the name of a limit or setting each time that it refuses something. By default, nothing is counted.
+#[derive(Clone, Default)]
+pub struct RefusalCounter(Option<Arc<CountRefusal>>);
+
+type CountRefusal = dyn Fn(&str) + Send + Sync;
+
+impl RefusalCounter {
+    /// One that calls this function.
+    pub fn new(count: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self(Some(Arc::new(count)))
+    }
+
+    /// Does nothing for a violation that no limit or setting has caused.
+    #[cold]
+    pub(crate) fn count(&self, violation: &Violation) {
+        if let (Some(count), Some(name)) = (&self.0, violation.limit_name()) {
+            count(name);
+        }
+    }
+}
+
+impl fmt::Debug for RefusalCounter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RefusalCounter")
+    }
+}
+
+/// Limits are the same whoever counts their refusals.
+impl PartialEq for RefusalCounter {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for RefusalCounter {}
 
 impl ServerLimits {
     pub(crate) fn shorten_expiry(&self, message: &mut Message) {
@@ -91,6 +133,7 @@ impl Default for ServerLimits {
             shared_available: true,
             subscription_ids_available: true,
             connect_timeout: Duration::from_secs(10),
+            refusals: RefusalCounter::default(),
         }
     }
 }

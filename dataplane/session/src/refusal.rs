@@ -51,6 +51,10 @@ impl Violation {
         }
     }
 
+    pub(crate) fn limit_name(&self) -> Option<&'static str> {
+        self.limit.as_deref().map(|(name, _)| *name)
+    }
+
     pub(crate) const fn fixed(reason: ReasonCode, text: &'static str) -> Self {
         Self {
             reason,

@@ -93,6 +93,13 @@ impl HttpLogin {
         self.limits.read(|values, _| values.at_most(code))
     }
 
+    /// Counts for the tenant that the limit with this name has refused a message, which the front end never saw.
+    pub fn count_exceeded(&self, limit: Option<&str>) {
+        if let Some(code) = limit.and_then(LimitCode::named) {
+            self.limits.count_exceeded(code);
+        }
+    }
+
     /// Counts about so many microseconds of work for the tenant, and rests if the tenant is throttled.
     pub async fn charge(&self, units: u16) {
         if self.state.throttle.add(&self.work, units) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{DecodeLimits, ProtocolVersion, Qos};
-use tessera_session::ServerLimits;
+use tessera_session::{RefusalCounter, ServerLimits};
 use tessera_tenancy::integration::EXTRA_PACKET_BYTES;
 use tessera_tenancy::{
     LimitCode, LimitValues, MaximumQos, ProtocolVersions, RetainAvailable,
@@ -18,14 +18,28 @@ use tessera_tenancy::{
 pub(crate) struct ConnectionLimits(Mutex<Option<(u64, Arc<ServerLimits>)>>);
 
 impl ConnectionLimits {
-    pub(crate) fn current(&self, limits: &TenantLimits) -> Arc<ServerLimits> {
+    pub(crate) fn current(&self, limits: &Arc<TenantLimits>) -> Arc<ServerLimits> {
         // Before the values: if they change in between, they are only read once more.
         let generation = limits.generation();
         let mut known = self.0.lock();
         known.take_if(|(of, _)| *of != generation);
-        let (_, current) =
-            known.get_or_insert_with(|| (generation, Arc::new(limits.read(server_limits))));
+        let (_, current) = known.get_or_insert_with(|| (generation, Arc::new(of_tenant(limits))));
         Arc::clone(current)
+    }
+}
+
+/// The tenant's limits, which count for it what they refuse.
+fn of_tenant(limits: &Arc<TenantLimits>) -> ServerLimits {
+    let counted = Arc::clone(limits);
+    // A setting has no count.
+    let count = move |name: &str| {
+        if let Some(code) = LimitCode::named(name) {
+            counted.count_exceeded(code);
+        }
+    };
+    ServerLimits {
+        refusals: RefusalCounter::new(count),
+        ..limits.read(server_limits)
     }
 }
 

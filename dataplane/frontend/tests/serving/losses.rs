@@ -203,6 +203,27 @@ async fn an_oversized_publish_that_ends_its_connection_is_recorded_with_its_topi
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_device_that_a_limit_refuses_after_its_login_is_counted() {
+    let hello = Hello {
+        will: Some(("last/will", "gone")),
+        ..Hello::new(ACME, "camera")
+    };
+    for limit in [
+        LimitCode::ClientIdBytesMax,
+        LimitCode::WillBytesMax,
+        LimitCode::TopicLevelsMax,
+        LimitCode::TopicBytesMax,
+    ] {
+        let harness = Harness::start().await;
+        harness.change(set_tenant(ACME, free_but(limit, 1)));
+        let answer = harness.device().await.hello(&hello).await;
+        assert!(answer.reason.is_failure(), "{limit}");
+        let exceeded = usage(&harness).await.exceeded;
+        assert_eq!(exceeded, [(limit.name().to_owned(), 1)].into());
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_message_on_which_a_receiver_disconnects_is_found() {
     let harness = Harness::start().await;
     subscribe_and_leave(&harness, "reader", "t").await;

@@ -51,6 +51,13 @@ async fn a_changed_limit_or_setting_holds_for_the_next_request() {
         rig.send(&raw("a/b/c&qos=0", 1)).await.summary(),
         "422 validation_failed topic_levels_max /topic"
     );
+    let mut meter = rig.frontend.usage_meter();
+    meter.measure().await;
+    let exceeded = &meter.reports().take(1)[0].exceeded;
+    assert_eq!(
+        (exceeded["packet_bytes_max"], exceeded["topic_levels_max"]),
+        (6, 1)
+    );
     rig.change_tenant(|record| {
         let settings = TenantSettings {
             maximum_qos: MaximumQos::AtLeastOnce,

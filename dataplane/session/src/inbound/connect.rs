@@ -195,7 +195,9 @@ impl Inbound {
         };
         if client_id.as_bytes().len() > bytes_max {
             let text = format!("the client identifier has more than {bytes_max} bytes");
-            return Err(invalid(text).of_limit("client_id_bytes_max", bytes_max));
+            let fault = invalid(text).of_limit("client_id_bytes_max", bytes_max);
+            self.limits.refusals.count(&fault);
+            return Err(fault);
         }
         Ok(())
     }
@@ -207,6 +209,7 @@ impl Inbound {
         let Some(fault) = self.will_fault() else {
             return Ok(None);
         };
+        self.limits.refusals.count(&fault);
         let topic = self.will().map(|will| will.message.topic.as_bytes());
         let is_notification = topic.is_some_and(|topic| topic.starts_with(BRIDGE_NOTIFICATIONS));
         if self.client.version.is_v5() && !is_notification {

@@ -134,7 +134,10 @@ impl Inbound {
         let aliases = &mut self.aliases;
         let mut message = match publish.into_message(|topic| aliases.resolve(topic, maximum)) {
             Ok(message) => message,
-            Err(AliasError::Violated(violation)) => return Err(violation),
+            Err(AliasError::Violated(violation)) => {
+                self.limits.refusals.count(&violation);
+                return Err(violation);
+            }
             Err(AliasError::Refused) => {
                 let text = "the topic alias stands for a topic that is refused";
                 return self.refuse(sent, &Violation::fixed(ReasonCode::TopicNameInvalid, text));
@@ -156,6 +159,7 @@ impl Inbound {
         message: Message,
         fault: Violation,
     ) -> Result<Event, Violation> {
+        self.limits.refusals.count(&fault);
         if !(sent.dup && sent.qos == Qos::ExactlyOnce && self.client.version.is_v5()) {
             return self.refuse(sent, &fault);
         }
@@ -186,7 +190,8 @@ impl Inbound {
     pub(super) fn handle_refused(&mut self, refused: RefusedPublish) -> Result<Event, Violation> {
         if let Some(alias) = refused.topic_alias {
             let maximum = self.limits.topic_alias_maximum;
-            self.aliases.note_refused(alias, maximum)?;
+            let noted = self.aliases.note_refused(alias, maximum);
+            noted.inspect_err(|violation| self.limits.refusals.count(violation))?;
         }
         let sent = Sent {
             qos: refused.qos,

@@ -111,6 +111,9 @@ impl Inbound {
             entries: subscribe.filters.len(),
             excess: subscribe.excess,
         };
+        if token.excess > 0 {
+            self.limits.refusals.count(&self.excess());
+        }
         let has_id = subscribe.subscription_id.is_some();
         let filters = subscribe.filters.into_iter().enumerate();
         let mut refusal = None;
@@ -119,6 +122,7 @@ impl Inbound {
             let target = match self.filter_fault(index, spec.as_ref(), has_id) {
                 None => spec.ok_or(ReasonCode::TopicFilterInvalid),
                 Some(fault) => {
+                    self.limits.refusals.count(&fault);
                     refusal.get_or_insert_with(|| Box::new(fault.detail()));
                     Err(fault.reason)
                 }

@@ -61,11 +61,6 @@ impl LimitKind {
     pub const fn is_measured(self) -> bool {
         matches!(self, Self::Total | Self::Rate)
     }
-
-    /// Whether nodes report how often it was exceeded.
-    pub const fn is_counted(self) -> bool {
-        matches!(self, Self::Total | Self::Rate | Self::Each(_))
-    }
 }
 
 /// One limit: all that the product says of it.
@@ -92,6 +87,22 @@ pub struct LimitRow {
 }
 
 impl LimitRow {
+    /// Whether nodes report how often it was exceeded.
+    pub const fn is_counted(&self) -> bool {
+        match self.kind {
+            LimitKind::Total | LimitKind::Rate | LimitKind::Each(_) => true,
+            // These only lower what a client asks for. The others refuse something.
+            LimitKind::Connection => !matches!(
+                self.code,
+                LimitCode::ReceiveMaximum
+                    | LimitCode::KeepAliveMaxSeconds
+                    | LimitCode::SessionExpiryMaxSeconds
+                    | LimitCode::MessageExpiryMaxSeconds
+            ),
+            LimitKind::History | LimitKind::Api => false,
+        }
+    }
+
     /// What unlimited means for a limit that always has a bound. That is its largest value, except for the size of a
     /// packet: large packets cost every node memory, so an operator allows them only by a number.
     pub fn if_unlimited(&self) -> u64 {

@@ -113,12 +113,14 @@ impl<'a> Case<'a> {
         let kind = code.row().kind;
         let is_exceeded = match then {
             Then::Closed => return Ok(()),
+            _ if self.sees == Sees::Nothing => false,
+            Then::Passes(_) if self.told == Told::Never => tried_if_unset(code).is_some(),
             Then::Passes(_) => self.told == Told::Observed && kind.is_measured(),
             Then::Stopped(..) => true,
         };
         let count = self.tenant.exceeded(after, code) - self.tenant.exceeded(before, code);
         holds(
-            !kind.is_counted() || (count > 0) == is_exceeded,
+            !code.row().is_counted() || (count > 0) == is_exceeded,
             format_args!("counted as exceeded {count} times"),
         )
     }
@@ -260,9 +262,7 @@ impl<'a> Case<'a> {
         let Row::Limit(code) = self.row else {
             return Ok(());
         };
-        let is_tried =
-            |value: &u64| *value <= UNSET_TRIED_MAX && code.row().kind == LimitKind::Connection;
-        let Some(value) = code.row().if_unset.filter(is_tried) else {
+        let Some(value) = tried_if_unset(code) else {
             return Ok(());
         };
         let n = usize::try_from(value)?;
@@ -285,6 +285,13 @@ impl<'a> Case<'a> {
         }
         Ok(())
     }
+}
+
+/// The value that holds if none was set, if the check goes beyond it.
+fn tried_if_unset(code: LimitCode) -> Option<u64> {
+    let row = code.row();
+    row.if_unset
+        .filter(|value| *value <= UNSET_TRIED_MAX && row.kind == LimitKind::Connection)
 }
 
 impl fmt::Display for Case<'_> {
