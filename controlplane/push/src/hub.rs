@@ -118,9 +118,11 @@ impl Hub {
         applied.iter().map(|point| point.revision).min()
     }
 
-    /// A node took what it was sent: a sign of life.
-    pub fn note_alive(&self, node: NodeId, incarnation: Incarnation) {
-        self.hear_from(node, |nodes, now| nodes.note_alive(node, incarnation, now));
+    /// A node's stream has taken a line: a sign of life, unless the node's check-in is overdue.
+    pub fn note_streamed(&self, node: NodeId, incarnation: Incarnation) {
+        self.hear_from(node, |nodes, now| {
+            nodes.note_streamed(node, incarnation, now);
+        });
     }
 
     /// Takes a report that a node has just sent.
@@ -180,6 +182,11 @@ impl Hub {
     /// Takes the nodes that are gone, from a read of the database that began at `read_at`.
     pub fn set_gone(&self, gone: BTreeSet<NodeId>, read_at: Instant) {
         self.state.nodes.lock().set_gone(gone, read_at);
+    }
+
+    /// Takes the processes whose check-ins are overdue.
+    pub fn set_overdue(&self, overdue: BTreeSet<(NodeId, Incarnation)>) {
+        self.state.nodes.lock().set_overdue(overdue);
     }
 
     /// Drops the nodes that the database has forgotten. It has those in `stored`.
@@ -382,7 +389,7 @@ mod tests {
             assert_eq!(is_urgent().await, expected, "report {number}");
         }
         for (node, incarnation, expected) in [(1, 1, false), (1, 2, true), (2, 1, true)] {
-            hub.note_alive(NodeId(node), Incarnation(incarnation));
+            hub.note_streamed(NodeId(node), Incarnation(incarnation));
             assert_eq!(is_urgent().await, expected, "{node} {incarnation}");
         }
     }

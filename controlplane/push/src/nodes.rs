@@ -7,6 +7,8 @@ use tessera_tenancy::{ConfigReport, HistoryPoint, Incarnation, NodeId};
 
 /// How long a node counts as live after its last sign of life.
 pub const LIVE_FOR: Duration = Duration::from_secs(10);
+/// A node checks in once a second. After this time without a check-in, its open stream is no sign of life.
+pub const CHECK_IN_OVERDUE_AFTER: Duration = Duration::from_secs(3);
 /// Nodes that are kept. If there are more, the one with the oldest sign of life is dropped.
 pub const NODES_MAX: usize = 10_000;
 /// A node that the database does not have is kept for this long after its last sign of life. It may not be saved yet, or
@@ -52,6 +54,8 @@ pub struct KnownNodes {
     gone: BTreeSet<NodeId>,
     /// When the read of `gone` began.
     gone_read_at: Option<Instant>,
+    /// The processes that have checked in, but not within [`CHECK_IN_OVERDUE_AFTER`].
+    overdue: BTreeSet<(NodeId, Incarnation)>,
 }
 
 impl KnownNodes {
@@ -62,6 +66,19 @@ impl KnownNodes {
             view.incarnation = incarnation;
             view.last_seen_at = view.last_seen_at.max(last_seen_at);
         }
+    }
+
+    /// A node's stream has taken a line. That is no sign of life while its check-in is overdue: the buffers of a connection take
+    /// lines for minutes after the node has frozen or lost its power.
+    pub fn note_streamed(&mut self, node: NodeId, incarnation: Incarnation, now: Instant) {
+        if !self.overdue.contains(&(node, incarnation)) {
+            self.note_alive(node, incarnation, now);
+        }
+    }
+
+    /// Takes the processes whose check-ins are overdue.
+    pub fn set_overdue(&mut self, overdue: BTreeSet<(NodeId, Incarnation)>) {
+        self.overdue = overdue;
     }
 
     /// Takes a report that came at `last_seen_at`, unless a later one is known: reports may arrive in another order.
@@ -262,6 +279,18 @@ mod tests {
         nodes.set_gone(BTreeSet::from([NodeId(2)]), now + Duration::from_millis(1));
         nodes.set_gone(BTreeSet::new(), now);
         assert_eq!(nodes.applied(now), [point(7)]);
+    }
+
+    #[test]
+    fn an_open_stream_keeps_no_node_live_whose_check_in_is_overdue() {
+        let (mut nodes, start) = (KnownNodes::default(), Instant::now());
+        let (node, now) = (NodeId(1), start + LIVE_FOR);
+        nodes.note_streamed(node, Incarnation(1), start);
+        nodes.set_overdue([(node, Incarnation(1))].into());
+        nodes.note_streamed(node, Incarnation(1), now);
+        assert_eq!(nodes.applied(now), []);
+        nodes.note_streamed(node, Incarnation(2), now);
+        assert_eq!(nodes.applied(now).len(), 1, "it has restarted");
     }
 
     #[test]

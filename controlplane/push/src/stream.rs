@@ -258,7 +258,7 @@ impl<S: PushSource> Stream<'_, S> {
         match timeout(SLOW_NODE_TIMEOUT, self.lines.send(line)).await {
             Ok(Ok(())) => {
                 self.hub
-                    .note_alive(self.request.node, self.request.incarnation);
+                    .note_streamed(self.request.node, self.request.incarnation);
                 Ok(())
             }
             Ok(Err(_)) => Err(StreamEnd::Closed),

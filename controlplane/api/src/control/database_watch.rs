@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use tessera_outage::Outage;
+use tessera_push::nodes::CHECK_IN_OVERDUE_AFTER;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{ClusterLevel, StoredForm};
 use tokio::time::{sleep, timeout};
@@ -53,6 +54,9 @@ impl App {
         let began = Instant::now();
         let mut tx = self.store.begin(View::Platform).await?;
         let gone = tx.gone_nodes().await?;
+        let check_ins = tx.check_ins().await?.into_iter();
+        let overdue = check_ins.filter(|row| row.silent_for >= CHECK_IN_OVERDUE_AFTER);
+        let overdue = overdue.map(|row| (row.node, row.incarnation)).collect();
         self.device_secret_key.choose(&mut tx, &gone).await?;
         let level = tx.raised_level().await?;
         let has_variables = level >= Some(ClusterLevel::POLICY_VARIABLES);
@@ -64,6 +68,7 @@ impl App {
                 .store(is_pushing_labels, Ordering::Relaxed);
         }
         self.hub.set_gone(gone, began);
+        self.hub.set_overdue(overdue);
         self.raised_level.set(level, began);
         let is_raised = self.raised_level.get() >= Some(StoredForm::Conversion.level());
         self.store.announce_restores(is_raised);
