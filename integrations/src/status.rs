@@ -104,6 +104,10 @@ impl Status {
         self.change(|progress| progress.status.last_dead_letter_ms = Some(now_ms()));
     }
 
+    pub(crate) fn set_oldest_waiting(&self, published_ms: Option<u64>) {
+        self.change(|progress| progress.status.oldest_waiting_ms = published_ms);
+    }
+
     /// Notes that messages may be missing, which nobody can count.
     pub(crate) fn note_possible_loss(&self, text: &str) {
         let loss = error_now(text, text);

@@ -1030,6 +1030,7 @@ type HealthProblemKind string
 const (
 	HealthProblemKindSuspended              HealthProblemKind = "suspended"
 	HealthProblemKindNoReports              HealthProblemKind = "no_reports"
+	HealthProblemKindNoQuorum               HealthProblemKind = "no_quorum"
 	HealthProblemKindNoWorker               HealthProblemKind = "no_worker"
 	HealthProblemKindIntegrationFailing     HealthProblemKind = "integration_failing"
 	HealthProblemKindDropping               HealthProblemKind = "dropping"
@@ -1037,6 +1038,7 @@ const (
 	HealthProblemKindLimitExceeded          HealthProblemKind = "limit_exceeded"
 	HealthProblemKindMessagesRefused        HealthProblemKind = "messages_refused"
 	HealthProblemKindDeadLetters            HealthProblemKind = "dead_letters"
+	HealthProblemKindIntegrationBehind      HealthProblemKind = "integration_behind"
 	HealthProblemKindIntegrationPaused      HealthProblemKind = "integration_paused"
 	HealthProblemKindIntegrationUnconfirmed HealthProblemKind = "integration_unconfirmed"
 	HealthProblemKindNearLimit              HealthProblemKind = "near_limit"

@@ -146,9 +146,22 @@ async fn check_sum_behind_a_suspect(rig: &Rig, device: &mqtt::Client, endpoint: 
     .await;
     let status = rig.status("sum").await;
     assert_eq!(Some(2 - status.delivered), status.backlog_messages);
+    until_waiting_is_reported(rig, true).await;
     endpoint.answer_poison_with(200);
     assert_eq!(endpoint.payloads(1).await, [POISON]);
     assert_eq!(rig.account_for("sum", 2).await.delivered, 2);
+    until_waiting_is_reported(rig, false).await;
+}
+
+/// It reads the database, because the tenant's health shows a waiting message only after a minute.
+async fn until_waiting_is_reported(rig: &Rig, is_waiting: bool) {
+    let query = "select from integrations where (progress ->> 'oldest_waiting_ms')::numeric > 0";
+    let query = format!("select exists ({query})");
+    until("the worker has reported whether a message waits", || {
+        let found = rig.sandbox.database().psql(&["--command", &query]);
+        ready((found.unwrap().trim() == "t") == is_waiting)
+    })
+    .await;
 }
 
 async fn check_live_qos_0(rig: &Rig, device: &mqtt::Client) {

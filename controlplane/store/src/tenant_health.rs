@@ -22,6 +22,14 @@ pub struct Reporters {
     pub workers: Option<u64>,
     /// Whether any node reports, and can serve devices.
     pub has_nodes: bool,
+    /// Whether a node reports a range without a quorum. Only nodes know which tenants have data there.
+    pub lacks_quorum: bool,
+}
+
+impl Reporters {
+    const fn is_serving(self) -> bool {
+        self.has_nodes && !self.lacks_quorum
+    }
 }
 
 /// How bad the problems of a tenant are. The numbers are those of `tessera_tenant_health`.
@@ -63,6 +71,8 @@ pub struct HealthRow {
     pub is_integration_dropping: bool,
     /// Whether an integration has lately made a dead letter.
     pub has_dead_letters: bool,
+    /// Whether an active integration has a message that has waited for more than a minute.
+    pub is_integration_behind: bool,
     /// Why its template cannot be applied.
     pub template_error: Option<String>,
 }
@@ -98,11 +108,11 @@ impl Tx {
         let rows = sqlx::query!(
             r#"select found_id as "id!", severity as "severity!", connections as "connections!",
                 integration_states as "integration_states!", near_limits as "near_limits!", drop_reasons as "drop_reasons!",
-                is_dropping as "is_dropping!", has_dead_letters as "has_dead_letters!", rollout_error
+                is_dropping as "is_dropping!", has_dead_letters as "has_dead_letters!", is_behind as "is_behind!", rollout_error
             from tessera_tenant_health($1, $2, $3, $4) order by array_position($1, found_id)"#,
             &ids,
             reporters.workers.map(u64::cast_signed),
-            reporters.has_nodes,
+            reporters.is_serving(),
             DROPS_COUNT_FOR.as_secs_f64()
         );
         let rows = rows.fetch_all(&mut *self.sql).await?;
@@ -127,6 +137,7 @@ impl Tx {
                 refusal_reasons,
                 is_integration_dropping: row.is_dropping,
                 has_dead_letters: row.has_dead_letters,
+                is_integration_behind: row.is_behind,
                 template_error: row.rollout_error,
             });
         }
@@ -156,7 +167,7 @@ impl Tx {
             after,
             EXAMINED_MAX,
             reporters.workers.map(u64::cast_signed),
-            reporters.has_nodes,
+            reporters.is_serving(),
             DROPS_COUNT_FOR.as_secs_f64(),
             i64::from(limit)
         );

@@ -195,6 +195,7 @@ impl Node {
             data_dir: options.data_dir.clone(),
         };
         let admin = self.admin(&frontend, metrics, &push_client, &tasks);
+        let quorums = admin.quorums.clone();
         let listener = admin_listener(options.admin_listen).await?;
         tasks.spawn(admin::serve(listener, admin, tasks.stop.clone()));
         self.start_copies(options, &frontend, &control_plane, &tasks);
@@ -203,7 +204,7 @@ impl Node {
             let frontend = frontend.clone();
             tasks.spawn(settings.run(move || frontend.connected_tenants(), tasks.stop.clone()));
         }
-        let reporter = self.start_reports(options, &control_plane, &tasks);
+        let reporter = self.start_reports(options, &control_plane, quorums, &tasks);
         let config_failed = self.start_pushes(options, push_client, &reporter, &tasks);
         let publisher = Arc::new(Publisher::new(frontend.clone()));
         self.start_requests(
@@ -310,7 +311,11 @@ impl Node {
             },
             events: collectors.events(),
         };
-        Frontend::start(services, Environment::of(&self.clock))
+        let environment = Environment {
+            cluster_threads: self.member.as_ref().map(|member| member.threads.handle()),
+            ..Environment::of(&self.clock)
+        };
+        Frontend::start(services, environment)
     }
 
     fn admin(
@@ -320,12 +325,11 @@ impl Node {
         pushes: &PushClient,
         tasks: &Tasks,
     ) -> Admin {
-        let quorums = self.member.as_ref().map(|member| Quorums {
-            membership: member.membership.clone(),
-            engine: self.engine.clone(),
-        });
+        let member = self.member.as_ref();
+        let quorums =
+            member.map(|member| Quorums::new(member.membership.clone(), self.engine.clone()));
         if let Some(quorums) = &quorums {
-            tasks.spawn_until_stop(quorums.clone().keep_logging());
+            tasks.spawn_until_stop(quorums.clone().keep_watching());
         }
         Admin {
             quorums,
@@ -423,7 +427,13 @@ impl Node {
         }
     }
 
-    fn start_check_ins(&self, options: &NodeOptions, control_plane: &ControlPlane, tasks: &Tasks) {
+    fn start_check_ins(
+        &self,
+        options: &NodeOptions,
+        control_plane: &ControlPlane,
+        quorums: Option<Quorums>,
+        tasks: &Tasks,
+    ) {
         let resources = Resources::default();
         tasks.spawn_until_stop(resources.clone().measure(options.data_dir.clone()));
         let check_ins = CheckInClient {
@@ -435,6 +445,7 @@ impl Node {
             membership: self.member.as_ref().map(|member| member.membership.clone()),
             acceptance: self.acceptance.clone(),
             resources,
+            quorums,
         };
         tasks.spawn_until_stop(check_ins.run());
     }
@@ -444,9 +455,10 @@ impl Node {
         &self,
         options: &NodeOptions,
         control_plane: &ControlPlane,
+        quorums: Option<Quorums>,
         tasks: &Tasks,
     ) -> Reporter {
-        self.start_check_ins(options, control_plane, tasks);
+        self.start_check_ins(options, control_plane, quorums, tasks);
         let (reporter, sender) = ReportSender::new(
             control_plane.clone(),
             self.acceptance.clone(),

@@ -138,6 +138,10 @@ impl<'a> Delivery<'a> {
             if !job.stop.is_cancelled() {
                 window.take_arrived(&mut |message| self.intake.record(message));
             }
+            // A dead letter that is sent again is old, but not late.
+            let oldest = window.waiting.first().filter(|_| !self.intake.is_resending);
+            job.status()
+                .set_oldest_waiting(oldest.map(|one| one.record.time_ms));
             if window.waiting.is_empty() {
                 self.intake
                     .retained_copy

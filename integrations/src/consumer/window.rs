@@ -174,6 +174,7 @@ impl<'a> Window<'a> {
 /// The broker does not send messages of QoS 0 again.
 impl Drop for Window<'_> {
     fn drop(&mut self) {
+        self.status.set_oldest_waiting(None);
         // While their bytes stay charged, new messages cannot keep this loop going.
         while let Some((received, receipt)) = self.next_arrived() {
             self.slots.push_back(Slot {

@@ -33,8 +33,8 @@ pub struct TenantHealth {
 pub enum HealthState {
     /// Messages do not arrive or were lost lately, or its template cannot be applied.
     Failing,
-    /// It is near a limit or has exceeded one, messages were refused, an integration has made dead letters, is paused or is not
-    /// confirmed yet, or its owner has suspended it.
+    /// It is near a limit or has exceeded one, messages were refused, an integration has made dead letters, is behind, paused or
+    /// not confirmed yet, or its owner has suspended it.
     Warning,
     /// It has no problem.
     Healthy,
@@ -62,6 +62,8 @@ pub enum HealthProblemKind {
     Suspended,
     /// No node that can serve devices reports to the control plane.
     NoReports,
+    /// A part of the cluster has no quorum. Every tenant has this problem then, because it may have data there.
+    NoQuorum,
     /// It has integrations, and no process runs them.
     NoWorker,
     /// Integrations cannot deliver.
@@ -76,6 +78,8 @@ pub enum HealthProblemKind {
     MessagesRefused,
     /// The target of an integration has rejected messages in the last hour.
     DeadLetters,
+    /// An integration delivers, but its oldest message has waited for more than a minute.
+    IntegrationBehind,
     /// Integrations are paused.
     IntegrationPaused,
     /// Integrations are starting, or have not been checked lately.
@@ -114,7 +118,7 @@ impl TenantHealth {
 }
 
 impl HealthProblem {
-    /// With these members.
+    /// With these fields.
     pub const fn new(kind: HealthProblemKind, detail: String) -> Self {
         Self { kind, detail }
     }

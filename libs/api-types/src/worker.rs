@@ -1,7 +1,7 @@
 //! What the workers of integrations and the control plane say to each other. Not part of the SDK.
 //!
 //! A worker posts a [`PollRequest`] about once a second, to any control plane. Every request may be repeated. Both sides
-//! ignore unknown members, so that they can be upgraded in any order.
+//! ignore unknown fields, so that they can be upgraded in any order.
 
 use std::fmt;
 use std::str::FromStr;
@@ -249,6 +249,9 @@ pub struct ConsumerStatus {
     /// When it last made a dead letter, in Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_dead_letter_ms: Option<u64>,
+    /// When the message that it is trying to deliver was published, in Unix milliseconds. `None`: no message waits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest_waiting_ms: Option<u64>,
     /// The latest of this run.
     pub last_error: Option<ConsumerError>,
     /// What else holds it back. It never quotes the target.
@@ -277,6 +280,7 @@ impl ConsumerStatus {
             messages_per_second: 0.0,
             last_delivered_ms: None,
             last_dead_letter_ms: None,
+            oldest_waiting_ms: None,
             last_error: None,
             notice: None,
             possible_loss: None,

@@ -52,6 +52,9 @@ pub struct NodeProfile {
     /// The level to which its cluster was raised. Releases up to 0.3.0 neither send nor store one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<ClusterLevel>,
+    /// Whether one of its ranges has had no quorum for some seconds. Releases up to 0.3.0 neither send nor store this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_quorum: bool,
 }
 
 /// What a node uses of its machine. A part is `None` if the operating system does not tell it.
@@ -120,7 +123,7 @@ mod tests {
         ));
         let read: CheckIn = serde_json::from_str(&check_in).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), check_in);
-        let resources = r#""why","resources":{"cpu_millicores":{"used":1,"total":2},"memory_bytes":null,"disk_bytes":null},"level":5"#;
+        let resources = r#""why","resources":{"cpu_millicores":{"used":1,"total":2},"memory_bytes":null,"disk_bytes":null},"level":5,"lacks_quorum":true"#;
         let measured = check_in.replace(r#""why""#, resources);
         let read: CheckIn = serde_json::from_str(&measured).unwrap();
         assert_eq!(serde_json::to_string(&read).unwrap(), measured);

@@ -1,5 +1,7 @@
 //! What the consumers of an integration have reported.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use tessera_api_types::worker::{ConsumerError, ConsumerState, ConsumerStatus, ResendOrder};
 
@@ -20,6 +22,8 @@ pub(crate) struct Progress {
     pub(crate) last_delivered_ms: Option<u64>,
     /// `tessera_tenant_health` reads it.
     last_dead_letter_ms: Option<u64>,
+    /// When the oldest message that a consumer is trying to deliver was published. `tessera_tenant_health` reads it.
+    oldest_waiting_ms: Option<u64>,
     pub(crate) last_error: Option<ConsumerError>,
     pub(crate) possible_loss: Option<ConsumerError>,
     /// The order that is not completed yet.
@@ -61,7 +65,16 @@ impl Progress {
         keep_latest(&mut self.possible_loss, status.possible_loss.take());
         self.resend.take_if(|order| order.number == status.resent);
         self.take_run(worker, &status);
+        self.oldest_waiting_ms = self.oldest_waiting_ms();
         self.alert_facts(worker, &status) != before
+    }
+
+    /// Only the latest run of a consumer counts: the worker of a former one may have ended without a word.
+    fn oldest_waiting_ms(&self) -> Option<u64> {
+        let mut consumers = BTreeSet::new();
+        let statuses = self.runs.iter().map(|run| &run.status);
+        let latest = statuses.filter(|status| consumers.insert(status.consumer));
+        latest.filter_map(|status| status.oldest_waiting_ms).min()
     }
 
     /// What alerts depend on, of the consumer that this status is about.

@@ -21,26 +21,34 @@ pub(crate) async fn reporters(app: &App) -> Result<Reporters, StoreError> {
     tx.commit().await?;
     let (nodes, now) = (app.hub.nodes(), Instant::now());
     let keys = app.server_key.short_fingerprints();
-    let mut live = nodes.iter().filter(|node| node.is_live(now));
+    let live = nodes.iter().filter(|node| node.is_live(now));
+    let latest = Vec::from_iter(live.map(|node| last_check_in(node, &check_ins)));
     Ok(Reporters {
         workers: (!workers.is_empty()).then(|| fingerprint_of(&workers)),
-        has_nodes: live.any(|node| is_serving(node, &check_ins, &keys)),
+        // A node without a check-in has a version that makes none.
+        has_nodes: latest
+            .iter()
+            .any(|row| row.is_none_or(|row| is_serving(row, &keys))),
+        lacks_quorum: latest
+            .iter()
+            .flatten()
+            .any(|row| row.silent_for < LIVE_FOR && row.profile.lacks_quorum),
     })
 }
 
-/// Whether its check-ins confirm that a live node serves devices. Its stream does not, because that stays open for minutes
-/// after the node has frozen or lost its power.
-fn is_serving(node: &NodeView, check_ins: &[CheckInRow], own_keys: &[KeyFingerprint]) -> bool {
+fn last_check_in<'a>(node: &NodeView, check_ins: &'a [CheckInRow]) -> Option<&'a CheckInRow> {
     let is_its =
         |row: &&CheckInRow| row.node == node.node && row.incarnation.0 >= node.incarnation.0;
-    // Without one, it has a version that does not check in.
-    check_ins.iter().find(is_its).is_none_or(|row| {
-        let shares_key = own_keys
-            .iter()
-            .any(|key| row.profile.server_keys.contains(key));
-        // A node that lacks only some of the keys names a problem too, and goes on serving.
-        row.silent_for < LIVE_FOR && (row.profile.problem.is_none() || shares_key)
-    })
+    check_ins.iter().find(is_its)
+}
+
+/// Whether a check-in confirms that its node serves devices.
+fn is_serving(row: &CheckInRow, own_keys: &[KeyFingerprint]) -> bool {
+    let shares_key = own_keys
+        .iter()
+        .any(|key| row.profile.server_keys.contains(key));
+    // A node that lacks only some of the keys names a problem too, and goes on serving.
+    row.silent_for < LIVE_FOR && (row.profile.problem.is_none() || shares_key)
 }
 
 /// The health of those of these tenants that still exist, in their order.
@@ -50,7 +58,7 @@ pub(crate) async fn health_of(
     reporters: Reporters,
 ) -> Result<Vec<TenantHealth>, StoreError> {
     let rows = tx.tenant_health(tenants, reporters).await?.into_iter();
-    Ok(rows.map(|row| shown(row, reporters.has_nodes)).collect())
+    Ok(rows.map(|row| shown(row, reporters)).collect())
 }
 
 /// The name under which the check of an integration stores its state.
@@ -64,7 +72,7 @@ pub(crate) const fn state_name(state: IntegrationState) -> &'static str {
     }
 }
 
-fn shown(row: HealthRow, has_nodes: bool) -> TenantHealth {
+fn shown(row: HealthRow, reporters: Reporters) -> TenantHealth {
     let state = match row.severity {
         Severity::Failing => HealthState::Failing,
         Severity::Warning => HealthState::Warning,
@@ -72,7 +80,7 @@ fn shown(row: HealthRow, has_nodes: bool) -> TenantHealth {
     };
     let tenant = &row.tenant;
     let mut health = TenantHealth::new(tenant.id, tenant.slug.clone(), state);
-    health.connections = has_nodes.then_some(row.connections);
+    health.connections = reporters.has_nodes.then_some(row.connections);
     health.integrations = row.integration_states.len() as u64;
     // A suspension stops everything, so it is the only problem.
     match Standing::of(tenant.status, tenant.stop).lockout(tenant.slug.as_str()) {
@@ -81,7 +89,7 @@ fn shown(row: HealthRow, has_nodes: bool) -> TenantHealth {
         }
         None => {
             health.active_integrations = count(&row, IntegrationState::Active);
-            health.problems = problems(&row, has_nodes);
+            health.problems = problems(&row, reporters);
         }
     }
     health
@@ -93,13 +101,16 @@ fn count(row: &HealthRow, state: IntegrationState) -> u64 {
 }
 
 /// The problems of an active tenant, the worst first.
-fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
+fn problems(row: &HealthRow, reporters: Reporters) -> Vec<HealthProblem> {
     let integrations = |state, what: &str| match count(row, state) {
         0 => None,
         1 => Some(format!("1 integration is {what}.")),
         several => Some(format!("{several} integrations are {what}.")),
     };
+    let said = |is_so: bool, detail: &str| is_so.then(|| detail.to_owned());
     let no_reports = "No working broker node is reporting, so messages may not arrive.";
+    let no_quorum = "A part of the broker cluster is down, so messages may not arrive.";
+    let behind = "An integration is more than a minute behind.";
     let no_worker = "not running, because there is no worker";
     let unconfirmed = "starting, or not checked lately";
     let rejected = "An integration has made dead letters in the last hour.";
@@ -107,7 +118,8 @@ fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
     let (near, exceeded) = (listed(&row.near_limits), listed(&row.exceeded_limits));
     let refused = listed(&row.refusal_reasons);
     let all = [
-        (Kind::NoReports, (!has_nodes).then(|| no_reports.to_owned())),
+        (Kind::NoReports, said(!reporters.has_nodes, no_reports)),
+        (Kind::NoQuorum, said(reporters.lacks_quorum, no_quorum)),
         (
             Kind::NoWorker,
             integrations(IntegrationState::NoWorker, no_worker),
@@ -131,9 +143,10 @@ fn problems(row: &HealthRow, has_nodes: bool) -> Vec<HealthProblem> {
                 format!("Invalid or denied messages were dropped in the last hour: {why}.")
             }),
         ),
+        (Kind::DeadLetters, said(row.has_dead_letters, rejected)),
         (
-            Kind::DeadLetters,
-            row.has_dead_letters.then(|| rejected.to_owned()),
+            Kind::IntegrationBehind,
+            said(row.is_integration_behind, behind),
         ),
         (
             Kind::IntegrationPaused,

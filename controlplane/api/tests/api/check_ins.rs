@@ -32,6 +32,7 @@ fn check_in(cluster: u8, members: &[u64]) -> CheckIn {
             problem: None,
             resources: None,
             level: None,
+            lacks_quorum: false,
         },
         is_configured: false,
         accepted: None,
@@ -324,4 +325,23 @@ async fn what_needs_level_5_is_refused_until_the_accepted_cluster_is_raised() {
     for (path, body) in &resources {
         rig.put(path, body).expect(201).await;
     }
+}
+
+#[tokio::test]
+async fn the_open_stream_of_a_node_that_has_stopped_checking_in_does_not_keep_it_live() {
+    let rig = Rig::start().await;
+    send(&rig, &check_in(1, &[1])).await;
+    set_ages(&rig, 1, -60, 60).await;
+    let mut stream = Node::open(&rig, 1, None, 0).await;
+    stream.snapshot().await;
+    assert_eq!(listed(&rig, 1).await["live"], true);
+    set_ages(&rig, 1, 1, 60).await;
+    // A heartbeat comes once a second.
+    for _ in 0..60 {
+        stream.frame().await;
+        if listed(&rig, 1).await["live"] == false {
+            return;
+        }
+    }
+    panic!("the node is still live");
 }

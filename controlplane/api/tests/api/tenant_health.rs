@@ -239,6 +239,36 @@ async fn a_tenant_is_healthy_only_while_nodes_report_and_its_integrations_are_kn
 }
 
 #[tokio::test]
+async fn an_integration_that_delivers_late_is_a_warning_until_it_has_caught_up() {
+    let rig = Rig::start().await;
+    rig.tenant_of(&rig.organization("corp").await, "acme").await;
+    let _node = live_node(&rig).await;
+    let main = "/v1/tenants/acme/integrations/main";
+    rig.put(main, &body("http", json!({}))).expect(201).await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000;
+    let (late, behind) = (Some(now_ms - 61_000), "acme warning integration_behind");
+    for (run, oldest_ms, expected) in [
+        // It stays young however slow the test is.
+        (1, Some(now_ms + 3_600_000), "acme healthy"),
+        (1, late, behind),
+        (1, None, "acme healthy"),
+        (1, late, behind),
+        // The former run has ended without a last report.
+        (2, None, "acme healthy"),
+    ] {
+        worker
+            .report(&rig, |status| {
+                status.state = ConsumerState::Active;
+                (status.run, status.oldest_waiting_ms) = (run, oldest_ms);
+            })
+            .await;
+        until_checked(&rig).await;
+        assert_eq!(of_acme(&rig).await, expected, "{run} {oldest_ms:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_live_node_counts_only_while_its_check_ins_say_that_it_serves() {
     let rig = Rig::start().await;
     rig.tenant_of(&rig.organization("corp").await, "acme").await;
@@ -254,6 +284,11 @@ async fn a_live_node_counts_only_while_its_check_ins_say_that_it_serves() {
             r#"profile = profile || '{"problem": "lacks a key"}'"#,
             "acme healthy",
         ),
+        (
+            r#"profile = profile || '{"lacks_quorum": true}'"#,
+            "acme failing no_quorum",
+        ),
+        ("profile = profile - 'lacks_quorum'", "acme healthy"),
         (
             r#"profile = profile || '{"server_keys": []}'"#,
             "acme failing no_reports",

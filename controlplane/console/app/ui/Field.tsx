@@ -1,6 +1,7 @@
 import { CircleAlert } from "lucide-react";
 import { type ReactNode, useId } from "react";
 import { useFieldError } from "./Form";
+import { Prose } from "./Prose";
 
 /** The look of every input. */
 export const CONTROL =
@@ -64,7 +65,9 @@ export function FieldNotes({ id, hint, error }: { id: string; hint?: ReactNode; 
       {error && (
         <p role="alert" className="flex gap-1.5 text-bad wrap-anywhere">
           <CircleAlert className="mt-px size-3.5 shrink-0" />
-          {error}
+          <span>
+            <Prose text={error} />
+          </span>
         </p>
       )}
       {hint && <p className="text-muted">{hint}</p>}

@@ -23,6 +23,7 @@ fn check_in(cluster: ClusterId, members: &[u64]) -> CheckIn {
             problem: None,
             resources: None,
             level: None,
+            lacks_quorum: false,
         },
         is_configured: false,
         accepted: None,

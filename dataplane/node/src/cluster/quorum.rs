@@ -1,6 +1,8 @@
 //! Names the members for which ranges without a quorum wait.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership};
@@ -17,11 +19,25 @@ const TOLERATED: Duration = Duration::from_secs(3);
 /// Looks at the voters of this node's ranges. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Quorums {
-    pub(crate) membership: Membership,
-    pub(crate) engine: Engine,
+    membership: Membership,
+    engine: Engine,
+    is_lacking: Arc<AtomicBool>,
 }
 
 impl Quorums {
+    pub(crate) fn new(membership: Membership, engine: Engine) -> Self {
+        Self {
+            membership,
+            engine,
+            is_lacking: Arc::default(),
+        }
+    }
+
+    /// Whether a range has had no quorum for longer than is usual at a start. [`Self::keep_watching`] finds that out.
+    pub(crate) fn is_lacking(&self) -> bool {
+        self.is_lacking.load(Ordering::Relaxed)
+    }
+
     /// For operators. `None`: each range has a quorum.
     pub(crate) fn problem(&self) -> Option<String> {
         let members = self.membership.members().borrow().clone();
@@ -36,7 +52,7 @@ impl Quorums {
     }
 
     /// Runs until it is dropped.
-    pub(crate) async fn keep_logging(self) {
+    pub(crate) async fn keep_watching(self) {
         let (outage, mut logged) = (Outage::after(TOLERATED), None);
         loop {
             sleep(CHECK_EVERY).await;
@@ -55,6 +71,7 @@ impl Quorums {
                     }
                 }
             }
+            self.is_lacking.store(logged.is_some(), Ordering::Relaxed);
         }
     }
 }

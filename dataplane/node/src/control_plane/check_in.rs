@@ -20,6 +20,7 @@ use tracing::warn;
 use super::backoff::Backoff;
 use super::{ControlPlane, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
+use crate::cluster::Quorums;
 use crate::cluster::layout::level_of;
 use crate::resources::Resources;
 
@@ -97,6 +98,8 @@ pub(crate) struct CheckInClient {
     pub(crate) config: Config,
     /// `None`: the node is alone.
     pub(crate) membership: Option<Membership>,
+    /// The same.
+    pub(crate) quorums: Option<Quorums>,
     pub(crate) acceptance: Acceptance,
     pub(crate) resources: Resources,
 }
@@ -170,6 +173,7 @@ impl CheckInClient {
                 problem: self.acceptance.verdict().problem().map(str::to_owned),
                 resources: self.resources.get(),
                 level: Some(self.level()),
+                lacks_quorum: self.quorums.as_ref().is_some_and(Quorums::is_lacking),
             },
             is_configured: self.is_configured(),
             accepted: last.and_then(|last| last.accepted),

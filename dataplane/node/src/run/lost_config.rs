@@ -31,7 +31,7 @@ impl Node {
             &self.acceptance,
             pushes.run(tasks.stop.clone(), failed.clone()),
         );
-        self.start_check_ins(options, &control_plane, &tasks);
+        self.start_check_ins(options, &control_plane, None, &tasks);
         let configured = async {
             while self.config.position().0.is_none() {
                 sleep(LOOK_EVERY).await;

@@ -1593,7 +1593,7 @@ class Health(TypedDict):
     """The version of the control plane."""
 
 
-HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
+HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_quorum", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_behind", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
 """What a problem of a tenant is about. More kinds may come in v1."""
 
 

@@ -1286,7 +1286,7 @@ export interface HealthProblem {
 }
 
 /** What a problem of a tenant is about. More kinds may come in v1. */
-export type HealthProblemKind = "suspended" | "no_reports" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "limit_exceeded" | "messages_refused" | "dead_letters" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
+export type HealthProblemKind = "suspended" | "no_reports" | "no_quorum" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "limit_exceeded" | "messages_refused" | "dead_letters" | "integration_behind" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
 
 /** What the problems of a tenant amount to. More states may come in v1. */
 export type HealthState = "failing" | "warning" | "healthy" | "unknown";

@@ -18,6 +18,9 @@ import { Time } from "../../ui/Time";
 import { LIVE, withDeadline } from "./reads";
 import { State } from "./State";
 
+/** From this age of its oldest message, the tenant's health warns of an integration. */
+const BEHIND_AFTER_MS = 60_000;
+
 interface Props {
   integration: Integration;
   status: IntegrationStatus;
@@ -45,8 +48,10 @@ export function StatusTab({ integration }: { integration: Integration }): ReactN
   );
 }
 
-function Problems({ status }: Props): ReactNode {
+function Problems({ status, readAt }: Props): ReactNode {
   const { state, last_error: error, notice, backlog_messages: backlog, dead_letters: letters = 0 } = status;
+  const oldest = status.oldest_message_at;
+  const isBehind = state === "active" && oldest !== undefined && readAt - Date.parse(oldest) > BEHIND_AFTER_MS;
   return (
     <div className="flex flex-col gap-2 empty:hidden">
       {state === "failing" && error && (
@@ -56,6 +61,11 @@ function Problems({ status }: Props): ReactNode {
       )}
       {state === "paused" && (
         <Notice tone="warn" title="Delivery is paused">
+          Messages wait in the backlog. When it is full, the oldest are dropped.
+        </Notice>
+      )}
+      {isBehind && (
+        <Notice tone="warn" title="Delivery is more than a minute behind">
           Messages wait in the backlog. When it is full, the oldest are dropped.
         </Notice>
       )}

@@ -76,7 +76,7 @@ function Undelivered({ id, discards, onChange }: UndeliveredProps): ReactNode {
   if (!read.isError && count === 0 && !discards) return null;
   const title = read.isError ? "Undelivered messages cannot be counted" : formatCount(count, "undelivered message");
   return (
-    <div className="flex flex-col gap-3 text-ink">
+    <div className="mt-1 flex flex-col gap-3 text-ink">
       <Notice tone="warn" title={title}>
         Messages in queues, backlogs and dead letters will be lost.
       </Notice>

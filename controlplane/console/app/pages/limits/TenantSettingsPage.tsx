@@ -35,7 +35,7 @@ export function TenantSettingsPage(): ReactNode {
               <TemplateRow tenant={tenant} etag={etag} />
               <DomainsRow />
               <SettingRow title="Export">
-                <p>Save the configuration without secrets, and all stored messages, to a folder.</p>
+                <p>Save the configuration without secrets, and all stored messages, to a directory.</p>
                 <Copyable text={`tessera tenant export ${tenant.slug} --to ${tenant.slug}`} wraps />
               </SettingRow>
             </SettingRows>

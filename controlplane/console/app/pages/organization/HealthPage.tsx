@@ -5,6 +5,7 @@ import { useOrganization } from "../../api/context";
 import { useList } from "../../api/list";
 import { useFilter } from "../../api/search";
 import { formatNumber } from "../../format/numbers";
+import { sentence } from "../../format/text";
 import { HealthStatus } from "../../parts/tenants/HealthStatus";
 import { HEALTH_READ } from "../../parts/tenants/health";
 import { Empty } from "../../ui/Empty";
@@ -50,7 +51,7 @@ export function HealthPage(): ReactNode {
     HEALTH_READ,
   );
   const columns: readonly Column<TenantHealth>[] = [
-    { title: "Tenant", width: "@lg:w-44", cell: ({ slug }) => <Mono text={slug} /> },
+    { title: "Tenant", width: "@lg:w-44 @4xl:w-60", cell: ({ slug }) => <Mono text={slug} /> },
     {
       title: "Status",
       width: "w-32",
@@ -85,7 +86,7 @@ function Problems({ health: { problems } }: { health: TenantHealth }): ReactNode
   if (problems.length === 0) return <None>–</None>;
   return problems.map(({ kind, detail }) => (
     <p key={kind}>
-      <Prose text={detail} />
+      <Prose text={sentence(detail)} />
     </p>
   ));
 }

@@ -29,7 +29,7 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
     <section aria-label="Needs attention" className="flex flex-col gap-2 empty:hidden">
       <DropNotices drops={drops} />
       <StalledIntegrations />
-      <HealthNotices />
+      <HealthNotices includesDrops={drops?.length === 0} />
       {refusal && (
         <Notice
           tone="warn"

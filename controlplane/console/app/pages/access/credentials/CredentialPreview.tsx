@@ -48,11 +48,13 @@ export function CredentialPreview({ credential, choice, rows }: Props): ReactNod
 
 function Verdict({ uses, denied }: { uses: readonly Use[]; denied: readonly Use[] }): ReactNode {
   const denies = denied.length > 0;
+  // Several clients of the credential may do the same.
+  const lines = new Map((denies ? denied : uses).map((use) => [`${use.action} ${use.topic}`, use]));
   return (
     <Notice tone={denies ? "warn" : "info"} title={denies ? "This policy would deny" : "This policy still allows"}>
       <ul>
-        {(denies ? denied : uses).map((use) => (
-          <li key={JSON.stringify(use)}>
+        {[...lines].map(([key, use]) => (
+          <li key={key}>
             {ACTION_TITLES[use.action]} {use.topic && <Mono text={use.topic} wraps />}
           </li>
         ))}
