@@ -4,6 +4,7 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::process::Stdio;
 
+use tessera_api_types::HealthProblemKind;
 use tessera_sdk::rest::Wait;
 use tokio::process::{Child, Command};
 
@@ -202,6 +203,12 @@ async fn a_node_without_a_quorum_names_the_member_that_it_waits_for() {
     until("the log and /readyz name it", async || {
         let (_, body) = get(&format!("127.0.0.1:{}", second.admin_port), "/readyz");
         names_it(&body) && names_it(&installation.logged("second"))
+    })
+    .await;
+    until("the tenant is not healthy", async || {
+        let health = installation.rest().api().get_tenant_health("acme").await;
+        let problems = health.unwrap().problems;
+        (problems.iter()).any(|problem| problem.kind == HealthProblemKind::NoQuorum)
     })
     .await;
 }
