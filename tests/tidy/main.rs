@@ -5,6 +5,7 @@
 //! - `sources`: the size and the contents of source files. `migrations`: their numbers. `levels`: released ones are frozen.
 //! - `mutants`: the patches of the simulation still apply. `versions`: all packages have the same one.
 //! - `targets`: the build of the tests compiles, lints and runs everything.
+//! - `target_fields`: the clients that are written by hand have all fields of each integration target.
 //! - `pages`: the links of pages. `symbols`: the code that pages name exists.
 //! - `repository` finds files and crates for all of these, and `markdown` reads pages.
 
@@ -24,5 +25,6 @@ mod pages;
 mod repository;
 mod sources;
 mod symbols;
+mod target_fields;
 mod targets;
 mod versions;
